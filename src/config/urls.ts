@@ -1,4 +1,6 @@
+import {unescape as unescapeUri} from 'node:querystring'
 import {stripUserinfo} from '../lib/redact.js'
+import {shellJoin} from '../lib/shell_quote.js'
 import type {SettingsLayer} from './layers.js'
 
 /** A management API URL, with its userinfo split off and decoded. */
@@ -17,6 +19,7 @@ export interface ParsedUrl {
 export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
   const createError = (problem: string) =>
     layer.createError(`The URL ${stripUserinfo(text)} in ${layer.source('url')} ${problem}.`)
+  if (/^\s*amqps?:\/\//i.test(text)) throw amqpUriError(text.trim(), layer)
   if (!/^https?:\/\//i.test(text.trim())) {
     const isHost = /^[\w.-]+(:\d+)?$/.test(text.trim())
     throw createError(`must begin with http:// or https://${isHost ? `, such as http://${text.trim()}` : ''}`)
@@ -40,6 +43,27 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
     .replace(/\/+$/, '')
   return {url, ...userinfo}
 }
+
+/** Hosted brokers hand out an AMQP URI, and serve the management API on port 443 of the same host. */
+function amqpUriError(uri: string, layer: SettingsLayer): Error {
+  const [, userinfo = '', address = ''] = /^[^/]*\/\/(?:(.*)@)?(.*)$/s.exec(uri) ?? []
+  // Without an @, a password could be taken for the port or the virtual host.
+  const [, host = 'HOST', vhost = ''] = /^(\[.*?\]|[\w.-]+)(?::\d+)?(?:\/([^?#]*))?(?:[?#]|$)/.exec(address) ?? []
+  const [username = ''] = userinfo.split(':')
+  const isTls = /^amqps/i.test(uri)
+  const settings = {url: isTls ? `https://${host}` : `http://${host}:15672`, username, vhost}
+  const args = Object.entries(settings).flatMap(([key, value]) => (value ? `${key}=${unescapeUri(value)}` : []))
+  const note = isTls ? ' (on a self-managed broker, add the port 15671)' : ''
+  return layer.createError(
+    `${layer.source('url')} is an AMQP URI, but rmqctl uses the management API. Save its URL${note} with: rmqctl config add NAME ${shellJoin(args)} --prompt password`,
+  )
+}
+
+/** Returns the host name or IP address of a URL, without the brackets of IPv6. */
+export const getHost = ({hostname}: URL): string => hostname.replace(/^\[|\]$/g, '')
+
+/** Returns the port of an HTTP or HTTPS URL, or else the default port of its scheme. */
+export const getPort = ({port, protocol}: URL): number => Number(port || (protocol === 'https:' ? 443 : 80))
 
 /** Removes the username and password from a URL, and returns them percent-decoded. */
 export function takeUserinfo(url: URL, createError: (problem: string) => Error): Omit<ParsedUrl, 'url'> {

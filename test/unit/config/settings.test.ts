@@ -238,7 +238,7 @@ describe('a configuration file', () => {
 describe('an invalid value', () => {
   const cases: Array<[ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
     [{url: ['mq']}, {}, 'usage', /in --url/],
-    [{}, {RMQCTL_URL: 'amqp://alice:s3cret@mq'}, 'config', /amqp:\/\/mq in RMQCTL_URL/],
+    [{}, {RMQCTL_URL: 'amqp://alice:s3cret@mq'}, 'config', /RMQCTL_URL is an AMQP URI/],
     [{}, {RMQCTL_TIMEOUT: '1.5'}, 'config', /RMQCTL_TIMEOUT must be an integer/],
     [{}, {RMQCTL_TIMEOUT: '-1'}, 'config', /RMQCTL_TIMEOUT/],
     [{}, {RMQCTL_INSECURE: 'yes'}, 'config', /RMQCTL_INSECURE must be 1 or true/],

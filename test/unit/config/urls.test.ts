@@ -29,12 +29,23 @@ describe('a URL', () => {
     })
   }
 
+  it.each([
+    ['amqps://alice:s3cret@mq.example/orders', 'url=https://mq.example username=alice vhost=orders'],
+    ['amqps://a%40b:s3/c@ret@mq.example:5671/%2F?heartbeat=5', 'url=https://mq.example username=a@b vhost=/'],
+    ['amqps://alice:s3cret@mq.example/a%20%24b', "url=https://mq.example username=alice 'vhost=a $b'"],
+    ['amqp://mq:5672', 'url=http://mq:15672'],
+    ['amqp://alice:s3cret', 'url=http://HOST:15672'],
+  ])('refuses %s with the command that saves a profile instead', (text, settings) => {
+    expect(() => read(text)).toThrow(`: rmqctl config add NAME ${settings} --prompt password`)
+    expect(() => read(text)).not.toThrow(/s3|ret/)
+  })
+
   const bad: Array<[string, RegExp]> = [
     ['', /must begin with http/],
     ['http://a:15672,http://alice:s3cret@b:15672', /must be a single URL: repeat/],
     ['mq:15672', /URL mq:15672 in --url must begin/],
     ['alice:s3cret@mq:15672', /URL mq:15672 in --url must begin/],
-    ['amqp://alice:s3cret@mq', /URL amqp:\/\/mq in --url must begin/],
+    ['ftp://alice:s3cret@mq', /URL ftp:\/\/mq in --url must begin/],
     ['http://', /malformed/],
     ['http://alice:s3cret@mq:port', /URL http:\/\/mq:port in --url is malformed/],
     ['http://alice:s3cret/x@mq', /URL http:\/\/mq in --url is malformed/],

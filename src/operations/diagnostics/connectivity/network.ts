@@ -1,5 +1,6 @@
 import {lookup} from 'node:dns/promises'
 import {connect, isIP} from 'node:net'
+import {getHost, getPort} from '../../../config/urls.js'
 
 import {type CheckResult, failedResult, okResult, warningResult} from './check_results.js'
 
@@ -10,9 +11,7 @@ export interface SocketAddress {
 }
 
 /** Returns the host and port of an HTTP or HTTPS URL, with the default port of the scheme if it has none. */
-export function toSocketAddress({hostname, port, protocol}: URL): SocketAddress {
-  return {host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'https:' ? 443 : 80))}
-}
+export const toSocketAddress = (url: URL): SocketAddress => ({host: getHost(url), port: getPort(url)})
 
 /** Resolves a host, and returns the check result with the addresses. There are no addresses if the check fails. */
 export async function checkDns(host: string): Promise<{result: CheckResult; addresses: string[]}> {
