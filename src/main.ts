@@ -98,6 +98,8 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
     return exitCodes.success
   } catch (error) {
     return await reportError(context, error, invocation ?? {tool, rawArgv, tokens})
+  } finally {
+    await shutdown.cleanUp()
   }
 }
 

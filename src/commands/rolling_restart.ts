@@ -42,7 +42,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     exec: Flags.string({
       required: true,
       helpValue: '<command>',
-      summary: 'Command that restarts one node, with {node} or {host}; it is run without a shell',
+      summary: 'Command that restarts one node, with {node}, {host} or {short_host}; it is run without a shell',
     }),
     'upgrade-to': Flags.string({
       helpValue: '<version>',

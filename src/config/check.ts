@@ -4,15 +4,17 @@ import {type Explanation, formatExplanation, ToolError} from '../lib/errors.js'
 import {findTrustProblem} from '../lib/file_owners.js'
 import {capitalize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
-import {CredentialResolver, type UrlSource, validateToken} from './credentials.js'
+import {CredentialResolver, validateToken} from './credentials.js'
 import {orderEndpoints} from './endpoint_order.js'
 import {checkExecutable} from './executables.js'
+import {parseHeaders} from './headers.js'
 import {
   commandKeys,
   createProfileLayer,
   findSetting,
   type SettingKey,
   type SettingsLayer,
+  type SourcedValue,
   secretKeys,
 } from './layers.js'
 import {qualifyNodeName} from './node_name.js'
@@ -20,8 +22,10 @@ import {currentProfileKey, type Profiles} from './profiles.js'
 import {findProxy} from './proxies.js'
 import {resolveProgram, type SecretCommandKey, splitCommand} from './secret_commands.js'
 import {findTlsFiles} from './sources.js'
+import {findKubernetesTarget, findUrls, hasAddress, isAddressKey, restrictToTarget, type UrlSource} from './target.js'
 import {loadTls} from './tls.js'
 import {isTable, type TomlTable} from './toml.js'
+import {parseDestination} from './tunnels/ssh.js'
 import {parseUrl} from './urls.js'
 import {parseTemplate} from './via_template.js'
 
@@ -87,8 +91,11 @@ export async function checkProfile(
   const layer = createProfileLayer(table, profile, file)
   const combinationProblem = await findProblem(() => checkCombination(layer, context))
   if (combinationProblem !== '') findings.push({profile, status: 'failed', message: combinationProblem})
-  else if (layer.values.url === undefined && credentialKeys.some((key) => layer.values[key] !== undefined)) {
+  else if (!hasAddress(layer) && credentialKeys.some((key) => layer.values[key] !== undefined)) {
     const message = 'Without a url, its credentials are only for http://localhost:15672.'
+    findings.push({profile, status: 'warning', message})
+  } else if (layer.values.kubernetes !== undefined && layer.values.kube_context === undefined) {
+    const message = "Without a kube_context, it follows kubectl's current context."
     findings.push({profile, status: 'warning', message})
   }
   return findings
@@ -97,10 +104,13 @@ export async function checkProfile(
 /** Warns about the profiles that cannot use the API, because they do not inherit the URL of the default profile. */
 function checkInheritedUrl({tables}: Profiles): ConfigFinding[] {
   const defaults = tables.get('default')
-  if (!isTable(defaults) || defaults.url === undefined) return []
+  if (!isTable(defaults) || !Object.keys(defaults).some(isAddressKey)) return []
   const message = 'It sets via or node, so it does not inherit the url of the default profile: add a url to it.'
   return [...tables]
-    .filter(([, table]) => isTable(table) && !table.url && !table.via_always && (table.via || table.node))
+    .filter(
+      ([, table]) =>
+        isTable(table) && !Object.keys(table).some(isAddressKey) && !table.via_always && (table.via || table.node),
+    )
     .map(([profile]) => ({profile, status: 'warning', message}))
 }
 
@@ -110,11 +120,16 @@ const credentialKeys: readonly SettingKey[] = [
   'password_command',
   'token',
   'token_command',
+  'http_header',
   'cert',
 ]
 /** The keys whose checks give the same result on every machine. */
 const machineIndependentKeys: ReadonlySet<string> = new Set<SettingKey>([
   'url',
+  'kubernetes',
+  'ssh',
+  'http_header',
+  'tls_server_name',
   'endpoint_order',
   'username',
   'token',
@@ -130,6 +145,10 @@ const checkCredentials: SettingCheck = (layer, context) =>
 /** Each check throws a ToolError that describes the problem. Its result is ignored. */
 const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   url: (layer) => layer.values.url?.map((url) => parseUrl(url, layer)),
+  kubernetes: (layer) => findKubernetesTarget([layer]),
+  ssh: (layer) => parseDestination(findSetting([layer], 'ssh') as SourcedValue<string>),
+  http_header: (layer) => parseHeaders(findSetting([layer], 'http_header') as SourcedValue<string[]>),
+  tls_server_name: (layer, context) => loadTls(findTlsFiles([layer]), context),
   endpoint_order: (layer) => orderEndpoints([], findSetting([layer], 'endpoint_order'), {}),
   username: checkCredentials,
   token: ({values}) => validateToken(`${values.token}`),
@@ -161,10 +180,13 @@ const isUnencrypted = ({protocol, hostname}: URL) => protocol === 'http:' && !is
 const defaultUrlSource: UrlSource = {address: {url: new URL('http://localhost:15672')}}
 
 async function checkCombination(layer: SettingsLayer, context: Context): Promise<void> {
-  const [url] = layer.values.url ?? []
-  const urlSource = url === undefined ? {...defaultUrlSource, layer} : {address: parseUrl(url, layer), layer}
-  await new CredentialResolver(context).select([layer], urlSource)
-  await loadTls(findTlsFiles([layer]), context)
+  const layers = restrictToTarget([layer])
+  const [urlSource = defaultUrlSource] = findUrls(layers)
+  await new CredentialResolver(context).select(layers, urlSource)
+  await loadTls(findTlsFiles(layers), context)
+  if (layer.values.ssh !== undefined) checkExecutable(context.env, 'ssh', 'ssh', layer.source('ssh'))
+  if (layer.values.kubernetes !== undefined)
+    checkExecutable(context.env, 'kubectl', 'kubectl', layer.source('kubernetes'))
 }
 
 async function checkSecretCommand(layer: SettingsLayer, {env}: Context, key: SecretCommandKey): Promise<void> {

@@ -1,8 +1,9 @@
 import {ConfigError, UsageError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {type ConnectionFlags, findSetting, settingKeys, settingSpecs} from './layers.js'
+import {type ConnectionFlags, settingKeys, settingSpecs} from './layers.js'
 import {resolveSettings, type Settings} from './resolve.js'
 import {readLayers} from './sources.js'
+import {hasAddress, isAddressKey} from './target.js'
 
 /** The environment variables that specify neither an address nor credentials. */
 const clusterIndependentVariables = new Set([
@@ -51,7 +52,7 @@ export async function resolveCluster(name: string, flags: ConnectionFlags, conte
 
 /** The options that specify an address or credentials. */
 const clusterSpecificFlags = settingKeys
-  .filter((key) => key === 'url' || ['credentials', 'trust'].includes(settingSpecs[key].scope))
+  .filter((key) => isAddressKey(key) || ['credentials', 'trust'].includes(settingSpecs[key].scope))
   .map((key) => key.replaceAll('_', '-') as keyof ConnectionFlags)
 
 /** Like `resolveCluster`, for `--to`. @throws UsageError (64) for an option that would then apply to neither cluster */
@@ -64,7 +65,7 @@ export function resolveDestination(name: string, flags: ConnectionFlags, context
 
 /** @throws ConfigError (78) if a profile that stands for one of several clusters would inherit the URL of another */
 export async function assertOwnUrl(profile: string, config: string | undefined, context: Context): Promise<void> {
-  const url = findSetting(await readLayers({profile: [profile], config}, context), 'url')
-  if (url && url.layer.profile !== profile)
+  const layer = (await readLayers({profile: [profile], config}, context)).find(hasAddress)
+  if (layer && layer.profile !== profile)
     throw new ConfigError(`The profile ${JSON.stringify(profile)} does not name a cluster: add a url to it.`)
 }

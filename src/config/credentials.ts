@@ -1,26 +1,18 @@
 import {Login} from '../client/http/login.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {readTextFileSync} from '../output/input.js'
 import {promptForSecret} from '../output/prompt.js'
 import {findSetting, type SettingKey, type SettingsLayer} from './layers.js'
-import type {ExplicitValue} from './profiles.js'
-import type {ParsedUrl} from './urls.js'
-
-/** A URL and the layer that supplied it. */
-export interface UrlSource {
-  address: ParsedUrl
-  /** Absent for the default URL. */
-  layer?: SettingsLayer | undefined
-}
+import {type ExplicitValue, readSettingFile} from './profiles.js'
+import {findKubernetesTarget, type UrlSource} from './target.js'
 
 type Username = {value: string; source?: string}
 
 interface Secret {
-  isToken: boolean
+  /** A Kubernetes Secret also has a username. */
+  kind: 'password' | 'token' | 'kubernetes'
   source: string
-  isCommand?: true
-  getValue: () => Promise<string>
+  createLogin: (username: Username) => Login | Promise<Login>
 }
 
 /** The selected username and secret, with their sources. */
@@ -67,18 +59,15 @@ export class CredentialResolver {
 
   async #createLogin(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Login> {
     const {username, secret} = await this.select(layers, urlSource)
-    if (secret) {
-      const {isToken, isCommand, source, getValue} = secret
-      if (isToken) return new Login(async () => ({token: validateToken(await getValue()), source}), isCommand)
-      return new Login(async () => ({username: username.value, password: await getValue(), source}))
-    }
+    if (secret) return secret.createLogin(username)
     if (username.value === 'guest') return new Login(async () => ({username: 'guest', password: 'guest'}))
     return this.#preparePrompt(username.value, urlSource)
   }
 
   /**
    * Selects a matching username and secret. A layer's password is skipped if that layer sets a different username. A
-   * token is skipped if a layer with higher precedence sets a username.
+   * token is skipped if a layer with higher precedence sets a username. In Kubernetes, the default user of the cluster
+   * takes the place of `guest`.
    *
    * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or a command must not be run
    */
@@ -88,11 +77,12 @@ export class CredentialResolver {
     const hasHigherUsername = (index: number) => usernames.slice(0, index).some((name) => name !== undefined)
     for (const [index, layer] of layers.entries()) {
       if (usernames[index] !== undefined && usernames[index]?.value !== selectedUsername?.value) continue
-      const secret = await this.#findSecret(layer, urlSource)
-      if (secret && !(secret.isToken && hasHigherUsername(index))) {
-        return {username: secret.isToken ? defaultUsername : validateUsername(selectedUsername), secret}
-      }
+      const secret = await this.#findSecret(layers, layer, urlSource)
+      if (secret && secret.kind !== 'token') return {username: validateUsername(selectedUsername), secret}
+      if (secret && !hasHigherUsername(index)) return {username: defaultUsername, secret}
     }
+    const secret = selectedUsername ? undefined : this.#findKubernetesSecret(layers)
+    if (secret) return {username: defaultUsername, secret}
     return {username: validateUsername(selectedUsername)}
   }
 
@@ -106,35 +96,65 @@ export class CredentialResolver {
     })
   }
 
-  async #findSecret(layer: SettingsLayer, {address, ...urlSource}: UrlSource): Promise<Secret | undefined> {
+  async #findSecret(
+    layers: readonly SettingsLayer[],
+    layer: SettingsLayer,
+    {address, ...urlSource}: UrlSource,
+  ): Promise<Secret | undefined> {
     const isUrlLayer = layer === urlSource.layer
     const {password} = address
-    if (isUrlLayer && password !== undefined) {
-      return {isToken: false, source: layer.source('url'), getValue: async () => password}
-    }
-    const secretKeys: SettingKey[] = ['password', 'password_file', 'password_command', 'token', 'token_command']
+    if (isUrlLayer && password !== undefined) return toPassword(layer.source('url'), async () => password)
     const hasUrlUsername = isUrlLayer && address.username !== undefined
-    const presentKeys = secretKeys.filter(
-      (key) => layer.values[key] !== undefined && !(hasUrlUsername && key.startsWith('token')),
+    const presentKeys = [...passwordKeys, ...(hasUrlUsername ? [] : tokenKeys)].filter(
+      (key) => layer.values[key] !== undefined,
     )
     if (presentKeys.length > 1)
       throw layer.createError(`Only one of ${presentKeys.map(layer.source).join(' and ')} can be given.`)
     const [key] = presentKeys
     if (key === undefined) return undefined
-    const isToken = key.startsWith('token')
+    if (key === 'kube_secret') return this.#findKubernetesSecret(layers)
     const source = layer.source(key)
     if (key === 'password_command' || key === 'token_command') {
       if (this.#isUnattended) throw new ConfigError(`The command of ${source} is not run during shell completion.`)
       const {prepareSecretCommand} = await import('./secret_commands.js')
       const runCommand = await prepareSecretCommand(this.#context, layer, key, this.#commandTimeout)
-      return {isToken, source, isCommand: true, getValue: runCommand}
+      return key === 'token_command' ? toToken(source, runCommand, true) : toPassword(source, runCommand)
     }
     const file = findSetting([layer], 'password_file')
     const text = file ? readFirstLine(file) : `${layer.values[key]}`
-    if (isToken) validateToken(text)
-    return {isToken, source, getValue: async () => text}
+    if (key !== 'token') return toPassword(source, async () => text)
+    validateToken(text)
+    return toToken(source, async () => text, false)
+  }
+
+  #findKubernetesSecret(layers: readonly SettingsLayer[]): Secret | undefined {
+    const target = findKubernetesTarget(layers)
+    if (!target) return undefined
+    const source = `the Secret ${target.namespace}/${target.secret}`
+    const fetch = async (username: Username) => {
+      const {KubernetesCluster} = await import('./tunnels/kubernetes.js')
+      const cluster = await KubernetesCluster.resolve(this.#context, layers)
+      return cluster.readCredentials(username === defaultUsername ? undefined : username.value)
+    }
+    return {kind: 'kubernetes', source, createLogin: (username) => new Login(() => fetch(username))}
   }
 }
+
+/** The settings that supply a password or a token. A layer can have one of them. */
+const passwordKeys: readonly SettingKey[] = ['password', 'password_file', 'password_command', 'kube_secret']
+const tokenKeys: readonly SettingKey[] = ['token', 'token_command']
+
+const toPassword = (source: string, read: () => Promise<string>): Secret => ({
+  kind: 'password',
+  source,
+  createLogin: ({value: username}) => new Login(async () => ({username, password: await read(), source})),
+})
+
+const toToken = (source: string, read: () => Promise<string>, isRenewable: boolean): Secret => ({
+  kind: 'token',
+  source,
+  createLogin: () => new Login(async () => ({token: validateToken(await read()), source}), isRenewable),
+})
 
 const defaultUsername: Username = {value: 'guest'}
 
@@ -165,15 +185,6 @@ const missingPasswordError = (username: string, origin: string) =>
     summary: `There is no password for the user ${JSON.stringify(username)} at ${origin}`,
     detail: 'use --password-file, RMQCTL_PASSWORD or a profile.',
   })
-
-/** Reads the file that a setting names. @throws ConfigError (78) */
-export function readSettingFile({value, source}: ExplicitValue): string {
-  try {
-    return readTextFileSync(value)
-  } catch (error) {
-    throw new ConfigError(`The file ${value} of ${source} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
-  }
-}
 
 function readFirstLine(file: ExplicitValue): string {
   const [line] = readSettingFile(file).split(/\r?\n/, 1)

@@ -1,6 +1,6 @@
 import {redactSecrets} from '../lib/redact.js'
 import type {Context} from '../output/context.js'
-import {CredentialResolver, type UrlSource} from './credentials.js'
+import {CredentialResolver} from './credentials.js'
 import {
   type ConnectionFlags,
   findSetting,
@@ -12,7 +12,7 @@ import {
 import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import {findProxy} from './proxies.js'
 import * as sources from './sources.js'
-import {findUrls} from './target.js'
+import {findUrls, type UrlSource} from './target.js'
 
 /** The effective value of a setting, and where it comes from. */
 export interface EffectiveSetting {
@@ -45,11 +45,16 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
   const describeKey = (key: SettingKey, fallback?: ResolvedValue) =>
     describeSetting(key, findSetting(layers, key) ?? fallback)
   rows.push(
+    describeKey('kubernetes'),
+    ...(findSetting(layers, 'kubernetes') ? [describeKey('kube_context'), describeKey('kube_service')] : []),
+    describeKey('ssh'),
+    describeKey('http_header'),
     describeKey('endpoint_order', {value: 'given'}),
     describeSetting('cacert', tls.cacert),
     describeSetting('cert', tls.cert),
     describeSetting('key', tls.key),
     describeSetting('key_passphrase', tls.passphrase),
+    describeKey('tls_server_name'),
     describeKey('insecure', {value: false}),
     describeKey('timeout'),
     describeKey('retries', {value: 2}),
@@ -84,15 +89,18 @@ function describeSetting(setting: SettingKey, resolved: ResolvedValue | undefine
 async function describeUrl(urlSource: UrlSource, layers: readonly SettingsLayer[], context: Context) {
   const {url} = urlSource.address
   const value = `${url.origin}${url.pathname.replace(/\/$/, '')}`
-  const origin = urlSource.layer?.values.url ? urlSource.layer.source('url') : urlSource.layer?.source('node')
+  const origin = urlSource.key && urlSource.layer?.source(urlSource.key)
   const {username, secret} = await new CredentialResolver(context).select(layers, urlSource)
   const secretSource = secret?.source ?? (username.value === 'guest' ? builtIn : 'interactive prompt')
-  const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
+  const isTunnelled = findSetting(layers, 'ssh') ?? findSetting(layers, 'kubernetes')
+  const proxy = isTunnelled ? undefined : findProxy(url, findSetting(layers, 'proxy'), context.env)
+  const isToken = secret?.kind === 'token'
+  const hasUsername = !isToken && (secret?.kind !== 'kubernetes' || username.source !== undefined)
   return [
     describeSetting('url', {value, source: origin}),
-    secret?.isToken ? undefined : describeSetting('username', username),
-    describeSetting(secret?.isToken ? 'token' : 'password', {value: '', source: secretSource}),
-    proxy && {setting: 'proxy', value: proxy.url.origin, origin: proxy.source},
+    hasUsername ? describeSetting('username', username) : undefined,
+    describeSetting(isToken ? 'token' : 'password', {value: '', source: secretSource}),
+    proxy && {setting: 'proxy', value: `${proxy.url.protocol}//${proxy.url.host}`, origin: proxy.source},
   ]
 }
 

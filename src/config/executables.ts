@@ -40,6 +40,10 @@ export function spawnProgram(
   return spawn(path, args, options)
 }
 
+/** Returns the environment for another program. rmqctl's variables may hold credentials. */
+export const withoutOwnVariables = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
+  Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_')))
+
 function findExecutable(env: NodeJS.ProcessEnv, program: string): string | undefined {
   const searchPath = (readVariable(env, 'PATH') ?? '').split(delimiter)
   const directories =

@@ -17,6 +17,11 @@ export type SettingScope = 'general' | 'trust' | 'credentials' | 'node'
 /** The keys of a profile, with the kind of value that each takes and its scope. */
 export const settingSpecs = {
   url: {kind: 'texts', scope: 'node'},
+  kubernetes: {kind: 'text', scope: 'node'},
+  kube_context: {kind: 'text', scope: 'credentials'},
+  kube_service: {kind: 'text', scope: 'credentials'},
+  kube_secret: {kind: 'text', scope: 'credentials'},
+  ssh: {kind: 'text', scope: 'credentials'},
   endpoint_order: {kind: 'text', scope: 'general'},
   username: {kind: 'text', scope: 'credentials'},
   password: {kind: 'text', scope: 'credentials'},
@@ -24,10 +29,12 @@ export const settingSpecs = {
   password_command: {kind: 'words', scope: 'credentials'},
   token: {kind: 'text', scope: 'credentials'},
   token_command: {kind: 'words', scope: 'credentials'},
+  http_header: {kind: 'lines', scope: 'credentials'},
   cacert: {kind: 'text', scope: 'trust'},
   cert: {kind: 'text', scope: 'credentials'},
   key: {kind: 'text', scope: 'credentials'},
   key_passphrase: {kind: 'text', scope: 'credentials'},
+  tls_server_name: {kind: 'text', scope: 'credentials'},
   insecure: {kind: 'switch', scope: 'credentials'},
   proxy: {kind: 'text', scope: 'credentials'},
   timeout: {kind: 'seconds', scope: 'general'},
@@ -44,6 +51,7 @@ export const settingSpecs = {
 
 interface KindTypes {
   texts: readonly string[]
+  lines: readonly string[]
   text: string
   words: string | readonly string[]
   switch: boolean
@@ -81,8 +89,14 @@ export const settingKeys = Object.keys(settingSpecs) as SettingKey[]
 export const isSettingKey = (text: string): text is SettingKey => Object.hasOwn(settingSpecs, text)
 /** The keys whose values are secrets. */
 export const secretKeys: readonly string[] = settingKeys.filter(isSecretName)
-/** The keys whose values are commands to run. */
-export const commandKeys: ReadonlySet<string> = new Set<SettingKey>(['password_command', 'token_command', 'via'])
+/** The keys that make rmqctl run a program. */
+export const commandKeys: ReadonlySet<string> = new Set<SettingKey>([
+  'password_command',
+  'token_command',
+  'via',
+  'ssh',
+  'kubernetes',
+])
 /** The keys whose values are paths. In a profile, they are relative to the config file. */
 export const pathKeys: ReadonlySet<SettingKey> = new Set(['password_file', 'cacert', 'cert', 'key'])
 
@@ -147,8 +161,8 @@ export function createProfileLayer(table: TomlTable, name: string, file: string)
  */
 export function parseSettingArgs(key: SettingKey, args: readonly string[]): unknown {
   const [text = '', ...extraArgs] = args
-  if (extraArgs.length === 0) return settingSpecs[key].kind === 'texts' ? text : parseSettingText(key, key, text)
-  if (settingSpecs[key].kind === 'texts' || settingSpecs[key].kind === 'words') return args
+  if (['texts', 'lines', 'words'].includes(settingSpecs[key].kind)) return extraArgs.length === 0 ? text : args
+  if (extraArgs.length === 0) return parseSettingText(key, key, text)
   throw new ConfigError(`${key} can be specified only once.`)
 }
 
@@ -157,6 +171,8 @@ function parseSettingText(key: SettingKey, source: string, text: string): unknow
   switch (kind) {
     case 'texts':
       return splitUrls(text)
+    case 'lines':
+      return text.split(/\r?\n/).filter(Boolean)
     case 'switch':
       return parseBoolean(source, text)
     case 'seconds':
@@ -182,6 +198,7 @@ function validateTomlValue(key: SettingKey, source: string, value: unknown): unk
   const {kind} = settingSpecs[key]
   switch (kind) {
     case 'words':
+    case 'lines':
     case 'texts': {
       if (kind === 'words' && isString(value)) return value
       const list = isString(value) ? [value] : value

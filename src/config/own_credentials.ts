@@ -9,9 +9,9 @@ import {isTable} from './toml.js'
 
 /** The credentials that rmqctl itself uses, and the files that hold them. */
 export interface OwnCredentials {
-  /** Configuration, password and key files, also of other profiles. They need not exist. */
+  /** Configuration, password, and key files, also of other profiles. They need not exist. */
   files: string[]
-  /** Passwords, tokens and passphrases. */
+  /** Passwords, tokens, passphrases and the values of headers. */
   secrets: string[]
   usernames: string[]
 }
@@ -48,6 +48,7 @@ export async function listOwnCredentials(
     env.RMQCTL_TOKEN,
     env.RMQCTL_KEY_PASSPHRASE,
     ...tables.flatMap((table) => [table.password, table.token, table.key_passphrase]),
+    ...(settings?.targets ?? []).flatMap(({headers = {}}) => Object.values(headers)),
     ...logins.map((login) => ('token' in login ? login.token : login.password)),
   ]
   const usernames = [

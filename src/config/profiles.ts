@@ -81,6 +81,15 @@ export async function readProfiles(
   return new Profiles(file, await parseToml(text, file), context)
 }
 
+/** Reads the file that a setting names. @throws ConfigError (78) */
+export function readSettingFile({value, source}: ExplicitValue): string {
+  try {
+    return readTextFileSync(value)
+  } catch (error) {
+    throw new ConfigError(`The file ${value} of ${source} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
+  }
+}
+
 /** Returns the path of the config file, which need not exist. */
 export function locateConfig(explicitConfig: ExplicitValue | undefined, env: NodeJS.ProcessEnv): string {
   if (explicitConfig) return resolve(explicitConfig.value)

@@ -1,12 +1,16 @@
-import {type HttpProxy, isLoopback} from '../client/http/options.js'
+import {type ForwardProxy, isLoopback, type Target} from '../client/http/options.js'
 import {stripUserinfo} from '../lib/redact.js'
-import {configError, type SourcedValue} from './layers.js'
-import {takeUserinfo} from './urls.js'
+import {configError, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
+import {getHost, getPort, takeUserinfo} from './urls.js'
+
+/** Whether the URL of a proxy has a scheme of SOCKS5. */
+export const isSocksProxy = (url = ''): boolean => /^socks5h?:\/\//i.test(url)
 
 /**
  * Returns the proxy for a URL, or `undefined` for a direct connection. The `proxy` setting takes precedence over
  * `http_proxy`, HTTP_PROXY, `https_proxy` and HTTPS_PROXY. An empty value disables the proxy. Loopback addresses bypass
- * it, as do the entries of NO_PROXY: hosts, parent domains or `*`, each with an optional port.
+ * it, as do the entries of NO_PROXY: hosts, parent domains or `*`, each with an optional port. Nothing bypasses a SOCKS5
+ * proxy in the setting, since `localhost` then means the proxy's machine.
  *
  * @throws UsageError (64) or ConfigError (78) if the proxy URL is invalid. The message omits its userinfo.
  */
@@ -14,28 +18,40 @@ export function findProxy(
   url: URL,
   setting: SourcedValue<string> | undefined,
   env: NodeJS.ProcessEnv,
-): HttpProxy | undefined {
-  const host = url.hostname.replace(/^\[|\]$/g, '')
-  const port = url.port || (url.protocol === 'https:' ? '443' : '80')
+): ForwardProxy | undefined {
+  const host = getHost(url)
   const [source, text] = setting
     ? [setting.source, setting.value]
     : readVariable(`${url.protocol.slice(0, -1)}_proxy`, env)
-  if (!text || isLoopback(host) || matchesNoProxy(host, port, readVariable('no_proxy', env)[1] ?? '')) return undefined
+  const isExempt = isLoopback(host) || matchesNoProxy(host, `${getPort(url)}`, readVariable('no_proxy', env)[1] ?? '')
+  if (!text || (isExempt && !isSocksProxy(setting?.value))) return undefined
   const createError = setting?.layer.createError ?? configError
   return parseProxy(text, source, (problem) => createError(`The proxy ${stripUserinfo(text)} of ${source} ${problem}.`))
 }
 
+/** Returns how a forward proxy, if one applies to a URL, carries its requests. */
+export async function resolveProxy(
+  url: URL,
+  layers: readonly SettingsLayer[],
+  env: NodeJS.ProcessEnv,
+): Promise<Pick<Target, 'proxy' | 'tunnel'>> {
+  const proxy = findProxy(url, findSetting(layers, 'proxy'), env)
+  if (!proxy) return {}
+  return isSocksProxy(proxy.url.href)
+    ? {tunnel: (await import('./tunnels/socks.js')).createSocksTunnel(proxy)}
+    : {proxy}
+}
+
 /** The scheme defaults to http, as in other tools. */
-function parseProxy(text: string, source: string, createError: (problem: string) => Error): HttpProxy {
+function parseProxy(text: string, source: string, createError: (problem: string) => Error): ForwardProxy {
   const urlText = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : `http://${text}`
-  if (!/^https?:/i.test(urlText)) throw createError('must begin with http:// or https://')
+  if (!/^https?:/i.test(urlText) && !isSocksProxy(urlText))
+    throw createError('must begin with http://, https:// or socks5://')
   if (!URL.canParse(urlText)) throw createError('is malformed (a user or password may need percent-encoding)')
   const url = new URL(urlText)
-  if (url.pathname !== '/' || url.search || url.hash) throw createError('must not have a path')
+  if (url.pathname.length > 1 || url.search || url.hash) throw createError('must not have a path')
   const {username = '', password = ''} = takeUserinfo(url, createError)
-  const authorization =
-    username || password ? `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}` : undefined
-  return {url, ...(authorization && {authorization}), source}
+  return {url, ...((username || password) && {userinfo: {username, password}}), source}
 }
 
 function readVariable(lowercaseName: string, env: NodeJS.ProcessEnv): [string, string | undefined] {

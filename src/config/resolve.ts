@@ -1,21 +1,31 @@
 import type {ClientOptions} from '../client/http/failover.js'
-import type {HttpProxy, Target, TlsFiles, TlsOptions} from '../client/http/options.js'
+import type {ForwardProxy, Target, TlsFiles, TlsOptions, Tunnel} from '../client/http/options.js'
+import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {CredentialResolver, type UrlSource} from './credentials.js'
+import {CredentialResolver} from './credentials.js'
 import {orderEndpoints} from './endpoint_order.js'
 import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
-import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
-import {findProxy} from './proxies.js'
+import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
+import {resolveProxy} from './proxies.js'
 import {findTlsFiles, readLayers} from './sources.js'
-import {findUrls} from './target.js'
+import {
+  findKubernetesTarget,
+  findUrls,
+  hasAddress,
+  isAddressKey,
+  type KubernetesTarget,
+  type UrlSource,
+} from './target.js'
 
 /** The effective settings, merged from all layers. */
 export interface Settings extends ClientOptions {
   vhost: string
   /** Whether the virtual host was specified explicitly. */
   hasVhost?: true
-  /** Whether a URL was specified explicitly, rather than derived from a node name or defaulted. */
+  /** Whether a URL or a tunnel was specified explicitly. Otherwise the URL is derived from a node name or defaulted. */
   hasUrl: boolean
+  /** The cluster of --kubernetes, whose nodes are reached with `kubectl exec`. */
+  kubernetes?: KubernetesTarget
   /** The profile that supplied the URLs. */
   profile?: string
   /** The target node. Defaults to the serving node. */
@@ -50,15 +60,16 @@ export async function resolveSettings(
 ): Promise<Settings> {
   const {env} = context
   const layers = await readLayers(flags, context)
-  const url = findSetting(layers, 'url')
-  const hasUrl = url !== undefined
-  const {profile} = url?.layer ?? {}
+  const {profile} = layers.find(hasAddress) ?? {}
   if (!isUnattended) warnIfProfileUrlOverridden(layers, context)
-  const node = resolveNode(findSetting(layers, 'node'), hasUrl)
   const urlSources = findUrls(layers)
+  const kubernetes = findKubernetesTarget(layers)
+  const address = {hasUrl: urlSources.some(({key = 'node'}) => key !== 'node'), ...(kubernetes && {kubernetes})}
+  const node = resolveNode(findSetting(layers, 'node'), address)
   const timeout = findSetting(layers, 'timeout')?.value
   const resolver = new CredentialResolver(context, timeout, isUnattended)
-  const targets = await resolveTargets(layers, urlSources, resolver, context)
+  const tunnel = await createPortForward(layers, urlSources, context, isUnattended)
+  const targets = await resolveTargets(layers, urlSources, {resolver, tunnel}, context)
   return {
     targets: await orderEndpoints(targets, findSetting(layers, 'endpoint_order'), env),
     ...(timeout !== undefined && {timeout}),
@@ -66,7 +77,7 @@ export async function resolveSettings(
     ...(findSetting(layers, 'wait_for_statistics')?.value && {waitsForStatistics: true}),
     vhost: findSetting(layers, 'vhost')?.value ?? '/',
     ...(findSetting(layers, 'vhost') && {hasVhost: true}),
-    hasUrl,
+    ...address,
     ...(profile !== undefined && {profile}),
     ...(node && {node}),
     ...(findSetting(layers, 'via_always')?.value && {isViaAlways: true}),
@@ -77,9 +88,11 @@ export async function resolveSettings(
 
 /** If both RMQCTL_URL and RMQCTL_PROFILE supply a URL, tells the user which takes precedence. */
 function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}: Context): void {
-  const [first, second] = layers.filter(({values, ignoredKeys}) => values.url || ignoredKeys?.includes('url'))
-  if (first?.kind === 'environment' && first.values.url && second && env.RMQCTL_PROFILE && io.stderr.isInteractive)
-    io.warn('Warning: RMQCTL_URL takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.')
+  const layer = layers.find(hasAddress)
+  const isOverridden = layers.at(-1)?.ignoredKeys?.some(isAddressKey)
+  if (layer?.kind !== 'environment' || !isOverridden || !env.RMQCTL_PROFILE || !io.stderr.isInteractive) return
+  const variable = layer.source(layer.values.kubernetes === undefined ? 'url' : 'kubernetes')
+  io.warn(`Warning: ${variable} takes precedence over the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.`)
 }
 
 /**
@@ -89,17 +102,37 @@ function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}:
  */
 export function resolveNode(
   setting: Pick<SourcedValue<string>, 'value' | 'source'> | undefined,
-  hasUrl: boolean,
+  {hasUrl, kubernetes}: Pick<Settings, 'hasUrl' | 'kubernetes'>,
 ): TargetNode | undefined {
   if (!setting) return undefined
-  const name = hasUrl ? resolveNodeNameWithUrl(setting.value) : qualifyNodeName(setting.value)
+  const name = hasUrl
+    ? resolveNodeNameWithUrl(qualifyPodName(setting.value, kubernetes))
+    : qualifyNodeName(setting.value)
   return name === undefined ? undefined : {name, source: setting.source}
+}
+
+/** Returns the tunnel of --ssh or --kubernetes, which all URLs share. Its code is loaded only if one of them is set. */
+async function createPortForward(
+  layers: readonly SettingsLayer[],
+  urlSources: readonly UrlSource[],
+  context: Context,
+  isUnattended: boolean,
+): Promise<Tunnel | undefined> {
+  const ssh = findSetting(layers, 'ssh')
+  const setting = ssh ?? findSetting(layers, 'kubernetes')
+  if (!setting) return undefined
+  if (isUnattended) throw new ConfigError(`The tunnel of ${setting.source} is not opened during shell completion.`)
+  const urls = urlSources.map(({address}) => address.url)
+  const timeout = findSetting(layers, 'timeout')?.value
+  if (ssh) return (await import('./tunnels/ssh.js')).createSshTunnel(context, ssh, urls, timeout)
+  const {KubernetesCluster} = await import('./tunnels/kubernetes.js')
+  return (await KubernetesCluster.resolve(context, layers)).createTunnel(urls[0] as URL)
 }
 
 async function resolveTargets(
   layers: readonly SettingsLayer[],
   urlSources: readonly UrlSource[],
-  resolver: CredentialResolver,
+  {resolver, tunnel}: {resolver: CredentialResolver; tunnel: Tunnel | undefined},
   context: Context,
 ): Promise<Target[]> {
   const isTls = ({address}: UrlSource) => address.url.protocol === 'https:'
@@ -107,18 +140,23 @@ async function resolveTargets(
   const files = findTlsFiles(layers)
   const loadTls = async (tlsFiles: TlsFiles) => (await import('./tls.js')).loadTls(tlsFiles, context)
   const tls = urlSources.some(isTls) ? await loadTls(files) : defaultTls
-  const loadProxyTls = (proxy?: HttpProxy) =>
+  if (files.serverName && !urlSources.some(isTls))
+    throw new ConfigError(`${files.serverName.source} requires an https:// URL.`)
+  const headerLines = findSetting(layers, 'http_header')
+  const headers = headerLines && (await import('./headers.js')).parseHeaders(headerLines)
+  const loadProxyTls = (proxy?: ForwardProxy) =>
     proxy?.url.protocol === 'https:' ? loadTls({cacert: files.cacert, insecure: false}) : defaultTls
   const targets: Target[] = []
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
-    const proxy = findProxy(url, findSetting(layers, 'proxy'), context.env)
+    const route: Pick<Target, 'proxy' | 'tunnel'> = tunnel ? {tunnel} : await resolveProxy(url, layers, context.env)
     const login = await resolver.resolve(layers, urlSource)
     targets.push({
       url,
       login,
-      tls: isTls(urlSource) ? tls : await loadProxyTls(proxy),
-      ...(proxy && {proxy}),
+      tls: isTls(urlSource) ? tls : await loadProxyTls(route.proxy),
+      ...route,
+      ...(headers && {headers}),
       ...(findSetting(layers, 'keep_creator_permissions')?.value && {keepsCreatorPermissions: true}),
       ...(findSetting(layers, 'allow_lockout')?.value && {allowsLockout: true}),
     })

@@ -47,6 +47,7 @@ export function findTlsFiles(layers: readonly SettingsLayer[]): TlsFiles {
     cert,
     key: findSetting(keyLayers, 'key'),
     passphrase: findSetting(layers, 'key_passphrase'),
+    serverName: findSetting(layers, 'tls_server_name'),
     insecure: findSetting(layers, 'insecure')?.value ?? false,
   }
 }

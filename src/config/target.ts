@@ -1,25 +1,54 @@
+import {isLoopback} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
-import type {UrlSource} from './credentials.js'
-import {findSetting, type SettingScope, type SettingsLayer, settingKeys, settingSpecs} from './layers.js'
+import {
+  findSetting,
+  type SettingKey,
+  type SettingScope,
+  type SettingsLayer,
+  type SourcedValue,
+  settingKeys,
+  settingSpecs,
+} from './layers.js'
 import {qualifyNodeName} from './node_name.js'
-import {parseUrl} from './urls.js'
+import {isSocksProxy} from './proxies.js'
+import {type ParsedUrl, parseUrl} from './urls.js'
 
-const namesCluster = ({kind, values: {url, via, node}}: SettingsLayer): boolean =>
-  url !== undefined || (kind === 'profile' && (via ?? node) !== undefined)
+/** A URL, and the layer and the setting that it comes from. The default URL has neither. */
+export interface UrlSource {
+  address: ParsedUrl
+  layer?: SettingsLayer | undefined
+  key?: 'url' | 'kubernetes' | 'ssh' | 'node'
+}
 
-/** Removes the settings that belong to another cluster than the target. @param layers in order of precedence */
+const defaultUrl = 'http://localhost:15672'
+
+/** Whether a setting of a profile says where the broker is. */
+export const isAddressKey = (key: string): boolean => key === 'url' || key === 'kubernetes' || key === 'ssh'
+
+/** Whether a layer says where the broker is. A profile with `ssh` but no URL means the default URL on that host. */
+export const hasAddress = ({kind, values: {url, kubernetes, ssh}}: SettingsLayer): boolean =>
+  (url ?? kubernetes) !== undefined || (kind === 'profile' && ssh !== undefined)
+
+const namesCluster = (layer: SettingsLayer): boolean =>
+  hasAddress(layer) || (layer.kind === 'profile' && (layer.values.via ?? layer.values.node) !== undefined)
+
+/**
+ * Removes the settings that belong to another cluster than the target.
+ *
+ * @param layers in order of precedence
+ * @throws UsageError (64) or ConfigError (78) if the remaining ones do not describe one way to one broker
+ */
 export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLayer[] {
-  const targetLayer = layers.find(namesCluster)
-  const urlLayer = targetLayer?.values.url === undefined ? undefined : targetLayer
-  const isDefaultUrl = !urlLayer && !findNodeFlag(layers)
+  const addressLayer = findAddressLayer(layers)
+  const isDefaultUrl = !addressLayer && !findNodeFlag(layers)
   const applies = (layer: SettingsLayer, scope: SettingScope): boolean => {
-    if (scope === 'general') return true
-    if (layer.values.url !== undefined) return layer === urlLayer
+    if (scope === 'general' || layer === addressLayer) return true
+    if (hasAddress(layer)) return false
     if (scope === 'trust') return true
     if (scope === 'credentials') return layer.kind !== 'profile' || isDefaultUrl
-    return !urlLayer || layers.indexOf(layer) < layers.indexOf(urlLayer)
+    return !addressLayer || layers.indexOf(layer) < layers.indexOf(addressLayer)
   }
-  return layers.map((layer) => {
+  const restricted = layers.map((layer) => {
     const values = {...layer.values}
     const ignoredKeys = settingKeys.filter(
       (key) => values[key] !== undefined && !applies(layer, settingSpecs[key].scope),
@@ -27,30 +56,131 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
     for (const key of ignoredKeys) delete values[key]
     return {...layer, values, ignoredKeys}
   })
+  assertOneRoute(restricted)
+  assertProfileKeepsBroker(restricted)
+  return restricted
+}
+
+/** Without an address, `ssh` turns the default URL into that of its host, to which no profile applies. */
+function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | undefined {
+  const targetLayer = layers.find(namesCluster)
+  if (targetLayer && hasAddress(targetLayer)) return targetLayer
+  return findNodeFlag(layers) ? undefined : layers.find((layer) => !hasAddress(layer) && layer.values.ssh !== undefined)
+}
+
+/** Rejects the settings that would have no effect. Variables may be meant for other profiles. */
+function assertOneRoute(layers: readonly SettingsLayer[]): void {
+  const [kubernetes, ssh, proxy] = (['kubernetes', 'ssh', 'proxy'] as const).map((key) => findSetting(layers, key))
+  const [first, second] = [kubernetes, ssh, proxy?.value ? proxy : undefined].filter((each) => each !== undefined)
+  if (first && second) throw second.layer.createError(`Only one of ${first.source} and ${second.source} can be given.`)
+  if (kubernetes) return
+  const explicitLayers = layers.filter(({kind}) => kind !== 'environment')
+  for (const key of ['kube_context', 'kube_service', 'kube_secret'] as const) {
+    const setting = findSetting(explicitLayers, key)
+    if (setting) throw setting.layer.createError(`${setting.source} applies only to a cluster of --kubernetes.`)
+  }
 }
 
 /**
- * Returns the URLs of the first layer that has any, or else a URL derived from the host of --node, or else the default
- * URL.
+ * A loopback URL and a Kubernetes Service are relative to the far end of the tunnel. Through another tunnel, the
+ * credentials and commands of their profile would reach another broker.
+ */
+function assertProfileKeepsBroker(layers: readonly SettingsLayer[]): void {
+  const profile = layers.find(hasAddress)
+  if (profile?.kind !== 'profile') return
+  const {kubernetes, kube_context: pinnedContext, proxy, url = [defaultUrl]} = profile.values
+  const keys: SettingKey[] = kubernetes === undefined ? ['ssh'] : ['kube_service']
+  if (pinnedContext !== undefined) keys.push('kube_context')
+  if (isSocksProxy(proxy) || isSocksProxy(findSetting(layers, 'proxy')?.value)) keys.push('proxy')
+  for (const key of keys) {
+    const setting = findSetting(layers, key)
+    if (!setting || setting.value === profile.values[key]) continue
+    if (kubernetes !== undefined || url.some((text) => isLoopback(parseUrl(text, profile).url.hostname)))
+      throw setting.layer.createError(
+        `${setting.source} would lead the profile ${JSON.stringify(profile.profile)} to another broker: add ${kubernetes === undefined ? '--url' : '--kubernetes'}, or change the profile.`,
+      )
+  }
+}
+
+/**
+ * Returns the URLs of the first layer that has any, or else that of a Kubernetes Service, or else a URL derived from the
+ * host of --node, or else the default URL.
  *
  * @throws ConfigError (78) if it is unclear whether a profile means the default URL or one with lower precedence
  */
 export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
   const urls = findSetting(layers, 'url')
-  if (urls) return urls.value.map((text) => ({address: parseUrl(text, urls.layer), layer: urls.layer}))
-  const ignoredUrl = layers.find(({ignoredKeys}) => ignoredKeys?.includes('url'))?.source('url')
-  if (ignoredUrl && !findSetting(layers, 'via_always')?.value)
-    throw new ConfigError(
-      `The profile ${JSON.stringify(layers.find(namesCluster)?.profile)} sets via or node, so it does not inherit ${ignoredUrl}: add a url to it.`,
-    )
+  const kubernetes = findKubernetesTarget(layers)
+  if (kubernetes && urls && urls.value.length > 1)
+    throw urls.layer.createError(`${kubernetes.source} takes one URL, because it forwards one port.`)
+  if (urls) return urls.value.map((text) => ({address: parseUrl(text, urls.layer), layer: urls.layer, key: 'url'}))
+  if (kubernetes) {
+    const {service, namespace, layer} = kubernetes
+    // The CA of an organisation in a source with lower precedence says nothing about this cluster.
+    const url = deriveUrl(`${service}.${namespace}.svc`, layers.slice(0, layers.indexOf(layer) + 1))
+    return [{address: {url}, layer, key: 'kubernetes'}]
+  }
+  if (!layers.some(hasAddress)) assertNoIgnoredAddress(layers)
+  const sshLayer = findAddressLayer(layers)
+  if (sshLayer) return [{address: {url: new URL(defaultUrl)}, layer: sshLayer, key: 'ssh'}]
   const node = findNodeFlag(layers)
-  if (!node) return [{address: {url: new URL('http://localhost:15672')}}]
-  const [, host] = qualifyNodeName(node.value).split('@')
-  const isTls = (['cacert', 'cert', 'key', 'insecure'] as const).some((key) => findSetting(layers, key)?.value)
-  return [{address: {url: new URL(isTls ? `https://${host}:15671` : `http://${host}:15672`)}, layer: node.layer}]
+  if (!node) return [{address: {url: new URL(defaultUrl)}}]
+  const [, host = ''] = qualifyNodeName(node.value).split('@')
+  return [{address: {url: deriveUrl(host, layers)}, layer: node.layer, key: 'node'}]
+}
+
+function assertNoIgnoredAddress(layers: readonly SettingsLayer[]): void {
+  const [ignored] = layers.flatMap(({ignoredKeys = [], source}) => ignoredKeys.filter(isAddressKey).map(source))
+  if (ignored && !findSetting(layers, 'via_always')?.value)
+    throw new ConfigError(
+      `The profile ${JSON.stringify(layers.find(namesCluster)?.profile)} sets via or node, so it does not inherit ${ignored}: add a url to it.`,
+    )
+}
+
+function deriveUrl(host: string, layers: readonly SettingsLayer[]): URL {
+  const tlsKeys = ['cacert', 'cert', 'key', 'insecure', 'tls_server_name'] as const
+  const isTls = tlsKeys.some((key) => findSetting(layers, key)?.value)
+  return new URL(isTls ? `https://${host}:15671` : `http://${host}:15672`)
 }
 
 function findNodeFlag(layers: readonly SettingsLayer[]) {
   const node = findSetting(layers, 'node')
   return node?.value && node.layer.kind === 'flags' ? node : undefined
+}
+
+/** The objects of a RabbitMQ cluster in Kubernetes. `value` is `NAMESPACE/NAME`. */
+export interface KubernetesTarget extends SourcedValue<string> {
+  namespace: string
+  name: string
+  service: string
+  secret: string
+  /** The key of the Secret that holds the password. */
+  passwordKey: string
+}
+
+/** An RFC 1123 subdomain, as Kubernetes requires. It cannot be taken for an option of kubectl. */
+const objectName = String.raw`[a-z\d](?:[a-z\d.-]*[a-z\d])?`
+
+/**
+ * Parses the Kubernetes settings. By default, the Service and the Secret have the names that the cluster operator gives them.
+ *
+ * @throws UsageError (64) or ConfigError (78) if a name is invalid
+ */
+export function findKubernetesTarget(layers: readonly SettingsLayer[]): KubernetesTarget | undefined {
+  const setting = findSetting(layers, 'kubernetes')
+  if (!setting) return undefined
+  const parse = (key: SettingKey, pattern: string, form: string) => {
+    const found = findSetting(layers, key)
+    const match = found && new RegExp(`^${pattern}$`).exec(`${found.value}`)
+    if (found && !match) throw found.layer.createError(`${found.source} must be ${form}.`)
+    return match?.slice(1) ?? []
+  }
+  const cluster = parse('kubernetes', `(${objectName})/(${objectName})`, 'NAMESPACE/NAME, such as default/mq')
+  const [namespace = '', name = ''] = cluster
+  const [service = name] = parse('kube_service', `(${objectName})`, 'the name of a Service')
+  const secretParts = parse('kube_secret', String.raw`(${objectName})(?::([\w.-]+))?`, 'NAME or NAME:KEY of a Secret')
+  const [secret = `${name}-default-user`, passwordKey = 'password'] = secretParts
+  // kubectl would take an empty name for the current context.
+  parse('kube_context', '.+', 'the name of a kubectl context')
+  return {...setting, namespace, name, service, secret, passwordKey}
 }

@@ -3,7 +3,7 @@ import type {TlsFile, TlsFiles, TlsOptions} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {promptForSecret} from '../output/prompt.js'
-import {readSettingFile} from './credentials.js'
+import {readSettingFile} from './profiles.js'
 import {readSystemCa, splitCertificates} from './system_ca.js'
 
 /**
@@ -13,8 +13,14 @@ import {readSystemCa, splitCertificates} from './system_ca.js'
  * @throws ConfigError (78) if a file is unreadable or invalid, or the key does not match the certificate
  */
 export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOptions> {
-  const {cacert, cert, key = cert, passphrase, insecure} = files
+  const {cacert, cert, key = cert, passphrase, serverName, insecure} = files
   const tls: TlsOptions = {rejectUnauthorized: !insecure}
+  if (serverName) {
+    // SNI does not allow an IP address (RFC 6066, section 3).
+    if (!/^(?![\d.]+$)\w[\w.-]*$/.test(serverName.value))
+      throw new ConfigError(`${serverName.source} must be a host name, such as mq.example.`)
+    tls.servername = serverName.value
+  }
   if (cacert) {
     tls.ca = readSettingFile(cacert)
     parseCertificates(cacert, tls.ca)

@@ -2,8 +2,9 @@ import {ConfigError, UsageError} from '../lib/errors.js'
 import {assertTrusted} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
 import {type ConnectionFlags, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
-import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
+import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
 import {readLayers} from './sources.js'
+import {findKubernetesTarget, hasAddress} from './target.js'
 import {
   hasNodePlaceholder,
   type NodePlaceholders,
@@ -14,7 +15,7 @@ import {
 
 export interface ViaSettings {
   template: ViaTemplate
-  placeholders: NodePlaceholders
+  placeholders: Partial<NodePlaceholders>
   /** The flag, environment variable or profile key that supplied the template. */
   source: string
   allowsSecretsInArgv: boolean
@@ -25,33 +26,20 @@ export interface ViaSettings {
 /**
  * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if no `via` applies to the target.
  *
+ * @param kinds with `any`, a cluster in Kubernetes defaults to `kubectl exec`
  * @throws UsageError (64) or ConfigError (78) if the template or the node name is unusable
  */
-export async function resolveViaSettings(flags: ConnectionFlags, context: Context): Promise<ViaSettings | undefined> {
+export async function resolveViaSettings(
+  flags: ConnectionFlags,
+  context: Context,
+  kinds: 'explicit' | 'any' = 'any',
+): Promise<ViaSettings | undefined> {
   const layers = await readLayers(flags, context)
   const via = findSetting(layers, 'via')
-  const url = findSetting(layers, 'url')
-  if (!via) {
-    const ignored = layers.find(({ignoredKeys}) => ignoredKeys?.includes('via'))?.source('via')
-    const selector = url?.source ?? '--profile'
-    if (ignored) context.io.warnOnce(`Note: ${ignored} is ignored, because ${selector} selects the cluster.`)
-    return undefined
-  }
-  const template = parseTemplate(via)
-  if (via.layer.file !== undefined) await assertTrusted(via.layer.file, `${via.source} is not run`)
-  const node = findSetting(layers, 'node')
-  if (!node && hasNodePlaceholder(template))
-    throw new UsageError(`${via.source} requires a node name: specify it with --node.`, 'usage', 'Error')
-  // Combined with a URL, a name without a host does not refer to this machine.
-  if (node && hasNodePlaceholder(template) && url && !resolveNodeNameWithUrl(node.value)?.includes('@'))
-    throw createViaError(
-      node.layer,
-      `${via.source} needs the host of the node, which ${node.source} does not name: use --node name@host.`,
-    )
-  return {
-    template,
-    placeholders: node ? resolvePlaceholders(node) : {node: '', host: ''},
-    source: via.source,
+  const kubernetes = findKubernetesTarget(layers)
+  const nodeSetting = findSetting(layers, 'node')
+  const node = nodeSetting && {...nodeSetting, value: qualifyPodName(nodeSetting.value, kubernetes)}
+  const common = {
     allowsSecretsInArgv: findSetting(layers, 'via_secrets_in_argv')?.value ?? false,
     forwardedFlags: {
       node: node?.value,
@@ -59,6 +47,30 @@ export async function resolveViaSettings(flags: ConnectionFlags, context: Contex
       timeout: findSetting(layers, 'timeout')?.value,
     },
   }
+  if (via) return {...common, ...(await resolveTemplate(via, node, layers.some(hasAddress)))}
+  if (kubernetes && kinds === 'any') {
+    const cluster = await (await import('./tunnels/kubernetes.js')).KubernetesCluster.resolve(context, layers)
+    const template = await cluster.findExecCommand(node && resolveNodeNameWithUrl(node.value))
+    return {...common, template, placeholders: {}, source: kubernetes.source}
+  }
+  const ignored = layers.find(({ignoredKeys}) => ignoredKeys?.includes('via'))?.source('via')
+  const selector = (kubernetes ?? findSetting(layers, 'url') ?? findSetting(layers, 'ssh'))?.source ?? '--profile'
+  if (ignored) context.io.warnOnce(`Note: ${ignored} is ignored, because ${selector} selects the cluster.`)
+  return undefined
+}
+
+async function resolveTemplate(via: SourcedValue<string>, node: SourcedValue<string> | undefined, hasUrl: boolean) {
+  const template = parseTemplate(via)
+  if (via.layer.file !== undefined) await assertTrusted(via.layer.file, `${via.source} is not run`)
+  if (!node && hasNodePlaceholder(template))
+    throw new UsageError(`${via.source} requires a node name: specify it with --node.`, 'usage', 'Error')
+  // Combined with a URL, a name without a host does not refer to this machine.
+  if (node && hasNodePlaceholder(template) && hasUrl && !resolveNodeNameWithUrl(node.value)?.includes('@'))
+    throw createViaError(
+      node.layer,
+      `${via.source} needs the host of the node, which ${node.source} does not name: use --node name@host.`,
+    )
+  return {template, placeholders: node ? resolvePlaceholders(node) : {}, source: via.source}
 }
 
 const resolvePlaceholders = ({value, source, layer}: SourcedValue<string>): NodePlaceholders =>

@@ -5,14 +5,21 @@ import {posixJoin} from '../lib/shell_quote.js'
 import {shellSplit} from '../lib/shell_split.js'
 import type {SourcedValue} from './layers.js'
 
-/** The tokens of --via, which may contain the placeholders {node}, {host} and {command}. */
+/** The tokens of --via, which may contain the placeholders {node}, {host}, {short_host} and {command}. */
 export type ViaTemplate = readonly string[]
 
-/** The values of {node} and {host}. */
+/** The values of {node}, {host} and {short_host}. */
 export interface NodePlaceholders {
   node: string
   host: string
+  /** The first label of the host. In Kubernetes, it is the name of the pod. */
+  short_host: string
 }
+
+/** The names of the placeholders that depend on the node. */
+export const nodePlaceholderNames: readonly string[] = ['node', 'host', 'short_host'] satisfies Array<
+  keyof NodePlaceholders
+>
 
 const placeholderPattern = /\{(\w+)\}/g
 const findPlaceholders = (template: ViaTemplate) =>
@@ -26,7 +33,7 @@ const remoteShells = new Set(['ssh', 'autossh', 'slogin', 'rsh'])
  *   without {command}
  */
 export function parseTemplate({value, source, layer}: SourcedValue<string>): ViaTemplate {
-  const tokens = splitTemplate(value, ['node', 'host', 'command'], (problem) =>
+  const tokens = splitTemplate(value, [...nodePlaceholderNames, 'command'], (problem) =>
     layer.createError(`${source} ${problem}`),
   )
   const remoteShell = tokens.find((token) => remoteShells.has(toProgramName(token)))
@@ -61,7 +68,7 @@ export function splitTemplate(
 }
 
 /**
- * Returns the values of {node} and {host} for a full node name. It restricts them, so that the template's program cannot
+ * Returns the values of the placeholders for a full node name. It restricts them, so that the template's program cannot
  * interpret them as a flag or as several arguments.
  *
  * @param createError gets the part that is unusable
@@ -70,18 +77,22 @@ export function toPlaceholders(node: string, createError: (part: 'host' | 'name'
   const [name = '', host = ''] = node.split(/@(.*)/s)
   if (!/^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(host)) throw createError('host')
   if (!/^[A-Za-z0-9][\w.-]*$/.test(name)) throw createError('name')
-  return {node, host}
+  return {node, host, short_host: host.replace(/\..*/, '')}
 }
 
-/** Whether the template contains {node} or {host}. */
+/** Whether the template contains a placeholder that depends on the node. */
 export const hasNodePlaceholder = (template: ViaTemplate): boolean =>
-  findPlaceholders(template).some((name) => name === 'node' || name === 'host')
+  findPlaceholders(template).some((name) => nodePlaceholderNames.includes(name))
 
 /**
  * Substitutes the placeholders. {command} becomes a shell-quoted command line. Without it, the command's arguments are
  * appended.
  */
-export function fillTemplate(template: ViaTemplate, placeholders: NodePlaceholders, argv: readonly string[]): string[] {
+export function fillTemplate(
+  template: ViaTemplate,
+  placeholders: Partial<NodePlaceholders>,
+  argv: readonly string[],
+): string[] {
   const values = new Map(Object.entries({...placeholders, command: posixJoin(argv)}))
   const tokens = template.map((token) =>
     token.replace(placeholderPattern, (text, name: string) => values.get(name) ?? text),

@@ -11,9 +11,9 @@ type SecretReplacer = (name: string, secret: string) => string
 const defaultReplacer: SecretReplacer = () => '****'
 
 const secretNamePattern =
-  /pass(?:w(?:or)?d|phrase|code)|pass$|pwd$|secret|token|credential|cookie|(?:private|api|access)[-_]?key/i
+  /pass(?:w(?:or)?d|phrase|code)|pass$|pwd$|secret|token|credential|cookie|(?:private|api|access)[-_]?key|http[-_]?header/i
 /** Matches names such as `password-file`, whose value is not itself a secret. */
-const nonSecretSuffixPattern = /[-_](?:file|command|argv)$/i
+const nonSecretSuffixPattern = /[-_](?:file|command|argv)$|kube[-_]secret$/i
 const commonSecretNames = ['password', 'passphrase', 'secret', 'token']
 
 /**

@@ -21,6 +21,7 @@ const outputErrorReasons: Record<string, string> = {
  */
 export class Shutdown {
   readonly #hooks = new Set<ShutdownHook>()
+  readonly #cleanups = new Set<ShutdownHook>()
   readonly #controller = new AbortController()
   readonly signal = this.#controller.signal
   /** Prints why stdout cannot be written. The context sets it. */
@@ -46,6 +47,26 @@ export class Shutdown {
       this.#hooks.delete(hook)
       if (this.#hooks.size === 0) this.#stopListening()
     }
+  }
+
+  /**
+   * Registers a function that releases a resource when the command has ended. Unlike a hook, it does not run before the
+   * process terminates early, since hooks may still need the resource.
+   *
+   * @returns a function that removes it
+   */
+  addCleanup(cleanup: ShutdownHook): () => void {
+    const removeFromParent = this.#parent?.addCleanup(cleanup)
+    this.#cleanups.add(cleanup)
+    return () => {
+      removeFromParent?.()
+      this.#cleanups.delete(cleanup)
+    }
+  }
+
+  /** Runs the cleanups of this command and of the commands that it has run. */
+  async cleanUp(): Promise<void> {
+    await Promise.all([...this.#cleanups].map((cleanup) => cleanup()))
   }
 
   /**

@@ -43,8 +43,8 @@ describe('rolling_restart', () => {
   describe('the command line', () => {
     it.each([
       [[], '--exec is required'],
-      [['--exec', 'systemctl restart rabbitmq-server'], 'must contain {node} or {host}'],
-      [['--exec', 'ssh {host} {command}'], 'unknown placeholder {command}: use {node} or {host}'],
+      [['--exec', 'systemctl restart rabbitmq-server'], 'must contain {node}, {host} or {short_host}'],
+      [['--exec', 'ssh {host} {command}'], 'unknown placeholder {command}: use {node}, {host} or {short_host}'],
       [['--exec', 'stop {node} && start {node}'], 'is run without a shell'],
       [['--exec', 'x {node}', '-n', 'rabbit@mq1'], 'restarts all nodes'],
       [['--exec', 'x {node}', '-p', 'orders'], 'omit --vhost'],

@@ -102,7 +102,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     const {settings, isShared} = this.connection
     if (usesExtension(this.invocation)) return 'http'
     if (settings.isViaAlways) return 'via'
-    if (settings.hasVia && !isShared && !this.avoidsVia) this.via.fallbackFor = this.connection
+    if ((settings.hasVia || settings.kubernetes) && !isShared && !this.avoidsVia) this.via.fallbackFor = this.connection
     return 'http'
   }
 

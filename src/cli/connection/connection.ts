@@ -26,8 +26,7 @@ export class Connection {
   share(flags: Options): Connection {
     const {node: inheritedNode, ...settings} = this.settings
     const [vhost, nodeName, timeout] = ['vhost', 'node', 'timeout'].map((name) => lastValue(flags, name))
-    const node =
-      nodeName === undefined ? inheritedNode : resolveNode({value: nodeName, source: '--node'}, settings.hasUrl)
+    const node = nodeName === undefined ? inheritedNode : resolveNode({value: nodeName, source: '--node'}, settings)
     if (vhost !== undefined) settings.vhost = vhost
     if (timeout !== undefined) settings.timeout = Number(timeout)
     return new Connection({...settings, ...(node && {node})}, this.client)
@@ -41,10 +40,12 @@ export class Connection {
     return this.#sharedClient !== undefined
   }
 
-  /** Such as `prod (https://mq.example:15671)`. */
+  /** Such as `prod (https://mq.example:15671)` or `http://localhost:15672 through ssh mq1`. */
   get name(): string {
     const {profile} = this.settings
-    return profile === undefined ? this.client.url : `${profile} (${this.client.url})`
+    const {url, tunnel} = this.client
+    const address = tunnel ? `${url} through ${tunnel.label}` : url
+    return profile === undefined ? address : `${profile} (${address})`
   }
 
   /**

@@ -17,7 +17,8 @@ import {
 } from '../../config/layers.js'
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
+import {readCurrentContext} from '../../config/tunnels/kubernetes.js'
+import {ConfigError, ignoreError, ToolError, UsageError} from '../../lib/errors.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
 import type {Context} from '../../output/context.js'
 import type {Printer} from '../../output/printer.js'
@@ -38,7 +39,7 @@ export const settingArgs = {
 export const settingFlags = {
   prompt: Flags.string({
     helpValue: '<key>',
-    summary: 'Read password, token or key_passphrase from standard input, or prompt for it',
+    summary: 'Read a secret such as password or token from standard input, or prompt for it',
   }),
 }
 
@@ -83,7 +84,15 @@ export async function completeSettings(
     changes.set(prompt, secret)
   }
   const current = tables.get(profile)
-  const merged = Object.entries({...(isTable(current) && current), ...Object.fromEntries(changes)})
+  const saved = isTable(current) ? current : {}
+  if (changes.get('kubernetes') && !changes.has('kube_context') && !saved.kube_context) {
+    // The profile must not follow `kubectl config use-context` to another cluster. A check below reports a missing kubectl.
+    const name =
+      context.env.RMQCTL_KUBE_CONTEXT ||
+      (await readCurrentContext(context, 'kubernetes').catch(ignoreError(ConfigError)))
+    if (name) changes.set('kube_context', name)
+  }
+  const merged = Object.entries({...saved, ...Object.fromEntries(changes)})
   const table = Object.fromEntries(merged.filter(([, value]) => value !== undefined))
   const findings = await checkProfile(context, table, profile, file)
   const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
@@ -109,7 +118,7 @@ function parseProfileChanges(
   const valuesByKey = new Map<SettingKey, string[]>()
   for (const arg of args) {
     const [, key = '', text = ''] = /^([^=]*)=(.*)$/s.exec(arg) ?? []
-    if (/^https?:/.test(arg)) throw new UsageError(`write url=${arg}`)
+    if (/^(http|amqp)s?:/.test(arg)) throw new UsageError(`write url=${arg}`)
     if (!arg.includes('=')) throw new UsageError('write each setting as key=value, or as an option.')
     valuesByKey.set(parseSettingKey(key), [...(valuesByKey.get(parseSettingKey(key)) ?? []), text])
   }

@@ -154,11 +154,13 @@ async function describeConnection(context: Context, {options}: Invocation): Prom
     const settings = await listEffectiveSettings(flags, context)
     const [url, ...otherUrls] = settings.filter(({setting}) => setting === 'url').map(({value}) => value)
     const urlSuffix = otherUrls.length > 0 ? ` (and ${otherUrls.length} more)` : ''
-    const user = settings.find(({setting}) => setting === 'username')?.value
+    const find = (name: string) => settings.find(({setting}) => setting === name)
+    const user = find('username')?.value ?? `the user of ${find('password')?.origin}`
+    const ssh = find('ssh') ? ` through ssh ${find('ssh')?.value}` : ''
     const [source] = findUrls(await readLayers(flags, context))
     const profile = source?.layer?.profile
     const profileSuffix = profile === undefined ? '' : `, with the profile ${profile}`
-    return `Target: ${url}${urlSuffix}${user === undefined ? ' with a token' : ` as ${user}`}${profileSuffix}.`
+    return `Target: ${url}${urlSuffix}${ssh}${find('token') ? ' with a token' : ` as ${user}`}${profileSuffix}.`
   } catch (error) {
     if (error instanceof ToolError) return `Invalid connection settings: ${error.message}`
     throw error

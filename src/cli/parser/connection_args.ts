@@ -1,16 +1,22 @@
 import {stripUserinfo} from '../../lib/redact.js'
 import type {Options} from './tokenize.js'
 
-/** The connection flags, except for passwords and tokens. */
+/** The connection flags, except for passwords, tokens and headers. */
 const names = [
   'config',
   'profile',
   'url',
+  'kubernetes',
+  'kube-context',
+  'kube-service',
+  'kube-secret',
+  'ssh',
   'username',
   'password-file',
   'cacert',
   'cert',
   'key',
+  'tls-server-name',
   'insecure',
   'proxy',
 ] as const

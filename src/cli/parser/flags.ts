@@ -57,6 +57,17 @@ export const connectionFlags = {
     helpValue: '<url>',
     summary: 'URL of the management API, for example https://mq:15671; repeat it for other nodes of the same cluster',
   }),
+  kubernetes: Flags.string({
+    helpValue: '<namespace>/<name>',
+    summary: 'RabbitmqCluster to reach with kubectl, as its default user',
+  }),
+  'kube-context': Flags.string({helpValue: '<name>', summary: 'kubectl context, instead of the current one'}),
+  'kube-service': Flags.string({helpValue: '<name>', summary: 'Service with the management port (default: NAME)'}),
+  'kube-secret': Flags.string({
+    helpValue: '<name>[:<key>]',
+    summary: 'Secret with the credentials, and its key for the password (default: NAME-default-user:password)',
+  }),
+  ssh: Flags.string({helpValue: '[<user>@]<host>', summary: 'Bastion through which ssh tunnels to the URL'}),
   'endpoint-order': Flags.string({
     helpValue: '<order>',
     summary: 'Order in which to try several URLs: given, random or round-robin',
@@ -68,13 +79,21 @@ export const connectionFlags = {
   }),
   'password-file': Flags.string({helpValue: '<file>', summary: 'File whose first line is the password'}),
   token: Flags.string({helpValue: '<token>', summary: 'OAuth 2 bearer token, instead of a user and a password'}),
+  'http-header': repeatable({
+    helpValue: "'<name>: <value>'",
+    summary: 'Header for a gateway in front of the broker; can be repeated',
+  }),
   cacert: Flags.string({helpValue: '<file>', summary: "CA certificates to trust instead of the system's (PEM)"}),
   cert: Flags.string({helpValue: '<file>', summary: 'Client certificate (PEM)'}),
   key: Flags.string({helpValue: '<file>', summary: 'Private key of the client certificate (PEM)'}),
+  'tls-server-name': Flags.string({
+    helpValue: '<name>',
+    summary: "Host name to expect in the server's certificate and to send with SNI, instead of that of the URL",
+  }),
   insecure: Flags.boolean({allowNo: true, summary: "Do not verify the server's certificate"}),
   proxy: Flags.string({
     helpValue: '<url>',
-    summary: 'HTTP proxy, instead of the one in HTTP_PROXY or HTTPS_PROXY; an empty value means no proxy',
+    summary: 'HTTP or SOCKS5 proxy, instead of the one in HTTP_PROXY or HTTPS_PROXY; an empty value means no proxy',
   }),
   retries: Flags.integer({
     min: 0,

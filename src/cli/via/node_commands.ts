@@ -4,6 +4,7 @@ import {resolveViaSettings} from '../../config/via.js'
 import {
   fillTemplate,
   hasNodePlaceholder,
+  nodePlaceholderNames,
   splitTemplate,
   toPlaceholders,
   type ViaTemplate,
@@ -21,9 +22,11 @@ import {runStep} from './run.js'
  * @throws UsageError (64) if it uses shell syntax or an unknown placeholder, or does not name the node
  */
 export function parseExecFlag(text: string): ViaTemplate {
-  const template = splitTemplate(text, ['node', 'host'], (problem) => new UsageError(`--exec ${problem}`))
+  const template = splitTemplate(text, nodePlaceholderNames, (problem) => new UsageError(`--exec ${problem}`))
   if (!hasNodePlaceholder(template))
-    throw new UsageError('--exec must contain {node} or {host}, or it would restart the same node each time.')
+    throw new UsageError(
+      '--exec must contain {node}, {host} or {short_host}, or it would restart the same node each time.',
+    )
   return template
 }
 
@@ -55,7 +58,7 @@ export async function resolveNodeCommands(
     }
   }
   const restart = await toCommand(exec, '--exec')
-  const via = await resolveViaSettings({...flags, node}, context)
+  const via = await resolveViaSettings({...flags, node}, context, 'explicit')
   if (!via) return {restart}
   const toViaCommand = (name: string) => toCommand(via.template, via.source, ['rabbitmq-upgrade', name, '--node', node])
   return {restart, drain: await toViaCommand('drain'), revive: await toViaCommand('revive')}

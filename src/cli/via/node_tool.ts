@@ -24,6 +24,11 @@ export class NodeTool {
     this.#commandLine = commandLine
   }
 
+  /** Without --via, `kubectl exec` runs only what would otherwise fail, since many users may not use it. */
+  get #hasVia(): boolean {
+    return this.fallbackFor?.settings.hasVia === true
+  }
+
   /**
    * Builds the tool's command line.
    *
@@ -48,6 +53,7 @@ export class NodeTool {
    * @throws MissingFromApi, for `takeOverAfter`
    */
   async prefer(limitation: string): Promise<void> {
+    if (!this.#hasVia) return
     const reason = `the management API ${limitation}`
     if (await this.#planFallback(reason)) throw new MissingFromApi(reason)
   }
@@ -60,7 +66,7 @@ export class NodeTool {
 
   /** Sends one request before the command prints, reads or changes anything, after which it could not be handed over. */
   async assertApiResponds(): Promise<void> {
-    if (!this.fallbackFor) return
+    if (!this.fallbackFor || !this.#hasVia) return
     await overview.get(this.fallbackFor.client).catch((error) => {
       this.#outage = describeOutage(error)
       if (this.#outage !== undefined) throw error

@@ -2,7 +2,7 @@ import type {ChildProcess} from 'node:child_process'
 import {once} from 'node:events'
 import {constants} from 'node:os'
 import {isatty} from 'node:tty'
-import {spawnProgram} from '../../config/executables.js'
+import {spawnProgram, withoutOwnVariables} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
 import {AlreadyReported, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
@@ -96,10 +96,6 @@ export async function runStep(
     cancelTimer()
   }
 }
-
-/** rmqctl's variables may hold credentials. */
-const withoutOwnVariables = (env: NodeJS.ProcessEnv) =>
-  Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_')))
 
 function toSpawnError(error: unknown, program: string, source: string): unknown {
   const {code} = error as NodeJS.ErrnoException

@@ -14,7 +14,7 @@ import {type ClientOptions, Failover, type SharedClientOptions} from './failover
 import {avoidFixedRoutes} from './fixed_routes.js'
 import {type Guard, sendWithCurrentChecks} from './guards.js'
 import type {Login} from './login.js'
-import type {AccountSettings, ChangeRequest, ConnectionLimits} from './options.js'
+import type {AccountSettings, ChangeRequest, ConnectionLimits, Tunnel} from './options.js'
 import {describeSource, parseResponse} from './parse_response.js'
 import {
   type HttpResponse,
@@ -139,6 +139,11 @@ export class HttpClient {
   /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
     return this.#failover.current.url
+  }
+
+  /** The tunnel to the current endpoint, if any. */
+  get tunnel(): Tunnel | undefined {
+    return this.#failover.current.target.tunnel
   }
 
   /** The configured credentials of the current endpoint. */

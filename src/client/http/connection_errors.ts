@@ -1,5 +1,6 @@
 import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
-import type {ConnectionLimits, HttpProxy} from './options.js'
+import {toClause} from '../../lib/text.js'
+import type {ConnectionLimits, ForwardProxy, Tunnel} from './options.js'
 import {describeUnreadableStore} from './secure_context.js'
 
 /** The state of a request at the time its connection failed. */
@@ -8,7 +9,10 @@ export interface ConnectionErrorContext {
   url: URL
   /** The URL and any proxy, as shown in messages. */
   label: string
-  proxy?: HttpProxy
+  proxy?: ForwardProxy
+  tunnel?: Tunnel
+  /** What the tunnel has reported during the request. */
+  tunnelFailure?: string | undefined
   /** Such as `GET /api/queues`. */
   requestLine?: string
   /** Whether the endpoint has responded to an earlier request. */
@@ -71,10 +75,10 @@ const unavailableError = (cause: Error, summary: string, detail?: string) =>
 const configError = (cause: Error, summary: string, detail?: string) => new ConfigError({summary, detail}, {cause})
 const defaultPort = ({protocol}: URL) => (protocol === 'https:' ? 15671 : 15672)
 
-const describeProxy = ({url, source}: HttpProxy) => `proxy ${url.origin} of ${source}`
+const describeProxy = ({url, source}: ForwardProxy) => `proxy ${url.origin} of ${source}`
 
 /** Creates the error for a 407 response from a forward proxy. */
-export const proxyAuthError = (proxy: HttpProxy, options?: ErrorOptions): ConfigError =>
+export const proxyAuthError = (proxy: ForwardProxy, options?: ErrorOptions): ConfigError =>
   new ConfigError(
     {summary: `The ${describeProxy(proxy)} rejected the credentials (407)`, detail: 'include them in the proxy URL.'},
     options,
@@ -84,7 +88,7 @@ export const proxyAuthError = (proxy: HttpProxy, options?: ErrorOptions): Config
 function translateProxyError(
   cause: Error,
   code: string,
-  proxy: HttpProxy,
+  proxy: ForwardProxy,
   {url, limits}: ConnectionErrorContext,
 ): ToolError | undefined {
   const proxyLabel = describeProxy(proxy)
@@ -160,7 +164,7 @@ function translateTlsError(cause: SocketError, code: string, {url, label}: Conne
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     const names = cause.cert?.subjectaltname || `CN:${cause.cert?.subject?.CN ?? 'none'}`
     const summary = `${certificate} is not for ${cause.host ?? url.hostname} but for ${names}`
-    return configError(cause, summary, 'connect to one of those names.')
+    return configError(cause, summary, 'connect to one of those names, or specify it with --tls-server-name.')
   }
   const validityHint = 'renew it, or check the clock of this host.'
   if (code === 'CERT_HAS_EXPIRED') return configError(cause, `${certificate} has expired`, validityHint)
@@ -180,11 +184,14 @@ function translateTlsError(cause: SocketError, code: string, {url, label}: Conne
 }
 
 function connectionLostError(cause: Error, code: string, context: ConnectionErrorContext): ToolError {
-  const {url, label, hasRespondedBefore, hasHeaders} = context
+  const {url, label, hasRespondedBefore, hasHeaders, tunnel, tunnelFailure} = context
   // Only system error codes add information; undici's codes would repeat the message.
   const suffix = /^E[A-Z]/.test(code) ? ` (${code})` : ''
   if (hasHeaders) return unavailableError(cause, `${label} sent an incomplete response${suffix}`)
   const summary = `${label} closed the connection without a response${suffix}`
+  if (tunnelFailure) return unavailableError(cause, summary, `${toClause(tunnelFailure)}.`)
+  if (tunnel && hasRespondedBefore)
+    return unavailableError(cause, summary, 'the tunnel or the broker may have stopped.')
   const requirement = url.protocol === 'https:' ? 'a client certificate (--cert and --key)' : 'https://'
   const hint = `is this the management port (usually ${defaultPort(url)}), and does it need ${requirement}?`
   return unavailableError(cause, summary, hasRespondedBefore ? stoppedHint : hint)

@@ -23,6 +23,7 @@ import {RateLimitQueue} from './rate_limit.js'
 import {
   formatRequest,
   type HttpResponse,
+  isFailedLogin,
   isFromStoppingNode,
   isGatewayError,
   type RequestAttempt,
@@ -75,7 +76,7 @@ export class Endpoint {
   hasResponded = false
   /** The shortest time from sending a request to the start of its response. */
   latencyMs = Number.POSITIVE_INFINITY
-  /** The URL and any proxy, as shown in messages. */
+  /** The URL and any proxy or tunnel, as shown in messages. */
   readonly #label: string
   /** The paths of the probes that reached the broker unaltered. */
   readonly #unalteredPaths = new Set<string>()
@@ -84,14 +85,15 @@ export class Endpoint {
   #passphrase: string | undefined
 
   constructor(target: Target, limits: ConnectionLimits, hooks: ClientHooks, delays: RetryDelays) {
-    const {url, proxy} = target
+    const {url, proxy, tunnel} = target
     this.target = target
     this.#limits = limits
     this.#hooks = hooks
     this.#rateLimitQueue = new RateLimitQueue(delays)
     this.#prefix = url.pathname === '/' ? '' : url.pathname
     this.url = `${url.origin}${this.#prefix}`
-    this.#label = proxy ? `${this.url} (through the proxy ${proxy.url.origin})` : this.url
+    const route = tunnel?.label ?? (proxy && `the proxy ${proxy.url.origin}`)
+    this.#label = route ? `${this.url} (through ${route})` : this.url
   }
 
   get hasPrefix(): boolean {
@@ -99,22 +101,26 @@ export class Endpoint {
   }
 
   /**
-   * Resolves and caches the credentials and the passphrase of the private key. Call it before `send`, so that time
-   * spent at a prompt does not count toward the request's timeout.
+   * Resolves and caches the credentials and the passphrase of the private key, and opens the tunnel. Call it before
+   * `send`, so that time spent at a prompt does not count toward the request's timeout.
    *
    * @param credentials overrides the endpoint's credentials
-   * @throws ToolError if the credentials cannot be obtained
+   * @throws ToolError if the credentials cannot be obtained, or the tunnel cannot be opened
    */
   async resolveCredentials(credentials?: Credentials): Promise<Credentials> {
-    const {tls} = this.target
+    const {tls, login, tunnel} = this.target
     this.#passphrase ??= await tls.getPassphrase?.()
-    return credentials ?? this.target.login.getCredentials()
+    const resolved = credentials ?? (await login.getCredentials())
+    // A tunnel that drops later is reopened by the next connection, with retries.
+    if (!this.hasResponded) await tunnel?.open?.()
+    return resolved
   }
 
   /** Whether requests travel to another host without TLS. */
   get isUnencrypted(): boolean {
-    const {protocol, hostname: host} = this.target.url
-    return protocol === 'http:' && !isLoopback(host) && host !== hostname().toLowerCase()
+    const {url, tunnel} = this.target
+    if (url.protocol !== 'http:') return false
+    return tunnel ? !tunnel.protects(url) : !isLoopback(url.hostname) && url.hostname !== hostname().toLowerCase()
   }
 
   /**
@@ -124,18 +130,31 @@ export class Endpoint {
    * @param budget `undefined` for no deadline
    */
   async send(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
-    // Reverse proxies alter only encoded slashes and percent signs.
-    if (!/%2(F|52F)/i.test(request.path)) return this.#sendOnce(request, budget, credentials)
     const startMs = clock.now()
+    const getBudget = () => subtractElapsed(startMs, budget)
     if (request.method !== 'GET') {
       return (
-        (await this.probePath(request, budget, credentials)) ??
-        this.#sendOnce(request, subtractElapsed(startMs, budget), credentials)
+        (await this.#probeTunnel(budget, credentials)) ??
+        (await this.probePath(request, getBudget(), credentials)) ??
+        this.#sendOnce(request, getBudget(), credentials)
       )
     }
     const attempt = await this.#sendOnce(request, budget, credentials)
     if (!attempt.response || attempt.response.isDirect) return attempt
-    return (await this.probePath(request, subtractElapsed(startMs, budget), credentials)) ?? attempt
+    return (await this.probePath(request, getBudget(), credentials)) ?? attempt
+  }
+
+  /**
+   * A forwarded port accepts a connection even if the broker does not, so a first change would have an unknown outcome
+   * and could not fail over.
+   *
+   * @returns the attempt to report instead of sending the change, or `undefined` if the broker responds
+   */
+  async #probeTunnel(budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt | undefined> {
+    if (!this.target.tunnel?.open || this.hasResponded) return undefined
+    const attempt = await this.#sendOnce({method: 'GET', path: '/api/whoami'}, budget, credentials)
+    if (!attempt.response) return {...attempt, wasSent: false}
+    return isFailedLogin(attempt.response) ? attempt : undefined
   }
 
   /**
@@ -239,6 +258,7 @@ export class Endpoint {
         limits: this.#limits,
         requestLine: formatRequest(request),
         hasRespondedBefore,
+        tunnelFailure: this.target.tunnel?.findFailureSince?.(startMs),
         ...progress,
       }
       const overdue = !progress.hasHeaders && isOverdue() ? this.#toOverdueAttempt(request, sentAtMs) : undefined
@@ -281,16 +301,18 @@ export class Endpoint {
     progress: RequestCallbacks,
   ): Promise<HttpResponse> {
     this.#dispatcher ??= this.#connect()
+    const {url, tunnel} = this.target
     const request = {
-      origin: this.target.url.origin,
+      origin: url.origin,
       method,
       path: `${this.#prefix}${path}`,
       headers: {
+        ...this.target.headers,
         ...headers,
         authorization: authorizationHeader(credentials),
         accept: headers?.accept ?? '*/*',
         // On loopback, compression costs more time than it saves.
-        ...(method === 'GET' && !isLoopback(this.target.url.hostname) && {'accept-encoding': 'gzip'}),
+        ...(method === 'GET' && (tunnel || !isLoopback(url.hostname)) && {'accept-encoding': 'gzip'}),
         ...(body !== undefined && {'content-type': 'application/json'}),
       },
       body: body ?? null,
@@ -323,11 +345,11 @@ export class Endpoint {
   }
 
   async #connect(): Promise<Dispatcher> {
-    const {url, proxy, tls} = this.target
+    const {url, proxy, tunnel, tls} = this.target
     const {getPassphrase, ...options} = tls
     const passphrase = this.#passphrase !== undefined && {passphrase: this.#passphrase}
     const server = {url, tls: {...options, ...passphrase}, ...this.#limits}
-    return proxy ? (await import('./proxied.js')).connectThroughProxy(server, proxy) : createPool(server)
+    return proxy ? (await import('./proxied.js')).connectThroughProxy(server, proxy) : createPool(server, tunnel)
   }
 }
 

@@ -1,3 +1,4 @@
+import type {Socket} from 'node:net'
 import type {Login} from './login.js'
 
 /** Options for `tls.connect`. */
@@ -11,6 +12,8 @@ export interface TlsOptions {
   cert?: string
   key?: string
   passphrase?: string
+  /** The name for SNI and for hostname verification. Default: the host of the URL. */
+  servername?: string
   /** If set, disables hostname verification. The certificate chain is still verified. */
   checkServerIdentity?: () => undefined
   /** Prompts for the passphrase of an encrypted private key. */
@@ -30,17 +33,31 @@ export interface TlsFiles {
   /** Defaults to the certificate file, as in curl. */
   key?: TlsFile | undefined
   passphrase?: TlsFile | undefined
+  serverName?: TlsFile | undefined
   insecure: boolean
 }
 
 /** A forward proxy through which the broker is reached. */
-export interface HttpProxy {
+export interface ForwardProxy {
   /** The proxy URL, without userinfo. */
   url: URL
-  /** The value of the `Proxy-Authorization` header. */
-  authorization?: string
+  userinfo?: {username: string; password: string}
   /** The flag, environment variable or profile key that configures the proxy. */
   source: string
+}
+
+/** Carries the TCP connections to a broker that this machine does not reach directly. TLS runs end to end inside it. */
+export interface Tunnel {
+  /** Completes "through …" in messages, such as `ssh bastion`. */
+  readonly label: string
+  /** Whether others on the network cannot read plain HTTP that it carries to a URL. */
+  protects(url: URL): boolean
+  /** Opens it ahead of the first request, because that may prompt the user. @throws ToolError */
+  open?(): Promise<unknown>
+  /** Connects to the host and port of a URL, after reopening the tunnel if it has dropped. @throws ToolError */
+  connect(url: URL, timeoutMs: number): Promise<Socket>
+  /** Returns the tunnel's own reason for closing a connection that was used since a time of `clock.now`. */
+  findFailureSince?(startMs: number): string | undefined
 }
 
 /** How changes may affect the user that rmqctl logs in as. */
@@ -57,7 +74,11 @@ export interface Target extends AccountSettings {
   url: URL
   login: Login
   tls: TlsOptions
-  proxy?: HttpProxy
+  /** An HTTP proxy. A target has at most one of `proxy` and `tunnel`. */
+  proxy?: ForwardProxy
+  tunnel?: Tunnel
+  /** Headers for a gateway, by lowercase name. They may be secrets. */
+  headers?: Record<string, string>
 }
 
 /** Resource limits and timeouts of the connections to an endpoint. */

@@ -3,7 +3,8 @@ import connect from 'undici/lib/api/api-connect.js'
 import type buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import ProxyAgent from 'undici/lib/dispatcher/proxy-agent.js'
-import type {HttpProxy} from './options.js'
+import {toBasicCredentials} from './auth.js'
+import type {ForwardProxy} from './options.js'
 import type {SocketOptions} from './transport.js'
 import {createConnector, type ServerOptions, toPoolOptions, toSocketOptions, withDestroyOnError} from './transport.js'
 
@@ -14,7 +15,7 @@ Pool.prototype.connect = connect
  * Creates a dispatcher that reaches a server through a forward proxy. HTTPS uses a CONNECT tunnel. HTTP uses
  * absolute-form request targets instead, because many proxies allow tunnels only for HTTPS.
  */
-export function connectThroughProxy(server: ServerOptions, proxy: HttpProxy): Dispatcher {
+export function connectThroughProxy(server: ServerOptions, proxy: ForwardProxy): Dispatcher {
   if (server.url.protocol === 'https:') {
     return new ProxyAgent({
       ...toPoolOptions(server),
@@ -46,7 +47,7 @@ export function connectThroughProxy(server: ServerOptions, proxy: HttpProxy): Di
  */
 export function connectToProxy(
   {tls: {ca, getSystemCa}, connectMs}: SocketOptions,
-  {url}: HttpProxy,
+  {url}: ForwardProxy,
   options: Pool.Options,
 ): Dispatcher {
   const tls = {rejectUnauthorized: true, ...(ca !== undefined && {ca}), ...(getSystemCa && {getSystemCa})}
@@ -60,5 +61,5 @@ export function connectToProxy(
 }
 
 /** Returns the `Proxy-Authorization` header, or no headers if the proxy has no credentials. */
-export const proxyAuthHeaders = ({authorization}: HttpProxy): Record<string, string> =>
-  authorization === undefined ? {} : {'proxy-authorization': authorization}
+export const proxyAuthHeaders = ({userinfo}: ForwardProxy): Record<string, string> =>
+  userinfo ? {'proxy-authorization': toBasicCredentials(userinfo)} : {}

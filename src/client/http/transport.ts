@@ -1,7 +1,7 @@
 import type {Dispatcher} from 'undici'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
-import type {ConnectionLimits, TlsOptions} from './options.js'
+import type {ConnectionLimits, TlsOptions, Tunnel} from './options.js'
 import {toConnectionOptions} from './secure_context.js'
 import {withDelayedWasmTiering} from './wasm_tiering.js'
 
@@ -37,6 +37,19 @@ export function createConnector(socketOptions: SocketOptions): buildConnector.co
   return (options, callback) => connector(options, (...result) => withDelayedWasmTiering(() => callback(...result)))
 }
 
+/** Creates the function that opens the sockets of a pool inside a tunnel. */
+function createTunnelConnector(server: ServerOptions, tunnel: Tunnel): buildConnector.connector {
+  const startTls = createConnector(server)
+  return (options, callback) =>
+    tunnel.connect(server.url, server.connectMs).then(
+      (socket) =>
+        server.url.protocol === 'https:'
+          ? startTls({...options, httpSocket: socket}, callback)
+          : withDelayedWasmTiering(() => callback(null, socket)),
+      (error) => callback(error, null),
+    )
+}
+
 /**
  * Wraps a connector so that a socket is destroyed with its first error. A server may reject a client certificate after
  * the handshake, and undici would otherwise report only that the connection was closed.
@@ -51,8 +64,8 @@ export const withDestroyOnError =
     })
 
 /** Creates a connection pool for one server. Connections are opened on demand. */
-export const createPool = (server: ServerOptions): Dispatcher =>
+export const createPool = (server: ServerOptions, tunnel?: Tunnel): Dispatcher =>
   new Pool(server.url.origin, {
     ...toPoolOptions(server),
-    connect: withDestroyOnError(createConnector(server)),
+    connect: withDestroyOnError(tunnel ? createTunnelConnector(server, tunnel) : createConnector(server)),
   })

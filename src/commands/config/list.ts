@@ -23,11 +23,13 @@ export default class List extends ConfigCommand<typeof List> {
     const {file, tables} = profiles
     const current = this.flags.profile?.at(-1) ?? profiles.defaultProfile?.value
     const rows = [...tables].map(([profile, table]) => {
-      const {url = [], username = ''} = isTable(table) ? table : {}
+      const {url = [], username = '', kubernetes, ssh} = isTable(table) ? table : {}
       return {
         profile,
         current: profile === current,
-        url: [url].flat().map(formatSetting).join(', '),
+        url: [[url].flat().map(formatSetting).join(', '), kubernetes && `kubernetes ${kubernetes}`, ssh && `ssh ${ssh}`]
+          .filter(Boolean)
+          .join(' through '),
         username: formatSetting(username),
         file,
       }

@@ -18,7 +18,7 @@ export default class Use extends ConfigCommand<typeof Use> {
       // `default` need not exist: it clears the selection.
       if (profile !== 'default' && !tables.has(profile)) throw new NoProfile(profile, file)
     })
-    for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL'])
+    for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL', 'RMQCTL_KUBERNETES'])
       if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and takes precedence over the current profile.`)
   }
 

@@ -49,9 +49,15 @@ export class OldCluster {
    *
    * @param mayUseNodeName whether to fall back on the host in another node's name, because a drained node has no
    *   listener. On the new cluster, that name may resolve to a different machine.
-   * @throws ToolError (69) if there is no such listener
+   * @throws ToolError (69) if there is no such listener, (64) if the API is reached through a tunnel
    */
   async fetchAmqpAddress(mayUseNodeName: boolean): Promise<string> {
+    // At the far end of a tunnel, a host such as localhost may be the old cluster. For the shovels it is the new one.
+    if (this.client.tunnel)
+      throw new ToolError(
+        `${this.name} is reached through ${this.client.tunnel.label}, which the new cluster cannot use: add --from-amqp.`,
+        'usage',
+      )
     const [listeners = [], {node}] = await Promise.all([findListeners(this.client), overview.get(this.client)])
     const {protocol, hostname} = new URL(this.client.url)
     const preferredProtocols = protocol === 'https:' ? ['amqp/ssl', 'amqp'] : ['amqp', 'amqp/ssl']

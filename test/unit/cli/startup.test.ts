@@ -1,27 +1,28 @@
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
-import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
-import {join} from 'node:path'
+import {dirname, join} from 'node:path'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {brokerHeaders} from '../../helpers/connections.js'
-import {program} from '../../helpers/paths.js'
+import {mainBundle, program} from '../../helpers/paths.js'
 import {Servers} from '../../helpers/servers.js'
 import {runVia} from '../../helpers/via.js'
 
-/** Writes what a program has loaded by its end: sizes of files, and the modules of Node.js. */
+/** Writes what a program has loaded by its end: the files, and the modules of Node.js. */
 const recorder = `
   const {statSync, writeFileSync} = require('node:fs')
   process.on('exit', () => {
-    const sizes = Object.keys(require.cache).map((file) => statSync(file).size)
-    writeFileSync(process.env.LOADED, JSON.stringify({sizes, modules: process.moduleLoadList}))
+    const files = Object.keys(require.cache)
+    const sizes = files.map((file) => statSync(file).size)
+    writeFileSync(process.env.LOADED, JSON.stringify({files, sizes, modules: process.moduleLoadList}))
   })`
 
 describe('a start of list_queues', () => {
   const servers = new Servers()
   const directory = mkdtempSync(join(tmpdir(), 'rmqctl-start-'))
-  let loaded: {sizes: number[]; modules: string[]}
+  let loaded: {files: string[]; sizes: number[]; modules: string[]}
 
   beforeAll(async () => {
     const file = join(directory, 'recorder.cjs')
@@ -40,9 +41,16 @@ describe('a start of list_queues', () => {
     rmSync(directory, {recursive: true})
   })
 
-  it('reads at most 60 files with 950 KB', () => {
+  it('reads at most 60 files with 965 KB', () => {
     expect(loaded.sizes.length).toBeLessThanOrEqual(60)
-    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(950_000)
+    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(965_000)
+  })
+
+  it.each(['LocalCommand', 'port-forward', 'SocksClient'])('loads no code with %s', (text) => {
+    const hasText = (file: string) => readFileSync(file, 'utf8').includes(text)
+    const bundle = readdirSync(dirname(mainBundle)).filter((name) => name.endsWith('.cjs'))
+    expect(bundle.map((name) => join(dirname(mainBundle), name)).filter(hasText)).not.toEqual([])
+    expect(loaded.files.filter(hasText)).toEqual([])
   })
 
   it('loads none of the large modules of Node.js that it does not need', () => {

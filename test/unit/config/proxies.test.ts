@@ -45,17 +45,16 @@ describe('a proxy', () => {
   })
 
   it('may lack its scheme, and has user and password apart from its URL', () => {
-    const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`
     expect(found('alice:s%3Acret@proxy:3128')).toEqual({
       url: new URL('http://proxy:3128'),
-      authorization: basic('alice:s:cret'),
+      userinfo: {username: 'alice', password: 's:cret'},
       source: '--proxy',
     })
-    expect(found('https://alice@proxy')?.authorization).toBe(basic('alice:'))
+    expect(found('https://alice@proxy')?.userinfo).toEqual({username: 'alice', password: ''})
   })
 
   for (const text of [
-    'socks5://alice:s3cret@proxy',
+    'socks4://alice:s3cret@proxy',
     'http://alice:s3cret@proxy/x',
     'http://a:s3cret%@proxy',
     '://s3cret@',

@@ -32,7 +32,8 @@ async function isUsed(key: SettingKey, values: Partial<Record<Source, object>>):
   return findSetting(layers, key) !== undefined
 }
 
-describe.each(settingKeys.filter((key) => key !== 'url'))('the setting %s', (key) => {
+// The settings of a tunnel also say where the broker is: see tunnels.test.ts.
+describe.each(settingKeys.filter((key) => !/^(url|ssh|kube.*)$/.test(key)))('the setting %s', (key) => {
   const samples: Partial<Record<SettingKey, unknown>> = {
     insecure: true,
     keep_creator_permissions: true,

@@ -254,7 +254,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
     expect(existsSync(callLog())).toBe(true)
   })
 
-  it('is started by only two modules, which check the file first', () => {
+  it('is started by only three modules, which check the file first', () => {
     const starting = readdirSync('src', {recursive: true, encoding: 'utf8'})
       .filter((name) => name.endsWith('.ts'))
       .filter((name) => /child_process|cross-spawn|spawnProgram/.test(readFileSync(join('src', name), 'utf8')))
@@ -264,6 +264,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
       'cli/via/run.ts',
       'config/executables.ts',
       'config/secret_commands.ts',
+      'config/tunnels/program.ts',
     ])
   })
 })

@@ -58,6 +58,7 @@ describe('text input', () => {
     expect(files.filter((file) => reads.test(readFileSync(join(root, 'src', file), 'utf8'))).sort()).toEqual([
       'cli/runners/fleet/run.ts', // copies the bytes of stdin for each profile
       'config/system_ca.ts', // the PEM files of the system
+      'config/tunnels/program.ts', // the output of ssh and kubectl
       'lib/file_owners.ts', // /etc/passwd and /etc/group
       'output/input.ts',
       'output/prompt.ts', // a prompt at a terminal

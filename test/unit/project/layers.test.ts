@@ -193,6 +193,7 @@ describe('src', () => {
     const foreignText = [
       'cli/flags/json_syntax.ts', // V8
       'cli/runners/fleet/run.ts', // RabbitMQ's CLI tools, with --via
+      'config/tunnels/socks.ts', // the socks package
       'model/byte_pattern.ts', // V8
       'client/http/connection_errors.ts', // OpenSSL and undici
       'lib/json.ts', // V8

@@ -21,6 +21,12 @@ import {getRequestedProfiles} from './requested_profiles.js'
 
 const singleClusterFlags = [
   'url',
+  'kubernetes',
+  'kube-context',
+  'kube-service',
+  'kube-secret',
+  'http-header',
+  'tls-server-name',
   'username',
   'password',
   'password-file',
@@ -75,6 +81,7 @@ class ClusterRun {
       await assertOwnUrl(this.profile, lastValue(invocation.options, 'config'), capture.context)
       await this.command.start()
     })
+    await capture.context.shutdown.cleanUp()
   }
 }
 

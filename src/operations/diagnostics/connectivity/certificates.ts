@@ -6,6 +6,7 @@ import {translateConnectionError} from '../../../client/http/connection_errors.j
 import type {Target, TlsOptions} from '../../../client/http/options.js'
 import {describeUnreadableStore, toConnectionOptions} from '../../../client/http/secure_context.js'
 import {splitCertificates} from '../../../config/system_ca.js'
+import {clock} from '../../../lib/clock.js'
 import {TimedOut} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import {type CheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
@@ -18,17 +19,19 @@ const expiryWarningDays = 30
  * Performs a TLS handshake and checks that the server's certificate is trusted, matches the hostname and is within its
  * validity period.
  *
- * @param tunnel the connection through an HTTP proxy, if one is used
+ * @param proxied the connection through an HTTP proxy, if one is used
  */
-export async function checkTls(target: Target, timeoutMs: number, tunnel?: Duplex): Promise<CheckResult[]> {
-  const {url, proxy} = target
+export async function checkTls(target: Target, timeoutMs: number, proxied?: Duplex): Promise<CheckResult[]> {
+  const {url, proxy, tunnel} = target
+  const startMs = clock.now()
   let socket: TLSSocket
   try {
-    socket = await handshake(target, timeoutMs, tunnel)
+    socket = await handshake(target, timeoutMs, proxied ?? (await tunnel?.connect(url, timeoutMs)))
   } catch (error) {
     const errorContext = {url, label: url.origin, hasRespondedBefore: false, wasSent: false, hasHeaders: false}
     const limits = {connectMs: timeoutMs, idleMs: timeoutMs, maxResponseBytes: 0}
-    return [errorToResult('tls', translateConnectionError(error, {...errorContext, limits}))]
+    const tunnelFailure = tunnel?.findFailureSince?.(startMs)
+    return [errorToResult('tls', translateConnectionError(error, {...errorContext, limits, tunnelFailure}))]
   }
   const certificate = socket.getPeerCertificate(true)
   const proxySuffix = proxy ? `, behind the proxy ${proxy.url.origin} of ${proxy.source}` : ''
@@ -54,7 +57,7 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
     ...toConnectionOptions({...options, ...(passphrase !== undefined && {passphrase})}),
     ...(tunnel ? {socket: tunnel} : address),
     rejectUnauthorized: false,
-    servername: isIP(address.host) ? '' : address.host,
+    servername: tls.servername ?? (isIP(address.host) ? '' : address.host),
   })
   const timeoutMessage = `The TLS handshake timed out after ${timeoutMs / 1000} s.`
   const timer = setTimeout(() => socket.destroy(new TimedOut('connect', timeoutMessage)), timeoutMs)
@@ -98,7 +101,7 @@ function hasTrustedRoot(leaf: DetailedPeerCertificate, {ca = '', getSystemCa}: T
 }
 
 function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): CheckResult {
-  const {host} = toSocketAddress(url)
+  const host = tls.servername ?? toSocketAddress(url).host
   const names = certificate.subjectaltname ?? `CN:${formatName(certificate.subject)}`
   if (!checkServerIdentity(host, certificate)) return okResult('hostname', `for ${names}`)
   const detail = `for ${names} and not for ${host}`

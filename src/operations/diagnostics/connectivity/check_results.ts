@@ -4,6 +4,7 @@ import {isAccessDenied, ToolError} from '../../../lib/errors.js'
 export interface CheckResult {
   check:
     | 'config'
+    | 'tunnel'
     | 'dns'
     | 'tcp'
     | 'tls'

@@ -1,37 +1,46 @@
 import type {Duplex} from 'node:stream'
-import {type HttpProxy, isLoopback, type Target} from '../../../client/http/options.js'
+import {type ForwardProxy, isLoopback, type Target} from '../../../client/http/options.js'
 import {connectToProxy, proxyAuthHeaders} from '../../../client/http/proxied.js'
 import type {Settings} from '../../../config/resolve.js'
 import type {Io} from '../../../output/io.js'
 import {checkBroker} from './broker.js'
 import {checkTls} from './certificates.js'
-import {type CheckResult, okResult, warningResult} from './check_results.js'
+import {type CheckResult, errorToResult, okResult, warningResult} from './check_results.js'
 import {checkDns, checkTcp, toSocketAddress} from './network.js'
 
 const maxStepTimeout = 10
 
 /**
- * Checks DNS, TCP, TLS and the broker for one endpoint, and stops at the first step that fails. Each step times out
- * after at most 10 seconds.
+ * Checks DNS and TCP or else the tunnel, then TLS and the broker for one endpoint, and stops at the first step that fails.
+ * Each step but the login of a tunnel times out after at most 10 seconds.
  */
 export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<CheckResult[]> {
   const timeoutMs = Math.min(settings.timeout ?? maxStepTimeout, maxStepTimeout) * 1000
-  const {url, proxy} = target
+  const results: CheckResult[] = []
+  for (const check of [checkNetwork, checkTransport]) {
+    results.push(...(await check(target, timeoutMs)))
+    if (results.some(({status}) => status === 'failed')) return results
+  }
+  return [...results, ...(await checkBroker(io, target, settings, timeoutMs))]
+}
+
+async function checkNetwork({url, proxy, tunnel}: Target, timeoutMs: number): Promise<CheckResult[]> {
+  if (tunnel) {
+    try {
+      await tunnel.open?.()
+      return [okResult('tunnel', `through ${tunnel.label}`)]
+    } catch (error) {
+      return [errorToResult('tunnel', error)]
+    }
+  }
   // With an HTTP proxy, this machine connects to the proxy instead of the broker.
   const address = toSocketAddress(proxy?.url ?? url)
   const {result: dnsResult, addresses} = await checkDns(address.host)
-  if (dnsResult.status === 'failed') return [dnsResult]
-  const tcpResult = await checkTcp(address.port, addresses, timeoutMs)
-  const networkResults = [dnsResult, tcpResult]
-  if (tcpResult.status === 'failed') return networkResults
-
-  const tlsResults = await checkTransport(target, timeoutMs)
-  if (tlsResults.some(({status}) => status === 'failed')) return [...networkResults, ...tlsResults]
-  return [...networkResults, ...tlsResults, ...(await checkBroker(io, target, settings, timeoutMs))]
+  return dnsResult.status === 'failed' ? [dnsResult] : [dnsResult, await checkTcp(address.port, addresses, timeoutMs)]
 }
 
 async function checkTransport(target: Target, timeoutMs: number): Promise<CheckResult[]> {
-  const {url, proxy} = target
+  const {url, proxy, tunnel} = target
   if (url.protocol === 'https:') {
     if (!proxy) return checkTls(target, timeoutMs)
     const socket = await openTunnel(target, proxy, timeoutMs)
@@ -40,7 +49,8 @@ async function checkTransport(target: Target, timeoutMs: number): Promise<CheckR
     const detail = `not checked, because ${proxyLabel} did not open a tunnel to ${url.host}`
     return [warningResult('tls', detail, 'see the next check')]
   }
-  if (isLoopback(url.hostname)) return [okResult('tls', 'none, which is safe on this machine')]
+  if (tunnel?.protects(url)) return [okResult('tls', 'none, which is safe inside the tunnel')]
+  if (!tunnel && isLoopback(url.hostname)) return [okResult('tls', 'none, which is safe on this machine')]
   const advice = 'use https:// if the broker supports it'
   return [warningResult('tls', 'none: others on the network can read the password', advice)]
 }
@@ -48,7 +58,7 @@ async function checkTransport(target: Target, timeoutMs: number): Promise<CheckR
 /**
  * Opens a `CONNECT` tunnel to an HTTPS server through an HTTP proxy. Returns `undefined` if the proxy refuses or fails.
  */
-async function openTunnel({url, tls}: Target, proxy: HttpProxy, timeoutMs: number): Promise<Duplex | undefined> {
+async function openTunnel({url, tls}: Target, proxy: ForwardProxy, timeoutMs: number): Promise<Duplex | undefined> {
   const pool = connectToProxy({tls, connectMs: timeoutMs}, proxy, {headersTimeout: timeoutMs})
   const path = `${url.hostname}:${url.port || 443}`
   try {

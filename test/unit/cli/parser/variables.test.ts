@@ -105,7 +105,11 @@ describe('the variable of each global option', () => {
   it.each(options.filter((option) => !absent.includes(option)))('works: --%s', async (option) => {
     const args = (lines[option] ?? 'config show').split(' ')
     const value = values[option] ?? '1'
-    const base = {RMQCTL_URL: 'https://mq', ...(option === 'key' && {RMQCTL_CERT: 'cert.pem'})}
+    const base = {
+      RMQCTL_URL: 'https://mq',
+      ...(option === 'key' && {RMQCTL_CERT: 'cert.pem'}),
+      ...(option.startsWith('kube-') && {RMQCTL_KUBERNETES: 'prod/mq'}),
+    }
     const start = args.includes('--via') ? runProcess : runShared
     const without = await start(args, {env: base})
     const withVariable = await start(args, {env: {...base, [variableOf(option)]: value}})

@@ -30,7 +30,7 @@ async function proxied(port: number, options: {status?: number; pair?: ServerOpt
   }
   return {
     url: new URL(await startForwardProxy(servers, port, {...options, onRequest: note})),
-    authorization,
+    userinfo: {username: 'proxyuser', password: 's3cret'},
     source: 'HTTP_PROXY',
   }
 }

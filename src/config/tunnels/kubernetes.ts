@@ -1,0 +1,156 @@
+/** Source: https://www.rabbitmq.com/kubernetes/operator/using-operator, for the names of what the operator creates. */
+
+import type {Credentials} from '../../client/http/auth.js'
+import type {Tunnel} from '../../client/http/options.js'
+import {getOrCompute} from '../../lib/collections.js'
+import {ConfigError, ToolError, UsageError} from '../../lib/errors.js'
+import {assertTrusted} from '../../lib/file_owners.js'
+import {formatList} from '../../lib/text.js'
+import type {Context} from '../../output/context.js'
+import type {Io} from '../../output/io.js'
+import {findSetting, type SettingsLayer} from '../layers.js'
+import {findKubernetesTarget, type KubernetesTarget} from '../target.js'
+import {getPort} from '../urls.js'
+import {PortForward} from './port_forward.js'
+import {type Program, ProgramRun} from './program.js'
+
+interface Pod {
+  metadata: {name: string}
+  spec: {containers: Array<{name: string}>}
+}
+
+const toProgram = (source: string, timeout: number | undefined): Program => ({
+  name: 'kubectl',
+  source,
+  timeout,
+  denied: /\b(forbidden|unauthorized)\b|must be logged in/i,
+  misconfigured:
+    /(namespaces|secrets|services) ".*" not found|context.* (does not exist|not found)|a service port|x509:/,
+})
+
+/** A process keeps the context that it has read first, so that `kubectl config use-context` cannot redirect it. */
+const currentContexts = new WeakMap<Io, Promise<string | undefined>>()
+
+/**
+ * Returns the name of kubectl's current context, or `undefined` if there is none, as in a pod with a service account.
+ *
+ * @param source the setting that requires kubectl
+ * @throws ConfigError (78) if kubectl is not installed
+ */
+export function readCurrentContext(context: Context, source: string): Promise<string | undefined> {
+  return getOrCompute(currentContexts, context.io.root, async () => {
+    const options = {
+      args: ['config', 'view', '--output=jsonpath={.current-context}'],
+      purpose: 'read its configuration',
+    }
+    const name = await new ProgramRun(context, toProgram(source, undefined), options).waitForOutput()
+    return name.trim() || undefined
+  })
+}
+
+/** A RabbitMQ cluster in Kubernetes, which is reached with the user's kubectl. Its methods throw as `ProgramRun` does. */
+export class KubernetesCluster {
+  readonly #context: Context
+  readonly #target: KubernetesTarget
+  readonly #program: Program
+
+  private constructor(
+    context: Context,
+    target: KubernetesTarget,
+    timeout: number | undefined,
+    /** The kubectl context. */
+    readonly contextName: string | undefined,
+  ) {
+    this.#context = context
+    this.#target = target
+    this.#program = toProgram(target.source, timeout)
+  }
+
+  /** @param layers the result of `readLayers`, with a `kubernetes` setting */
+  static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<KubernetesCluster> {
+    const target = findKubernetesTarget(layers) as KubernetesTarget
+    const {source, layer} = target
+    if (layer.file !== undefined) await assertTrusted(layer.file, `${source} is not used`)
+    const contextName = findSetting(layers, 'kube_context')?.value ?? (await readCurrentContext(context, source))
+    return new KubernetesCluster(context, target, findSetting(layers, 'timeout')?.value, contextName)
+  }
+
+  /** Creates the tunnel to the port of a URL on the Service. kubectl chooses one of its pods each time it starts. */
+  createTunnel(url: URL): Tunnel {
+    const {namespace, service} = this.#target
+    const label = this.contextName === undefined ? 'kubectl' : `kubectl, context ${this.contextName}`
+    const start = async () => {
+      const run = new ProgramRun(this.#context, this.#program, {
+        args: this.#toArgs('port-forward', '--address=127.0.0.1', `service/${service}`, `:${getPort(url)}`),
+        purpose: `forward port ${getPort(url)} of the Service ${namespace}/${service}`,
+        // kubectl handles SIGINT even if it starts with that signal ignored.
+        isDetached: true,
+        broken: /error creating (error|forwarding) stream/,
+        advice: {pattern: /service port 15672/, text: 'for TLS on port 15671, add --cacert'},
+      })
+      const pattern = /^Forwarding from 127\.0\.0\.1:(\d+) /m
+      const port = Number(pattern.exec(await run.waitForOutput(pattern))?.[1])
+      return {run, getPort: () => port}
+    }
+    return new PortForward(this.#context, label, () => true, start)
+  }
+
+  /** Reads the Secret. @param username overrides its key `username` */
+  async readCredentials(username: string | undefined): Promise<Credentials> {
+    const {namespace, secret, passwordKey} = this.#target
+    const label = `the Secret ${namespace}/${secret}`
+    const {data = {}} = await this.#get<{data?: Record<string, string>}>(label, 'secret', secret)
+    const read = (key: string, advice: string) => {
+      if (Object.hasOwn(data, key)) return Buffer.from(`${data[key]}`, 'base64').toString()
+      const keys = formatList(Object.keys(data)) || 'none'
+      throw new ConfigError({summary: `${label} has no key "${key}" (its keys: ${keys})`, detail: advice})
+    }
+    const password = read(passwordKey, 'name the key of the password with --kube-secret NAME:KEY.')
+    return {username: username ?? read('username', 'add --username.'), password, source: label}
+  }
+
+  /**
+   * Returns the `kubectl exec` command line for a node, to which the command is appended. Only the pods of the Service
+   * qualify, because a namespace may hold other clusters.
+   *
+   * @param node a full node name, whose host begins with the name of the pod. A single pod needs none.
+   * @throws UsageError (64) if that does not identify a pod
+   */
+  async findExecCommand(node: string | undefined): Promise<string[]> {
+    const {namespace, service} = this.#target
+    const label = `the Service ${namespace}/${service}`
+    const {spec} = await this.#get<{spec: {selector?: Record<string, string>}}>(label, 'service', service)
+    const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`)
+    const {items: pods} =
+      selector.length === 0
+        ? {items: []}
+        : await this.#get<{items: Pod[]}>(`the pods of ${label}`, 'pods', `--selector=${selector.join(',')}`)
+    if (pods.length === 0) throw new ToolError(`${label} has no pods.`, 'unavailable')
+    const podName = node?.replace(/^.*@|\..*$/g, '')
+    const [pod, ...others] = pods.filter(({metadata}) => podName === undefined || metadata.name === podName)
+    if (!pod || others.length > 0) {
+      const names = formatList(pods.map(({metadata}) => metadata.name))
+      const problem = node === undefined ? 'select a node with --node' : `${node} is not on any of them`
+      throw new UsageError(`${label} has the pods ${names}: ${problem}.`, 'usage', 'Error')
+    }
+    // Otherwise kubectl uses the pod's default container.
+    const container = pod.spec.containers.some(({name}) => name === 'rabbitmq') ? ['--container=rabbitmq'] : []
+    return ['kubectl', ...this.#toArgs('exec', '--stdin', pod.metadata.name, ...container, '--')]
+  }
+
+  async #get<T>(label: string, ...args: string[]): Promise<T> {
+    const options = {args: this.#toArgs('get', ...args, '--output=json'), purpose: `read ${label}`}
+    const output = await new ProgramRun(this.#context, this.#program, options).waitForOutput()
+    try {
+      return JSON.parse(output)
+    } catch {
+      // The parser's message would quote the Secret.
+      throw new ToolError(`kubectl did not print JSON for ${label}.`, 'unavailable')
+    }
+  }
+
+  #toArgs(...args: string[]): string[] {
+    const context = this.contextName === undefined ? [] : [`--context=${this.contextName}`]
+    return [...context, `--namespace=${this.#target.namespace}`, ...args]
+  }
+}

@@ -1,0 +1,66 @@
+import {once} from 'node:events'
+import {connect, type Socket} from 'node:net'
+import type {Tunnel} from '../../client/http/options.js'
+import {LoginRefused, ToolError} from '../../lib/errors.js'
+import type {Context} from '../../output/context.js'
+import type {ProgramRun} from './program.js'
+
+/** A program that is forwarding ports of the loopback interface. */
+export interface Forwarding {
+  run: ProgramRun
+  /** Returns the local port that leads to the host and port of a URL. */
+  getPort(url: URL): number
+}
+
+/** A tunnel that a program keeps open. It starts on first use and after it has dropped, and ends with the command. */
+export class PortForward implements Tunnel {
+  readonly #start: () => Promise<Forwarding>
+  #opening: Promise<Forwarding> | undefined
+  #forwarding: Forwarding | undefined
+  #isClosed = false
+
+  /** @param start throws ToolError if the ports cannot be forwarded */
+  constructor(
+    {shutdown}: Context,
+    readonly label: string,
+    readonly protects: Tunnel['protects'],
+    start: () => Promise<Forwarding>,
+  ) {
+    this.#start = start
+    shutdown.addCleanup(() => {
+      this.#isClosed = true
+    })
+  }
+
+  async open(): Promise<Forwarding> {
+    if (this.#isClosed) throw new ToolError(`The tunnel through ${this.label} is closed.`, 'unavailable')
+    if (this.#forwarding?.run.isRunning) return this.#forwarding
+    this.#opening ??= this.#start().then(
+      (forwarding) => {
+        this.#opening = undefined
+        this.#forwarding = forwarding
+        return forwarding
+      },
+      (error) => {
+        // A refused login is not repeated, because a bastion may ban the address.
+        if (!(error instanceof LoginRefused)) this.#opening = undefined
+        throw error
+      },
+    )
+    return this.#opening
+  }
+
+  async connect(url: URL): Promise<Socket> {
+    const {run, getPort} = await this.open()
+    const socket = connect({host: '127.0.0.1', port: getPort(url), noDelay: true})
+    await once(socket, 'connect').catch(async (cause) => {
+      await run.stop()
+      throw new ToolError(`The tunnel through ${this.label} has dropped.`, 'unavailable', {cause})
+    })
+    return socket
+  }
+
+  findFailureSince(startMs: number): string | undefined {
+    return this.#forwarding?.run.findLineSince(startMs)
+  }
+}

@@ -1,0 +1,185 @@
+/** Runs ssh and kubectl so that they never outlive rmqctl, and turns their failures into errors. */
+
+import type {ChildProcess} from 'node:child_process'
+import {clock} from '../../lib/clock.js'
+import {ConfigError, LoginRefused, TimedOut, ToolError} from '../../lib/errors.js'
+import {pluralize, toClause} from '../../lib/text.js'
+import type {Context} from '../../output/context.js'
+import {checkExecutable, spawnProgram, withoutOwnVariables} from '../executables.js'
+
+/** A program that reaches the broker for rmqctl, and the meaning of the lines that it writes to stderr. */
+export interface Program {
+  name: string
+  /** The setting that requires it, such as `--ssh`. */
+  source: string
+  /** In seconds. Default and maximum: 60, which leaves time for a password prompt. */
+  timeout: number | undefined
+  /** Matches a line that reports a refused login or a missing permission (77). */
+  denied: RegExp
+  /** Matches a line that reports a wrong setting (78). */
+  misconfigured: RegExp
+}
+
+export interface RunOptions {
+  args: readonly string[]
+  /** Completes "NAME cannot …". */
+  purpose: string
+  /** Whether it gets its own session: it then cannot prompt on the terminal, and does not receive Ctrl-C. */
+  isDetached?: boolean
+  /** Matches a line after which it keeps running, but is of no use. */
+  broken?: RegExp
+  /** A clause to add if the line about a wrong setting matches. */
+  advice?: {pattern: RegExp; text: string}
+}
+
+const maxTimeout = 60
+/** After this time, a program may be waiting for the user, so a terminal shows what it has written. */
+const showOutputAfterMs = 2000
+/** How long a program gets to exit after SIGTERM, and its own children to close its pipes. */
+const graceMs = 1000
+
+/**
+ * Replaces itself with the program, after starting a process that terminates the program when rmqctl's end of stdin is
+ * closed. That also covers SIGKILL and crashes. ssh keeps SIGINT ignored, so that rmqctl can finish the work in flight
+ * after Ctrl-C. Windows needs none of this, because Node.js puts child processes into a job object.
+ */
+const launcher = `trap '' INT QUIT
+exec 3<&0 </dev/null
+{ read -r _ <&3; kill -TERM -$$ || kill -TERM $$; } >/dev/null 2>&1 &
+exec "$@" 3<&-`
+
+/** One run of a program. It starts when it is created. */
+export class ProgramRun {
+  isRunning = true
+  /** Resolves to the exit code, or to `null` after a signal. */
+  readonly #exit: Promise<number | null>
+  readonly #child: ChildProcess
+  readonly #context: Context
+  readonly #program: Program
+  readonly #options: RunOptions
+  #stdout = ''
+  /** The latest lines on stderr. */
+  #lines: Array<{text: string; atMs: number}> = []
+  #onOutput: (() => void) | undefined
+  #showsLines = false
+
+  /** @throws ConfigError (78) if the program is not installed */
+  constructor(context: Context, program: Program, options: RunOptions) {
+    this.#context = context
+    this.#program = program
+    this.#options = options
+    const {name, source} = program
+    const env = withoutOwnVariables(context.env)
+    checkExecutable(env, name, name, source)
+    this.#child =
+      process.platform === 'win32'
+        ? spawnProgram(name, options.args, {env, stdio: ['ignore', 'pipe', 'pipe']})
+        : spawnProgram('/bin/sh', ['-c', launcher, 'sh', name, ...options.args], {env, detached: options.isDetached})
+    this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      if (this.#onOutput) this.#stdout += text
+      this.#onOutput?.()
+    })
+    let partialLine = ''
+    this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      const lines = (partialLine + text).split(/\r?\n/)
+      partialLine = lines.pop() ?? ''
+      for (const line of lines) this.#addLine(line)
+    })
+    const removeCleanup = context.shutdown.addCleanup(() => this.stop())
+    this.#exit = this.#waitForExit().finally(() => {
+      this.#addLine(partialLine)
+      removeCleanup()
+    })
+  }
+
+  /**
+   * Waits until stdout matches a pattern or, without one, until the program has succeeded.
+   *
+   * @returns stdout
+   * @throws LoginRefused (77), ConfigError (78), TimedOut (75) or ToolError (69), with the program's own reason
+   */
+  async waitForOutput(pattern?: RegExp): Promise<string> {
+    const {io} = this.#context
+    const seconds = Math.min(this.#program.timeout || maxTimeout, maxTimeout)
+    const cancelTimers = [clock.setTimer(() => this.#showLines(), showOutputAfterMs)]
+    const wait = () =>
+      new Promise<'ready' | 'timeout' | 'failed'>((resolve) => {
+        cancelTimers.push(clock.setTimer(() => resolve('timeout'), seconds * 1000))
+        // A line that was written to stderr earlier is read in the same iteration of the event loop.
+        this.#onOutput = () => pattern?.test(this.#stdout) && setImmediate(() => this.isRunning && resolve('ready'))
+        void this.#exit.then((code) => resolve(code === 0 && !pattern ? 'ready' : 'failed'))
+      })
+    const outcome = await (io.root.liveView?.shareTerminal(wait) ?? wait())
+    for (const cancel of cancelTimers) cancel()
+    this.#onOutput = undefined
+    this.#showsLines = false
+    if (outcome === 'ready') return this.#stdout
+    await this.stop()
+    throw this.#createError(outcome === 'timeout' ? seconds : undefined)
+  }
+
+  /** Returns the first line that the program has written to stderr since a time of `clock.now`. */
+  findLineSince(startMs: number): string | undefined {
+    return this.#lines.find(({atMs}) => atMs >= startMs)?.text
+  }
+
+  /** Terminates the program, and waits until it has exited. */
+  async stop(): Promise<void> {
+    this.isRunning = false
+    this.#child.kill('SIGTERM')
+    const cancel = clock.setTimer(() => this.#child.kill('SIGKILL'), graceMs)
+    await this.#exit
+    cancel()
+  }
+
+  #waitForExit(): Promise<number | null> {
+    return new Promise((resolve) => {
+      let cancelTimer = () => {}
+      this.#child.on('exit', (code) => {
+        this.isRunning = false
+        cancelTimer = clock.setTimer(() => resolve(code), graceMs)
+      })
+      this.#child.on('error', (error) => this.#addLine(error.message))
+      this.#child.on('close', (code) => {
+        this.isRunning = false
+        cancelTimer()
+        resolve(code)
+      })
+    })
+  }
+
+  #addLine(line: string): void {
+    // kubectl's log lines begin with a level, a time, a process ID and a source location.
+    const text = line.replace(/^[EWI]\d{4} [\d:.]+ +\d+ \S+\] ("Unhandled Error" err=)?/, '').trim()
+    if (!/\w/.test(text)) return
+    this.#lines = [...this.#lines.slice(-49), {text, atMs: clock.now()}]
+    if (this.#showsLines) this.#context.io.notify(`${text}\n`)
+    if (this.#options.broken?.test(text)) void this.stop()
+  }
+
+  #showLines(): void {
+    const {io} = this.#context
+    this.#showsLines = io.root.stderr.isTTY
+    if (this.#showsLines) for (const {text} of this.#lines) io.notify(`${text}\n`)
+  }
+
+  /** @param seconds the timeout, if it has expired */
+  #createError(seconds: number | undefined): ToolError {
+    const {name, denied, misconfigured} = this.#program
+    const summary = `${name} cannot ${this.#options.purpose}`
+    const lines = this.#lines.map(({text}) => toClause(text))
+    const explain = (line: string) => ({summary, detail: line.endsWith('?') ? line : `${line}.`})
+    const denial = lines.findLast((line) => denied.test(line))
+    const mistake = lines.find((line) => misconfigured.test(line))
+    const {advice} = this.#options
+    if (mistake) return new ConfigError(explain(advice?.pattern.test(mistake) ? `${mistake}; ${advice.text}` : mistake))
+    if (denial) return new LoginRefused(explain(denial))
+    // A jump host's ssh reports the reason, and the other one only that the connection was closed.
+    const reason = lines.findLast((line) => !/^(kex_exchange_identification|Connection closed by UNKNOWN)/.test(line))
+    if (seconds === undefined) return new ToolError(explain(reason ?? 'it exited without a reason'), 'unavailable')
+    return new TimedOut('connect', {
+      summary: `${summary} within ${pluralize(seconds, 'second')}`,
+      detail: reason && `${reason}.`,
+    })
+  }
+}

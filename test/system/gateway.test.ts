@@ -1,0 +1,38 @@
+import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
+
+import type {StartedBroker} from '../helpers/broker/index.js'
+import {startNode} from '../helpers/live/dedicated_brokers.js'
+import {Workstation} from '../helpers/live/routes.js'
+import {ReverseProxies} from '../helpers/reverse_proxies.js'
+
+const proxies = new ReverseProxies()
+const header = 'X-Api-Key: s3cret'
+let broker: StartedBroker
+let url: string
+let user: Workstation
+
+beforeAll(async () => {
+  broker = await startNode()
+  url = await proxies.startTraefik(broker.url, {requiredHeader: {name: 'X-Api-Key', value: 's3cret'}})
+})
+afterAll(() => Promise.all([broker?.stop(), proxies.close()]))
+beforeEach(() => {
+  user = new Workstation(broker)
+})
+
+describe('--http-header behind Traefik', () => {
+  it('runs the main job, which fails without it', async () => {
+    expect(await user.run(['--url', url, 'list_users'])).toMatchObject({exitCode: 69})
+    await user.runMainJob(['--url', url, '--http-header', 'X-Other: 1', '--http-header', header])
+  })
+
+  it('comes from a variable under the name rabbitmqctl', async () => {
+    await user.runMainJob([], {isLinked: true, env: {RMQCTL_URL: url, RMQCTL_HTTP_HEADER: `X-Other: 1\n${header}\n`}})
+  })
+
+  it('comes from a profile, for its URL only', async () => {
+    user.writeProfiles({default: {url, http_header: header}})
+    expect(await user.run(['doctor', '--verbose'])).toMatchObject({exitCode: 0})
+    expect(await user.run(['--url', url, 'list_users'])).toMatchObject({exitCode: 69})
+  })
+})

@@ -1,0 +1,253 @@
+import {chmodSync, existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {connect, type Socket} from 'node:net'
+import {join} from 'node:path'
+
+import {stringify} from 'smol-toml'
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+
+import {isRunning} from '../../../src/lib/processes.js'
+import {useConfigFile} from '../../helpers/config_file.js'
+import {brokerHeaders} from '../../helpers/connections.js'
+import {runProcess} from '../../helpers/process.js'
+import {Servers} from '../../helpers/servers.js'
+
+const config = useConfigFile()
+const servers = new Servers()
+const log = join(config.directory, 'calls')
+let requests: Array<Record<string, unknown>> = []
+const port = await servers.http(({headers}, response) => {
+  requests.push(headers)
+  response.writeHead(200, brokerHeaders).end('[{"name": "alice", "tags": []}]')
+})
+afterAll(() => servers.close())
+beforeEach(() => {
+  requests = []
+  rmSync(log, {force: true})
+  config.write('')
+})
+
+/** Stands in for ssh and kubectl: it logs its call, and forwards to the test's server unless FAILURE is set. */
+const fakeProgram = `#!${process.execPath}
+const net = require('node:net')
+const args = process.argv.slice(2)
+require('node:fs').appendFileSync(${JSON.stringify(log)}, JSON.stringify({args, pid: process.pid, env: process.env}) + '\\n')
+const forward = (port, onListening) => {
+  const server = net.createServer((socket) => socket.on('error', () => {}).pipe(net.connect(${port}, '127.0.0.1')).pipe(socket))
+  server.listen(port, '127.0.0.1', () => onListening(server.address().port))
+}
+if (args[0] === 'config') console.log('current')
+else if (process.env.FAILURE) console.error(process.env.FAILURE), process.exit(1)
+else if (args.includes('secret')) console.log(JSON.stringify({data: {username: btoa('admin'), password: btoa('s3cret')}}))
+else if (args.includes('port-forward')) forward(0, (port) => console.log('Forwarding from 127.0.0.1:' + port + ' -> 15672'))
+else forward(args[args.indexOf('-L') + 1].split(':')[1], (port) => {
+  if (process.env.IS_TAKEN) console.error('channel_setup_fwd_listener_tcpip: cannot listen to port: ' + port)
+  console.log(args.find((arg) => arg.startsWith('LocalCommand=')))
+})
+`
+for (const name of ['ssh', 'kubectl']) writeFileSync(join(config.directory, name), fakeProgram, {mode: 0o755})
+
+const rmqctl = (line: string, env: NodeJS.ProcessEnv = {}) =>
+  runProcess(line.split(' '), {env: {PATH: config.directory, RMQCTL_CONFIG: config.file, ...env}})
+const readCalls = (): Array<{args: string[]; pid: number; env: object}> =>
+  existsSync(log)
+    ? readFileSync(log, 'utf8')
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line))
+    : []
+const basic = (text: string) => `Basic ${btoa(text)}`
+
+describe.skipIf(process.platform === 'win32')('a tunnel', () => {
+  it('of --ssh carries the requests for the URL, and has ended when the command has', async () => {
+    const outcome = await rmqctl('--ssh alice@bastion:2222 --url http://mq.internal list_users', {
+      RMQCTL_PASSWORD: 's3cret',
+    })
+    expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
+    expect(requests).toMatchObject([{host: 'mq.internal'}])
+    const [call, ...otherCalls] = readCalls()
+    expect(call?.args.join(' ')).toMatch(/ -L 127\.0\.0\.1:\d+:mq\.internal:80 -p 2222 -- alice@bastion$/)
+    expect(call?.env).not.toHaveProperty('RMQCTL_PASSWORD')
+    expect({otherCalls, isRunning: isRunning(Number(call?.pid))}).toEqual({otherCalls: [], isRunning: false})
+  })
+
+  it('of --kubernetes uses the Secret, and names the context in every call', async () => {
+    expect(await rmqctl('--kubernetes prod/mq list_users')).toMatchObject({exitCode: 0, stderr: ''})
+    expect(requests).toMatchObject([{host: 'mq.prod.svc:15672', authorization: basic('admin:s3cret')}])
+    expect(
+      readCalls()
+        .slice(1)
+        .map(({args}) => args.join(' ')),
+    ).toEqual([
+      '--context=current --namespace=prod get secret mq-default-user --output=json',
+      '--context=current --namespace=prod port-forward --address=127.0.0.1 service/mq :15672',
+    ])
+  })
+
+  it('sends nothing to a port that another process has taken', async () => {
+    const outcome = await rmqctl('--ssh bastion list_users', {IS_TAKEN: '1'})
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('cannot listen to port')})
+    expect(requests).toEqual([])
+  })
+
+  it.each([
+    ['--ssh bastion', 'Warning: x\nalice@bastion: Permission denied (publickey).', 77],
+    ['--ssh bastion', 'Host key verification failed.', 78],
+    ['--ssh bastion', 'ssh: Could not resolve hostname bastion: Name or service not known', 69],
+    ['--kubernetes a/b', 'Error from server (Forbidden): secrets "b-default-user" is forbidden', 77],
+    ['--kubernetes a/b', 'Error from server (NotFound): secrets "b-default-user" not found', 78],
+    ['--kubernetes a/b', 'E1231 10:00:00.1 7 memcache.go:265] noise\nUnable to connect to the server: EOF', 69],
+  ])('of %s fails once with the reason %j', async (options, reason, exitCode) => {
+    const outcome = await rmqctl(`${options} -q list_users`, {FAILURE: reason, RMQCTL_RETRIES: '2'})
+    expect(outcome).toMatchObject({exitCode, stderr: expect.stringMatching(/^Error: (ssh|kubectl) cannot [^\n]*\.\n$/)})
+    expect(outcome.stderr).toContain(reason.split('\n').at(-1))
+    expect(readCalls().filter(({args}) => args[0] !== 'config')).toHaveLength(1)
+  })
+
+  it.each([
+    ['--ssh bastion', 'ssh of --ssh'],
+    ['--kubernetes a/b', 'kubectl of --kubernetes'],
+  ])('of %s names the missing program', async (options, subject) => {
+    expect(
+      await rmqctl(`${options} --url http://127.0.0.1:${port} -q list_users`, {PATH: '/nonexistent'}),
+    ).toMatchObject({
+      exitCode: 78,
+      stdout: '',
+      stderr: `Error: ${subject} was not found or is not executable.\n`,
+    })
+    expect(requests).toEqual([])
+  })
+
+  it.each([
+    ['--ssh=-oProxyCommand=x', 'must be [USER@]HOST'],
+    ['--ssh=a`id`', 'must be [USER@]HOST'],
+    ['--ssh=', 'must be [USER@]HOST'],
+    ['--kubernetes mq', 'must be NAMESPACE/NAME'],
+    ['--kubernetes a/--all', 'must be NAMESPACE/NAME'],
+    ['--kubernetes a/b --kube-context=', 'must be the name of a kubectl context'],
+    ['--kubernetes a/b --kube-secret=-a', 'must be NAME or NAME:KEY'],
+    ['--kubernetes a/b --url http://a --url http://b', 'takes one URL'],
+    ['--kubernetes a/b --ssh c', 'Only one of --kubernetes and --ssh'],
+    ['--ssh a --proxy http://b', 'Only one of --ssh and --proxy'],
+    ['--kube-context a', 'applies only to a cluster of --kubernetes'],
+  ])('is refused for %s', async (options, message) => {
+    expect(await rmqctl(`${options} list_users`)).toMatchObject({
+      exitCode: 64,
+      stderr: expect.stringContaining(message),
+    })
+    expect(readCalls()).toEqual([])
+  })
+
+  it.each([{ssh: 'bastion'}, {kubernetes: 'a/b'}])('of the profile %j needs a trusted file', async (profile) => {
+    config.write(stringify({default: profile}))
+    chmodSync(config.file, 0o666)
+    expect(await rmqctl('list_users')).toMatchObject({
+      exitCode: 78,
+      stderr: expect.stringContaining('others can write'),
+    })
+    expect(readCalls()).toEqual([])
+  })
+
+  it('is not opened for shell completion', async () => {
+    await rmqctl('__complete bash rmqctl delete_user a', {RMQCTL_SSH: 'bastion'})
+    expect(readCalls()).toEqual([])
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('the target with a tunnel', () => {
+  const secrets = {username: 'alice', password: 's3cret', http_header: 'X-Key: s3cret'}
+
+  it.each([
+    [{...secrets, url: 'https://prod.example'}, '--kubernetes a/b', basic('admin:s3cret')],
+    [secrets, '--ssh other', basic('guest:guest')],
+    [{...secrets, kubernetes: 'prod/mq'}, '--kubernetes a/b', basic('admin:s3cret')],
+  ])('does not get the credentials of the default profile %j with %s', async (profile, options, authorization) => {
+    config.write(stringify({default: profile}))
+    expect(await rmqctl(`${options} list_users`)).toMatchObject({exitCode: 0})
+    expect(requests).toMatchObject([{authorization}])
+    expect(requests[0]).not.toHaveProperty('x-key')
+  })
+
+  it.each([{ssh: 'bastion'}, {kubernetes: 'a/b'}])('is not %j of a profile if --url is given', async (profile) => {
+    config.write(stringify({default: profile}))
+    expect(await rmqctl(`--url http://127.0.0.1:${port} list_users`)).toMatchObject({exitCode: 0})
+    expect(readCalls()).toEqual([])
+  })
+
+  it.each([
+    [{ssh: 'prod'}, '--ssh staging'],
+    [{url: 'http://localhost:15672'}, '--ssh staging'],
+    [{url: 'http://localhost:15672'}, '--proxy socks5://staging'],
+    [{url: 'http://localhost:15672', proxy: 'socks5://prod'}, '--proxy='],
+    [{kubernetes: 'a/b', kube_context: 'prod'}, '--kube-context staging'],
+    [{kubernetes: 'a/b'}, '--kube-service staging'],
+  ])('of the profile %j cannot be changed with %s', async (profile, options) => {
+    config.write(stringify({default: {...profile, ...secrets}}))
+    const outcome = await rmqctl(`${options} list_users`)
+    expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining('to another broker')})
+    expect(readCalls()).toEqual([])
+  })
+
+  it('of a profile with a remote URL can get another bastion', async () => {
+    config.write(stringify({default: {url: 'http://mq.internal', ssh: 'one', ...secrets}}))
+    expect(await rmqctl('--ssh two list_users')).toMatchObject({exitCode: 0})
+    expect(readCalls()[0]?.args.at(-1)).toBe('two')
+    expect(requests).toMatchObject([{authorization: basic('alice:s3cret'), 'x-key': 's3cret'}])
+  })
+
+  it('is not inherited by a profile that has only via', async () => {
+    config.write(stringify({default: {kubernetes: 'a/b'}, other: {via: 'sudo'}}))
+    const outcome = await rmqctl('--profile other list_users')
+    expect(outcome).toMatchObject({exitCode: 78, stderr: expect.stringContaining('does not inherit kubernetes')})
+  })
+
+  it('is saved with the current context', async () => {
+    await rmqctl('config add prod --kubernetes a/b')
+    expect(config.read()).toBe('[prod]\nkubernetes = "a/b"\nkube_context = "current"\n')
+    expect((await rmqctl('config list -s')).stdout).toContain('kubernetes a/b')
+  })
+})
+
+describe('a SOCKS5 proxy with a password', async () => {
+  const read = (socket: Socket) => new Promise<Buffer>((resolve) => socket.once('data', resolve))
+  const proxyPort = await servers.tcp(async (socket) => {
+    await read(socket)
+    socket.write(Buffer.of(5, 2))
+    const isAccepted = (await read(socket)).equals(Buffer.from('\x01\x05alice\x07s3cret:'))
+    socket.write(Buffer.of(1, isAccepted ? 0 : 1))
+    if (!(await read(socket)).includes('mq.internal')) return socket.destroy()
+    socket.write(Buffer.of(5, 0, 0, 1, 0, 0, 0, 0, 0, 0))
+    socket.pipe(connect(port, '127.0.0.1')).pipe(socket)
+  })
+
+  it.each([
+    ['s3cret%3A', {exitCode: 0}],
+    ['hunter2', {exitCode: 78, stderr: expect.stringContaining('Authentication failed')}],
+  ])('resolves the host after the password %s', async (password, expected) => {
+    const proxy = `socks5h://alice:${password}@127.0.0.1:${proxyPort}`
+    expect(await rmqctl(`--proxy ${proxy} --url http://mq.internal list_users`)).toMatchObject(expected)
+  })
+})
+
+describe('--http-header', () => {
+  it.each([
+    ['s3cret', "must be 'NAME: VALUE'"],
+    ['X-Key:', "must be 'NAME: VALUE'"],
+    ['X-Key:s3cret\r\nHost:other', "must be 'NAME: VALUE'"],
+    ['Authorization:s3cret', 'use --token'],
+    ['Content-Length:1', 'which rmqctl manages'],
+    ['A:s3cret --http-header a:s3cret', 'twice'],
+    ['A:s3cret --bogus', 'bogus'],
+  ])('%j is refused without its value', async (header, message) => {
+    for (const name of ['rmqctl', 'rabbitmqctl']) {
+      const outcome = await rmqctl(
+        `--script-name ${name} --url http://127.0.0.1:${port} list_users --http-header ${header}`,
+      )
+      expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining(message)})
+    }
+  })
+
+  it('is redacted in the settings', async () => {
+    const {stdout} = await rmqctl('config show', {RMQCTL_HTTP_HEADER: 'X-Key: s3cret'})
+    expect(stdout).toContain('http_header\t****\tRMQCTL_HTTP_HEADER')
+  })
+})
