@@ -97,6 +97,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/prompts': ['3.10.8'],
   'system/rabbitmqadmin_v2': ['4.3'],
   'system/shell': ['3.10.8'],
+  'system/single_sign_on': ['3.13.7', '4.2.5', '4.3'],
   'system/ssh': ['4.2.5'],
   'system/system_ca': ['4.2.5'],
   'system/tab_completion': ['3.10.8'],

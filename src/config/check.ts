@@ -18,6 +18,7 @@ import {
   secretKeys,
 } from './layers.js'
 import {qualifyNodeName} from './node_name.js'
+import {findOAuthSettings, parseIssuer} from './oauth/settings.js'
 import {currentProfileKey, type Profiles} from './profiles.js'
 import {findProxy} from './proxies.js'
 import {resolveProgram, type SecretCommandKey, splitCommand} from './secret_commands.js'
@@ -120,6 +121,7 @@ const credentialKeys: readonly SettingKey[] = [
   'password_command',
   'token',
   'token_command',
+  'oauth_issuer',
   'http_header',
   'cert',
 ]
@@ -130,6 +132,7 @@ const machineIndependentKeys: ReadonlySet<string> = new Set<SettingKey>([
   'ssh',
   'http_header',
   'tls_server_name',
+  'oauth_issuer',
   'endpoint_order',
   'username',
   'token',
@@ -149,6 +152,7 @@ const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   ssh: (layer) => parseDestination(findSetting([layer], 'ssh') as SourcedValue<string>),
   http_header: (layer) => parseHeaders(findSetting([layer], 'http_header') as SourcedValue<string[]>),
   tls_server_name: (layer, context) => loadTls(findTlsFiles([layer]), context),
+  oauth_issuer: (layer) => parseIssuer(findSetting([layer], 'oauth_issuer') as SourcedValue<string>),
   endpoint_order: (layer) => orderEndpoints([], findSetting([layer], 'endpoint_order'), {}),
   username: checkCredentials,
   token: ({values}) => validateToken(`${values.token}`),
@@ -184,6 +188,7 @@ async function checkCombination(layer: SettingsLayer, context: Context): Promise
   const [urlSource = defaultUrlSource] = findUrls(layers)
   await new CredentialResolver(context).select(layers, urlSource)
   await loadTls(findTlsFiles(layers), context)
+  findOAuthSettings(layers)
   if (layer.values.ssh !== undefined) checkExecutable(context.env, 'ssh', 'ssh', layer.source('ssh'))
   if (layer.values.kubernetes !== undefined)
     checkExecutable(context.env, 'kubectl', 'kubectl', layer.source('kubernetes'))

@@ -114,6 +114,7 @@ export class CredentialResolver {
     if (key === undefined) return undefined
     if (key === 'kube_secret') return this.#findKubernetesSecret(layers)
     const source = layer.source(key)
+    if (key === 'oauth_issuer') return {kind: 'token', source, createLogin: () => this.#signOn(layers)}
     if (key === 'password_command' || key === 'token_command') {
       if (this.#isUnattended) throw new ConfigError(`The command of ${source} is not run during shell completion.`)
       const {prepareSecretCommand} = await import('./secret_commands.js')
@@ -125,6 +126,11 @@ export class CredentialResolver {
     if (key !== 'token') return toPassword(source, async () => text)
     validateToken(text)
     return toToken(source, async () => text, false)
+  }
+
+  async #signOn(layers: readonly SettingsLayer[]): Promise<Login> {
+    const {SingleSignOn} = await import('./oauth/single_sign_on.js')
+    return (await SingleSignOn.resolve(this.#context, layers)).createLogin(this.#isUnattended)
   }
 
   #findKubernetesSecret(layers: readonly SettingsLayer[]): Secret | undefined {
@@ -142,7 +148,7 @@ export class CredentialResolver {
 
 /** The settings that supply a password or a token. A layer can have one of them. */
 const passwordKeys: readonly SettingKey[] = ['password', 'password_file', 'password_command', 'kube_secret']
-const tokenKeys: readonly SettingKey[] = ['token', 'token_command']
+const tokenKeys: readonly SettingKey[] = ['token', 'token_command', 'oauth_issuer']
 
 const toPassword = (source: string, read: () => Promise<string>): Secret => ({
   kind: 'password',

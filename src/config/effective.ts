@@ -8,6 +8,7 @@ import {
   type SettingKey,
   type SettingsLayer,
   type SourcedValue,
+  settingKeys,
 } from './layers.js'
 import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import {findProxy} from './proxies.js'
@@ -48,6 +49,7 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
     describeKey('kubernetes'),
     ...(findSetting(layers, 'kubernetes') ? [describeKey('kube_context'), describeKey('kube_service')] : []),
     describeKey('ssh'),
+    ...settingKeys.filter((key) => key.startsWith('oauth_')).map((key) => describeKey(key)),
     describeKey('http_header'),
     describeKey('endpoint_order', {value: 'given'}),
     describeSetting('cacert', tls.cacert),

@@ -3,13 +3,14 @@ import {dirname, join, resolve} from 'node:path'
 import {ConfigError, ignoreError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import type {ConnectionFlags} from './layers.js'
+import {listTokenFiles} from './oauth/token_file.js'
 import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import type {Settings} from './resolve.js'
 import {isTable} from './toml.js'
 
 /** The credentials that rmqctl itself uses, and the files that hold them. */
 export interface OwnCredentials {
-  /** Configuration, password, and key files, also of other profiles. They need not exist. */
+  /** Configuration, password, key and token files, also of other profiles. They need not exist. */
   files: string[]
   /** Passwords, tokens, passphrases and the values of headers. */
   secrets: string[]
@@ -41,13 +42,15 @@ export async function listOwnCredentials(
     flags.key,
     env.RMQCTL_PASSWORD_FILE,
     env.RMQCTL_KEY,
+    ...(await listTokenFiles(env)),
     ...profileFiles.map((file) => resolve(dirname(config), file)),
   ]
   const secrets = [
     env.RMQCTL_PASSWORD,
     env.RMQCTL_TOKEN,
     env.RMQCTL_KEY_PASSPHRASE,
-    ...tables.flatMap((table) => [table.password, table.token, table.key_passphrase]),
+    env.RMQCTL_OAUTH_CLIENT_SECRET,
+    ...tables.flatMap((table) => [table.password, table.token, table.key_passphrase, table.oauth_client_secret]),
     ...(settings?.targets ?? []).flatMap(({headers = {}}) => Object.values(headers)),
     ...logins.map((login) => ('token' in login ? login.token : login.password)),
   ]

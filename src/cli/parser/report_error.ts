@@ -17,11 +17,12 @@ import {formatUsage} from './usage.js'
  * @returns the exit code
  */
 export async function reportError(
-  {io, env}: Context,
+  context: Context,
   thrown: unknown,
   invocation: Pick<Invocation, 'tool' | 'rawArgv' | 'tokens'> | Invocation,
   isStandalone = true,
 ): Promise<number> {
+  const {io} = context
   const {tool, rawArgv} = invocation
   const error = fromOclifError(thrown)
   if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
@@ -42,7 +43,7 @@ export async function reportError(
     if (error.report !== '') for (const part of splitReport(io, error)) io.error(redactSecrets(part))
     if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
-      const advice = (await import('./usage_errors.js')).findConnectionAdvice(error, env, options)
+      const advice = await (await import('./usage_errors.js')).findConnectionAdvice(error, context, options)
       if (advice) io.error(advice)
     }
     if (error instanceof UnexpectedResponse && error.cause && rawArgv.includes('--print-stacktrace'))

@@ -1,7 +1,19 @@
-import {ConnectionRefused, type ToolError, UnknownColumns, type UsageError} from '../../lib/errors.js'
+import {readProfiles} from '../../config/profiles.js'
+import {isAddressKey} from '../../config/target.js'
+import {
+  ConfigError,
+  ConnectionRefused,
+  ignoreError,
+  TimedOut,
+  type ToolError,
+  UnknownColumns,
+  type UsageError,
+} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
+import {formatList} from '../../lib/text.js'
+import type {Context} from '../../output/context.js'
 import {formatParagraph, getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {suggestCommand} from './command_suggestions.js'
@@ -9,6 +21,7 @@ import {toConnectionArgs} from './connection_args.js'
 import {globalFlags} from './flags.js'
 import {suggestFlag} from './invalid_flags.js'
 import type {Invocation} from './invocation.js'
+import {lastValue} from './invocation.js'
 import {listCommands} from './manifest.js'
 import {type Options, resolveFlagName} from './tokenize.js'
 import {formatUsageLine} from './usage.js'
@@ -60,18 +73,35 @@ function findAdvice(error: UsageError, {command, args}: Invocation): string | un
   return takesVhost ? `For a virtual host, use -p ${unknown}.` : undefined
 }
 
-/** Advice for a refused connection. On first use, the URL of the broker may not be configured yet. */
-export function findConnectionAdvice(
+/** Advice for a failed connection. On first use, the URL of the broker may not be configured yet. */
+export async function findConnectionAdvice(
   error: ToolError,
-  env: NodeJS.ProcessEnv,
+  context: Context,
   options: Options = new Map(),
-): string | undefined {
-  if (!(error instanceof ConnectionRefused)) return undefined
+): Promise<string | undefined> {
+  const profiles = isUnreachable(error) ? await describeProfiles(context, options) : undefined
+  if (!(error instanceof ConnectionRefused)) return profiles
   const doctor = `'rmqctl ${shellJoin([...toConnectionArgs(options), 'doctor'])}' diagnoses connection problems.`
-  const isUnset = error.url === 'http://localhost:15672' && !env.RMQCTL_URL
+  if (profiles) return `${profiles}\n${doctor}`
+  const isUnset = error.url === 'http://localhost:15672' && !context.env.RMQCTL_URL
   return isUnset
     ? `To connect to another broker, use --url or set environment variables:
   export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password
 ${doctor}`
     : doctor
+}
+
+const isUnreachable = (error: ToolError) =>
+  error instanceof ConnectionRefused ||
+  (error instanceof TimedOut && error.limit === 'connect') ||
+  /^(connect|getaddrinfo)$/.test((error.cause as NodeJS.ErrnoException | undefined)?.syscall ?? '')
+
+/** On a terminal, reminds a user who has not chosen a broker on the command line of the saved ones. */
+async function describeProfiles(context: Context, options: Options): Promise<string | undefined> {
+  const isChosen = [...options.keys()].some((name) => name === 'profile' || isAddressKey(name))
+  if (isChosen || !context.io.stderr.isInteractive) return undefined
+  const profiles = await readProfiles({config: lastValue(options, 'config')}, context).catch(ignoreError(ConfigError))
+  const names = [...(profiles?.tables.keys() ?? [])].filter((name) => name !== profiles?.defaultProfile?.value)
+  if (names.length === 0) return undefined
+  return `Saved profiles: ${formatList(names, 10)}. Select one with --profile NAME, or with 'rmqctl config use NAME'.`
 }

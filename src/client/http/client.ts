@@ -286,6 +286,11 @@ export class HttpClient {
     return response.text
   }
 
+  /** Sends a GET request for a file of the management UI, whose path is not relative to `/api`, and returns its text. */
+  async getUiFile(path: string): Promise<string> {
+    return (await this.#send({method: 'GET', path})).text
+  }
+
   /**
    * Sends a PUT request with a JSON body and returns the status: 201 if the object was created, 204 if it already
    * existed. `post` and `delete` also return the status.

@@ -17,10 +17,10 @@ const confirmedForMs = 400
 const maxQueueingMs = 1000
 
 /** Returns how long before its expiry a token is renewed, or no longer used for new work. */
-const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, remainingMs / 2)
+export const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, remainingMs / 2)
 
 /** The end of every message about a token that cannot be renewed. */
-export const tokenAdvice = 'get a new one, or set token_command in a profile'
+export const tokenAdvice = 'get a new one, or set token_command or oauth_issuer in a profile'
 
 /** Sends one request with the given credentials. */
 export type Send = (credentials: Credentials) => Promise<RequestAttempt>

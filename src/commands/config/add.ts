@@ -1,11 +1,16 @@
 import {ConfigCommand} from '../../cli/base/config.js'
+import {describeLogin} from '../../cli/connection/identity.js'
 import {completeSettings, parseSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
+import {omitClusterVariables} from '../../config/clusters.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
+import {isAddressKey} from '../../config/target.js'
 import {ToolError} from '../../lib/errors.js'
+import {shellJoin} from '../../lib/shell_quote.js'
 
 export default class Add extends ConfigCommand<typeof Add> {
   static override summary = 'Add a profile to the configuration file'
-  static override description = 'Add a profile to the configuration file. A new file is readable only by its owner'
+  static override description =
+    'Add a profile to the configuration file. A new file is readable only by its owner. On a terminal, it then tests the profile, unless --quiet is given'
   static override usage = 'add <profile> <key>=<value> [<key>=<value> ...] [--prompt <key>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> prod url=https://mq:15671 username=alice --prompt password',
@@ -35,8 +40,23 @@ export default class Add extends ConfigCommand<typeof Add> {
     return `Adding profile ${JSON.stringify(this.args.profile)} to ${this.file} ...`
   }
 
-  protected override work() {
+  protected override async work() {
     const {profile} = this.args
-    return this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.#changes, location))
+    await this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.#changes, location))
+    const namesBroker = [...this.#changes.keys()].some(isAddressKey) && !this.#changes.get('via_always')
+    if (namesBroker && this.io.stdout.isInteractive && this.printer.showsBanner) await this.#test(profile)
+  }
+
+  /** A failure is only a warning, since the broker may not exist yet. */
+  async #test(profile: string) {
+    if (this.#changes.has('oauth_issuer') && !this.#changes.has('oauth_client_secret'))
+      return this.io.log(`To use it, run ${shellJoin(['rmqctl', '--profile', profile, 'login'])}.`)
+    try {
+      const identity = await describeLogin({config: this.file, profile: [profile]}, omitClusterVariables(this.context))
+      this.io.log(`Connected to ${identity}.`)
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      this.warn(`the profile is saved, but its test failed: ${error.message}`)
+    }
   }
 }

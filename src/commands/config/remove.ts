@@ -1,12 +1,17 @@
 import * as Args from '@oclif/core/args'
 import {ConfigCommand} from '../../cli/base/config.js'
 import {ifExistsFlag} from '../../cli/parser/flags.js'
+import {omitClusterVariables} from '../../config/clusters.js'
 import {removeProfile} from '../../config/file/edits.js'
+import {SingleSignOn} from '../../config/oauth/single_sign_on.js'
+import {TokenFile} from '../../config/oauth/token_file.js'
 import type {Profiles} from '../../config/profiles.js'
-import {NoProfile, ToolError} from '../../lib/errors.js'
+import {readLayers} from '../../config/sources.js'
+import {ignoreError, NoProfile, ToolError} from '../../lib/errors.js'
 
 export default class Remove extends ConfigCommand<typeof Remove> {
   static override summary = 'Remove a profile from the configuration file'
+  static override description = 'Remove a profile from the configuration file, and its stored login'
   static override examples = ['<%= config.bin %> <%= command.id %> lab']
   static override args = {profile: Args.string({required: true, description: 'Name of the profile'})}
   static override effect = 'write' as const
@@ -37,8 +42,21 @@ export default class Remove extends ConfigCommand<typeof Remove> {
       )
   }
 
-  protected override work() {
+  protected override async work() {
     const {profile} = this.args
-    return this.saveEdit(profile, (text, location) => removeProfile(text, profile, location))
+    const tokenFile = new TokenFile(this.context, [this.file, profile])
+    if (await tokenFile.read()) await this.#logOut(profile).catch(ignoreError(ToolError))
+    await tokenFile.remove()
+    await this.saveEdit(profile, (text, location) => removeProfile(text, profile, location))
+  }
+
+  /** It fails if the profile is no longer valid, which must not prevent its removal. */
+  async #logOut(profile: string) {
+    const context = omitClusterVariables(this.context)
+    const signOn = await SingleSignOn.resolve(
+      context,
+      await readLayers({config: this.file, profile: [profile]}, context),
+    )
+    await signOn.logOut()
   }
 }

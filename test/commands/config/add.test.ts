@@ -103,7 +103,11 @@ describe('config add', () => {
     [['prod', 'endpoint_order=any'], 64, /must be one of: given, random, round-robin/],
     [['prod', 'username=a:b'], 64, /user names that contain a colon/],
     [['prod', 'node=a@b@c'], 64, /node name "a@b@c" is invalid/],
-    [['prod', '--prompt', 'vhost'], 64, /--prompt must be one of password, token, http_header, key_passphrase/],
+    [
+      ['prod', '--prompt', 'vhost'],
+      64,
+      /--prompt must be one of password, token, oauth_client_secret, http_header, key_passphrase/,
+    ],
     [['prod', 'password=s3cret', '--prompt', 'password'], 64, /password is specified twice/],
     [['prod', 'vhost=a', '--profile', 'prod'], 64, /--profile is not supported here/],
   ]

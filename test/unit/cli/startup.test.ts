@@ -46,12 +46,15 @@ describe('a start of list_queues', () => {
     expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(965_000)
   })
 
-  it.each(['LocalCommand', 'port-forward', 'SocksClient'])('loads no code with %s', (text) => {
-    const hasText = (file: string) => readFileSync(file, 'utf8').includes(text)
-    const bundle = readdirSync(dirname(mainBundle)).filter((name) => name.endsWith('.cjs'))
-    expect(bundle.map((name) => join(dirname(mainBundle), name)).filter(hasText)).not.toEqual([])
-    expect(loaded.files.filter(hasText)).toEqual([])
-  })
+  it.each(['LocalCommand', 'port-forward', 'SocksClient', 'oauth4webapi', 'renewAt:'])(
+    'loads no code with %s',
+    (text) => {
+      const hasText = (file: string) => readFileSync(file, 'utf8').includes(text)
+      const bundle = readdirSync(dirname(mainBundle)).filter((name) => name.endsWith('.cjs'))
+      expect(bundle.map((name) => join(dirname(mainBundle), name)).filter(hasText)).not.toEqual([])
+      expect(loaded.files.filter(hasText)).toEqual([])
+    },
+  )
 
   it('loads none of the large modules of Node.js that it does not need', () => {
     expect(loaded.modules).toContain('NativeModule net')

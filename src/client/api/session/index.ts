@@ -22,6 +22,17 @@ export function whoami(client: HttpClient): Promise<CurrentUser> {
 }
 
 /**
+ * Returns the OAuth 2 issuer of the management UI, or `undefined` if it has none: `GET /api/auth`, and for 3.12 and later
+ * `GET /js/oidc-oauth/bootstrap.js`. Neither needs credentials. The result is untrusted, but has only harmless characters.
+ */
+export async function findAdvertisedIssuer(client: HttpClient): Promise<string | undefined> {
+  const findIn = (text: string) =>
+    /"oauth_provider_url":"(https:\/\/[\w.:/~-]+)"/.exec(text.replaceAll('\\/', '/'))?.[1]
+  const settings = await client.get('/auth').catch(ignoreError(ToolError))
+  return findIn(JSON.stringify(settings ?? {})) ?? findIn(await client.getUiFile('/js/oidc-oauth/bootstrap.js'))
+}
+
+/**
  * Whether the user has the monitoring or administrator tag, and so can list all virtual hosts, nodes, connections and
  * channels. The contents of virtual hosts may still be inaccessible.
  */

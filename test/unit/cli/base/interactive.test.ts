@@ -1,4 +1,4 @@
-import {writeFileSync} from 'node:fs'
+import {readFileSync, writeFileSync} from 'node:fs'
 import {describe, expect, it} from 'vitest'
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
@@ -102,6 +102,53 @@ it('names the command that checks a connection, with its options', async () => {
   const advice = "\n'rmqctl --profile prod doctor' diagnoses connection problems.\n"
   expect(await refusedAs('rmqctl')).toContain(advice)
   expect(await refusedAs('rabbitmqctl')).not.toContain('doctor')
+})
+
+describe('a failed connection', () => {
+  const fail = async (code: string, argv: string[] = [], stderr = terminal) => {
+    writeFileSync(config.file, '[prod]\nurl = "http://localhost:15672"\n[lab]\nssh = "lab"\n', {mode: 0o600})
+    const error = Object.assign(new Error(code), {code, syscall: 'connect'})
+    management().get('/api/users').query(true).replyWithError(error)
+    const {runAs} = withStreams({stderr})
+    return (await runAs('rmqctl', {RMQCTL_CONFIG: config.file}, 'list_users', ...argv)).stderr
+  }
+
+  it.each(['ECONNREFUSED', 'EHOSTUNREACH'])('with %s lists the saved profiles', async (code) => {
+    expect(await fail(code)).toContain('Saved profiles: prod and lab. Select one with --profile')
+  })
+
+  it('does not list them if an option names the broker, or in a log', async () => {
+    expect(await fail('ECONNREFUSED', ['--profile', 'prod'])).not.toContain('Saved')
+    expect(await fail('ECONNREFUSED', [], {...terminal, isTTY: false})).not.toContain('Saved')
+  })
+})
+
+describe('config add', () => {
+  const add = (...argv: string[]) => {
+    writeFileSync(config.file, '', {mode: 0o600})
+    const env = {RMQCTL_CONFIG: config.file, RMQCTL_USERNAME: 'other'}
+    const settings = ['url=http://localhost:15672', 'username=alice', 'password=s3cret']
+    return withStreams({stdout: terminal}).runAs('rmqctl', env, 'config', 'add', 'prod', ...settings, ...argv)
+  }
+
+  it('tests the profile with its own credentials', async () => {
+    const user = {name: 'alice', tags: ['monitoring']}
+    management().get('/api/whoami').basicAuth({user: 'alice', pass: 's3cret'}).reply(200, user)
+    expect((await add()).stdout).toContain('Connected to prod (http://localhost:15672) as "alice" (monitoring).')
+  })
+
+  it('keeps a profile whose test fails', async () => {
+    management().get('/api/whoami').reply(401, {error: 'not_authorized', reason: 'Not_Authorized'})
+    expect(await add()).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/saved, but its test failed: .*refused/),
+    })
+    expect(readFileSync(config.file, 'utf8')).toContain('[prod]')
+  })
+
+  it.each(['--quiet', '--dry-run'])('does not test it with %s', async (option) => {
+    expect(await add(option)).toMatchObject({exitCode: 0})
+  })
 })
 
 describe('RMQCTL_URL together with RMQCTL_PROFILE', () => {

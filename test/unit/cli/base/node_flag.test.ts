@@ -133,9 +133,10 @@ describe('a node name without a host', () => {
         names.map((name) => ({name, running: true})),
       )
   }
-  // rolling_restart rejects -n altogether.
+  // rolling_restart rejects -n altogether. The others change only local files.
   const otherWrites = Object.values(commands).filter(
-    ({id, isExtension, effect}) => isExtension && effect === 'write' && !/^(config:|rolling_restart)/.test(id),
+    ({id, isExtension, effect}) =>
+      isExtension && effect === 'write' && !/^(config:|login|logout|rolling_restart)/.test(id),
   )
 
   it.each([...served, ...otherWrites].map(({id}) => id))('is refused by %s if no node has it', async (id) => {

@@ -1,0 +1,45 @@
+/** For the commands that set up a login, and so contact a broker without being an `ApiCommand`. */
+
+import * as session from '../../client/api/session/index.js'
+import type {ConnectionFlags} from '../../config/layers.js'
+import {resolveSettings} from '../../config/resolve.js'
+import {ConfigError, ignoreError, ToolError} from '../../lib/errors.js'
+import {shellJoin} from '../../lib/shell_quote.js'
+import type {Context} from '../../output/context.js'
+import {Connection} from './connection.js'
+
+/** In seconds, unless the settings have a timeout. */
+const defaultTimeout = 10
+
+async function withConnection<T>(
+  flags: ConnectionFlags,
+  context: Context,
+  task: (connection: Connection) => Promise<T>,
+) {
+  const connection = new Connection(await resolveSettings(flags, context))
+  connection.open(context.io, connection.settings.timeout ?? defaultTimeout, {})
+  return task(connection).finally(() => connection.close())
+}
+
+/**
+ * Tests the settings on the broker.
+ *
+ * @returns a phrase such as `prod (https://mq.example:15671) as "alice" (administrator)`
+ * @throws ToolError if the broker is unreachable, or refuses the credentials
+ */
+export const describeLogin = (flags: ConnectionFlags, context: Context): Promise<string> =>
+  withConnection(flags, context, async (connection) => {
+    const {name, tags} = await session.whoami(connection.client)
+    return `${connection.name} as ${JSON.stringify(name)} (${session.parseTags(tags).join(', ')})`
+  })
+
+/** Creates the error for a login without an issuer. The one that the broker advertises could be an attacker's. */
+export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise<ConfigError> =>
+  // The request needs no credentials, so these avoid a prompt.
+  withConnection({...flags, username: 'guest', password: ''}, context, async ({client, settings: {profile}}) => {
+    const issuer = await session.findAdvertisedIssuer(client).catch(ignoreError(ToolError))
+    const start = profile === undefined ? ['add', 'NAME', `url=${client.url}`] : ['edit', profile]
+    const command = shellJoin(['rmqctl', 'config', ...start, `oauth_issuer=${issuer ?? 'URL'}`, 'oauth_client_id=ID'])
+    const advice = issuer ? 'if you trust the one that the broker advertises, run' : 'set one with'
+    return new ConfigError({summary: 'login needs an OAuth 2 issuer in the profile', detail: `${advice} ${command}`})
+  })

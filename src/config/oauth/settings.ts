@@ -1,0 +1,51 @@
+import {isLoopback} from '../../client/http/options.js'
+import {stripUserinfo} from '../../lib/redact.js'
+import {findSetting, type SettingsLayer, type SourcedValue} from '../layers.js'
+
+/** The OAuth 2 client with which rmqctl gets its tokens. */
+export interface OAuthSettings {
+  issuer: URL
+  /** The variable or profile key that names the issuer. */
+  source: string
+  clientId: string
+  /** Selects the client credentials grant instead of the device flow. */
+  clientSecret: string | undefined
+  /** The parameters of a request for a token, such as `scope` and `audience`. */
+  parameters: Record<string, string>
+}
+
+/** Most issuers return a refresh token only for `offline_access`. */
+const defaultDeviceScope = 'openid offline_access'
+
+/** @throws ConfigError (78) unless it is an HTTPS URL, or an HTTP URL on this machine */
+export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
+  const url = URL.canParse(value) ? new URL(value) : undefined
+  const isSecure = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname))
+  if (url && isSecure && !url.username && !url.password && !url.search && !url.hash) return url
+  throw layer.createError(`${source} must be an https:// URL without a user or a query, not ${stripUserinfo(value)}.`)
+}
+
+/**
+ * Collects the OAuth settings. Those of a layer with another issuer are skipped, so that a secret reaches only its own.
+ *
+ * @returns `undefined` if no issuer is set
+ * @throws ConfigError (78) if the issuer is invalid, or the client ID is missing
+ */
+export function findOAuthSettings(allLayers: readonly SettingsLayer[]): OAuthSettings | undefined {
+  const issuer = findSetting(allLayers, 'oauth_issuer')
+  if (!issuer) return undefined
+  const layers = allLayers.filter(({values}) => (values.oauth_issuer ?? issuer.value) === issuer.value)
+  const clientId = findSetting(layers, 'oauth_client_id')?.value
+  if (!clientId)
+    throw issuer.layer.createError(`${issuer.source} requires oauth_client_id, the ID of an OAuth 2 client.`)
+  const clientSecret = findSetting(layers, 'oauth_client_secret')?.value
+  const scope = findSetting(layers, 'oauth_scope')?.value ?? (clientSecret === undefined ? defaultDeviceScope : '')
+  const parameters = Object.fromEntries(new URLSearchParams(findSetting(layers, 'oauth_parameters')?.value))
+  return {
+    issuer: parseIssuer(issuer),
+    source: issuer.source,
+    clientId,
+    clientSecret,
+    parameters: {...parameters, ...(scope && {scope})},
+  }
+}

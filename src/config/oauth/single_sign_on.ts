@@ -1,0 +1,130 @@
+import {Login, toMarginMs} from '../../client/http/login.js'
+import {isLoopback} from '../../client/http/options.js'
+import {LoginRefused} from '../../lib/errors.js'
+import {shellJoin} from '../../lib/shell_quote.js'
+import type {Context} from '../../output/context.js'
+import {findSetting, type SettingsLayer} from '../layers.js'
+import {findUrls} from '../target.js'
+import type {Issuer, TokenResponse} from './issuer.js'
+import {findOAuthSettings, type OAuthSettings} from './settings.js'
+import {type StoredLogin, TokenFile} from './token_file.js'
+
+/** Gets, stores and renews the OAuth 2 tokens for one target. Its methods throw as those of `Issuer` and `TokenFile` do. */
+export class SingleSignOn {
+  readonly file: TokenFile
+  /** Absent if no issuer is set. Only `logOut` works then. */
+  readonly settings: OAuthSettings | undefined
+  readonly #context: Context
+  readonly #layers: readonly SettingsLayer[]
+  readonly #binding: string
+  /** Tells the user how to get a new token, as a clause. */
+  readonly #advice: string
+  #issuer: Issuer | undefined
+
+  private constructor(context: Context, layers: readonly SettingsLayer[], address: readonly unknown[]) {
+    this.#context = context
+    this.#layers = layers
+    this.settings = findOAuthSettings(layers)
+    const {file, profile} = findUrls(layers)[0]?.layer ?? {}
+    this.file = new TokenFile(context, profile === undefined ? address : [file, profile])
+    this.#binding = JSON.stringify([address, this.settings?.issuer, this.settings?.clientId])
+    this.#advice = `run ${shellJoin(['rmqctl', ...(profile === undefined ? [] : ['--profile', profile]), 'login'])}`
+  }
+
+  /** @param layers the result of `readLayers` */
+  static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<SingleSignOn> {
+    const urls = findUrls(layers).map(({address}) => address.url)
+    const address: unknown[] = urls.map(({href}) => href).sort()
+    // These URLs are relative to the far end of the tunnel.
+    if (urls.some(({hostname}) => isLoopback(hostname)))
+      address.push(findSetting(layers, 'ssh')?.value, findSetting(layers, 'proxy')?.value.replace(/^.*@/, ''))
+    const kubernetes = findSetting(layers, 'kubernetes')
+    if (kubernetes) {
+      const {KubernetesCluster} = await import('../tunnels/kubernetes.js')
+      address.push(kubernetes.value, (await KubernetesCluster.resolve(context, layers)).contextName)
+    }
+    return new SingleSignOn(context, layers, address)
+  }
+
+  /** Stores new tokens. @param onCode is called unless there is a client secret; see `Issuer.authorizeDevice` */
+  async logIn(onCode: (url: string, code: string) => void): Promise<StoredLogin> {
+    const issuer = await this.#getIssuer()
+    const response = await (this.#hasSecret ? issuer.authorizeClient() : issuer.authorizeDevice(onCode))
+    return this.file.update(async () => this.#toStoredLogin(response))
+  }
+
+  /**
+   * Removes the stored tokens, and then revokes the refresh token. A failure to do that is a warning.
+   *
+   * @returns whether there were any
+   */
+  async logOut(): Promise<boolean> {
+    const stored = await this.file.read()
+    await this.file.remove()
+    if (stored?.refreshToken === undefined) return stored !== undefined
+    const warn = (reason: string) => this.#context.io.warn(`Warning: the refresh token was not revoked: ${reason}`)
+    // The token must not be sent to another issuer.
+    if (stored.binding !== this.#binding) warn('the profile has changed since the login.')
+    else await (await this.#getIssuer()).revoke(stored.refreshToken).catch(({message}) => warn(message))
+    return true
+  }
+
+  /** @param isUnattended whether to use only the stored token. An interrupted renewal could end the login. */
+  async createLogin(isUnattended: boolean): Promise<Login> {
+    const stored = this.#select(await this.file.read())
+    const isRenewable = !isUnattended && (this.#hasSecret || stored?.refreshToken !== undefined)
+    const source = stored ? `the login stored in ${this.file.path}` : `${this.settings?.source}`
+    let token: string | undefined
+    return new Login(async () => {
+      token = (isRenewable ? await this.#renew(token) : this.#require(stored)).accessToken
+      return {token, source, renewal: this.#advice}
+    }, isRenewable)
+  }
+
+  /** Returns the stored tokens, unless they are due or are those in use. Without a login, a client stores nothing. */
+  async #renew(usedToken: string | undefined): Promise<StoredLogin> {
+    const isFresh = (login: StoredLogin) => login.accessToken !== usedToken && Date.now() < login.renewAt
+    const stored = this.#select(await this.file.read())
+    if (stored && isFresh(stored)) return stored
+    const issuer = await this.#getIssuer()
+    if (!stored && this.#hasSecret) return this.#toStoredLogin(await issuer.authorizeClient())
+    return this.file.update(async (current) => {
+      const login = this.#require(this.#select(current))
+      if (isFresh(login)) return login
+      if (login.refreshToken === undefined) return this.#toStoredLogin(await issuer.authorizeClient())
+      const response = await issuer.refresh(login.refreshToken).catch((error) => {
+        throw error instanceof LoginRefused
+          ? new LoginRefused({summary: error.summary, detail: `${this.#advice}.`})
+          : error
+      })
+      return this.#toStoredLogin({refresh_token: login.refreshToken, ...response})
+    })
+  }
+
+  get #hasSecret(): boolean {
+    return this.settings?.clientSecret !== undefined
+  }
+
+  #select(stored: StoredLogin | undefined): StoredLogin | undefined {
+    return stored?.binding === this.#binding ? stored : undefined
+  }
+
+  #require(stored: StoredLogin | undefined): StoredLogin {
+    if (stored) return stored
+    throw new LoginRefused({summary: 'You are not logged in to this broker', detail: `${this.#advice}.`})
+  }
+
+  #toStoredLogin({access_token, refresh_token, expires_in: seconds = 3600}: TokenResponse): StoredLogin {
+    const renewAt = Date.now() + seconds * 1000 - toMarginMs(seconds * 1000)
+    return {binding: this.#binding, accessToken: access_token, refreshToken: refresh_token, renewAt}
+  }
+
+  async #getIssuer(): Promise<Issuer> {
+    this.#issuer ??= new (await import('./issuer.js')).Issuer(
+      this.#context,
+      this.#layers,
+      this.settings as OAuthSettings,
+    )
+    return this.#issuer
+  }
+}

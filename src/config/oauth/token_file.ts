@@ -1,0 +1,76 @@
+import {createHash} from 'node:crypto'
+import {readdir, rm} from 'node:fs/promises'
+import {join} from 'node:path'
+import {ConfigError} from '../../lib/errors.js'
+import {assertTrusted} from '../../lib/file_owners.js'
+import type {Context} from '../../output/context.js'
+import {readTextFile} from '../../output/input.js'
+import {rewriteFile} from '../file/writing.js'
+import {locateXdgDirectory} from '../profiles.js'
+
+/** What `login` stores. */
+export interface StoredLogin {
+  /** Identifies the broker, the issuer and the client. The tokens are used for no others. */
+  binding: string
+  accessToken: string
+  refreshToken?: string | undefined
+  /** When the access token is due for renewal, in milliseconds since the epoch. */
+  renewAt: number
+}
+
+const locateDirectory = (env: NodeJS.ProcessEnv) =>
+  join(locateXdgDirectory(env, 'XDG_STATE_HOME', join('.local', 'state')), 'rmqctl', 'tokens')
+
+/** Returns the paths of the stored logins of all profiles. */
+export async function listTokenFiles(env: NodeJS.ProcessEnv): Promise<string[]> {
+  const directory = locateDirectory(env)
+  return (await readdir(directory).catch(() => [])).map((name) => join(directory, name))
+}
+
+/** The file with the login of one profile, which only its owner can read. Its methods throw ConfigError (78). */
+export class TokenFile {
+  readonly path: string
+  readonly #context: Context
+
+  /** @param owner the configuration file and the name of the profile, or else the address of the broker */
+  constructor(context: Context, owner: readonly unknown[]) {
+    this.#context = context
+    const name = createHash('sha256').update(JSON.stringify(owner)).digest('hex').slice(0, 32)
+    this.path = join(locateDirectory(context.env), `${name}.json`)
+  }
+
+  /** Returns `undefined` if the file is missing or damaged. */
+  async read(): Promise<StoredLogin | undefined> {
+    const text = await readTextFile(this.path).catch(({code}) => {
+      if (code && code !== 'ENOENT' && code !== 'ENOTDIR')
+        throw new ConfigError(`The file ${this.path} cannot be read (${code}).`)
+    })
+    if (text) await assertTrusted(this.path, `The login in ${this.path} is not used`)
+    return parse(text ?? '')
+  }
+
+  /** Replaces the login while other processes wait, since an issuer may accept a refresh token only once. */
+  async update(renew: (current: StoredLogin | undefined) => Promise<StoredLogin>): Promise<StoredLogin> {
+    let login: StoredLogin | undefined
+    await rewriteFile(this.#context.shutdown, this.path, async (text) => {
+      login ??= await renew(parse(text))
+      return `${JSON.stringify(login)}\n`
+    })
+    return login as StoredLogin
+  }
+
+  async remove(): Promise<void> {
+    await rm(this.path, {force: true}).catch(({code}) => {
+      if (code !== 'ENOTDIR') throw new ConfigError(`The file ${this.path} cannot be removed (${code}).`)
+    })
+  }
+}
+
+function parse(text: string): StoredLogin | undefined {
+  try {
+    const login = JSON.parse(text)
+    return typeof login.accessToken === 'string' && /^[!-~]+$/.test(login.accessToken) ? login : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,185 @@
+import {chmodSync, statSync, writeFileSync} from 'node:fs'
+
+import nock from 'nock'
+import {describe, expect, it} from 'vitest'
+
+import {
+  acceptToken,
+  issuer,
+  mockDeviceCode,
+  mockDiscovery,
+  toTokenResponse,
+  useSingleSignOn,
+} from '../helpers/issuer.js'
+import {management, origin} from '../helpers/management.js'
+import {runAs} from '../helpers/run.js'
+
+const {env, run, logIn, listFiles, writeProfile, makeTokenDue} = useSingleSignOn()
+const expectUsersWith = (token: string) => acceptToken(token).get('/api/users').query(true).reply(200, [])
+const notLoggedIn = {exitCode: 77, stderr: expect.stringContaining('not logged in to this broker: run rmqctl')}
+
+describe('login', () => {
+  it('runs the device flow, and stores the tokens for other commands', async () => {
+    expect(await logIn()).toEqual({
+      exitCode: 0,
+      stdout: `Logging in with ${issuer} ...\nLogged in to default (${origin}) as "alice" (management).\n`,
+      stderr: `Open ${issuer}/code in a browser, and confirm the code ABCD.\n`,
+    })
+    if (process.platform !== 'win32') expect(listFiles().map((file) => statSync(file).mode & 0o777)).toEqual([0o600])
+    expectUsersWith('first')
+    expect(await run('list_users')).toMatchObject({exitCode: 0})
+  })
+
+  it('stores nothing if the login is denied', async () => {
+    mockDeviceCode().post('/token').reply(400, {error: 'access_denied', error_description: 'Not you'})
+    expect(await run('login')).toMatchObject({
+      exitCode: 77,
+      stderr: expect.stringContaining(`Error: the issuer ${issuer} refused the login (access_denied): Not you.\n`),
+    })
+    expect(listFiles()).toEqual([])
+  })
+
+  it('contacts nobody in a dry run', async () => {
+    expect(await run('login', '--dry-run')).toMatchObject({exitCode: 0})
+  })
+
+  it.each([
+    ['another issuer', () => mockDiscovery({issuer: 'https://other.example'}), 78, 'does not match'],
+    ['no device flow', () => mockDiscovery({device_authorization_endpoint: undefined}), 78, 'device flow'],
+    ['an HTTP endpoint', () => mockDiscovery({device_authorization_endpoint: 'http://sso.example'}), 69, 'HTTPS'],
+    [
+      'a web page',
+      () =>
+        nock(issuer)
+          .get(/well-known/)
+          .reply(404, '<html>'),
+      78,
+      'check oauth_issuer',
+    ],
+    [
+      'an outage',
+      () =>
+        nock(issuer)
+          .get(/well-known/)
+          .reply(503),
+      69,
+      'returned 503',
+    ],
+  ])('reports a discovery with %s', async (_, mock, exitCode, message) => {
+    mock()
+    expect(await run('login')).toMatchObject({exitCode, stderr: expect.stringContaining(message)})
+  })
+
+  it.each([
+    [{oauth_issuer: 'http://sso.example'}, {}, 'must be an https:// URL'],
+    [{oauth_issuer: 'https://a:s3cret@sso.example'}, {}, 'must be an https:// URL'],
+    [{oauth_client_id: undefined}, {}, 'requires oauth_client_id'],
+    [{password: 's3cret'}, {}, 'Only one of password'],
+    [{}, {RMQCTL_PASSWORD: 's3cret'}, 'RMQCTL_PASSWORD takes precedence over oauth_issuer'],
+  ])('refuses the profile %j with the variables %j', async (settings, variables, message) => {
+    writeProfile(settings)
+    const outcome = await runAs('rmqctl', {...env, ...variables}, 'login')
+    expect(outcome).toMatchObject({exitCode: 78, stderr: expect.stringContaining(message)})
+  })
+
+  it.each([
+    ['https://idp.example/realms/a', 'oauth_issuer=https://idp.example/realms/a oauth'],
+    ['https://idp.example/$(reboot)', 'oauth_issuer=URL oauth'],
+  ])('only suggests the issuer %s of the broker', async (advertised, suggestion) => {
+    writeProfile({oauth_issuer: undefined})
+    const settings = {oauth_enabled: true, oauth_provider_url: advertised}
+    management().get('/api/auth').reply(200, {oauth_enabled: false})
+    management()
+      .get('/js/oidc-oauth/bootstrap.js')
+      .reply(200, `set_oauth_settings(${JSON.stringify(settings)})`)
+    expect(await run('login')).toMatchObject({exitCode: 78, stderr: expect.stringContaining(suggestion)})
+  })
+})
+
+describe('a stored login', () => {
+  const mockRefresh = (name: string) =>
+    mockDiscovery().post('/token', ({refresh_token: token}) => token === `s3cret-refresh-${name}`)
+
+  it('is renewed when it is due, with the latest refresh token', async () => {
+    await logIn()
+    for (const [previous, next] of [
+      ['first', 'second'],
+      ['second', 'third'],
+    ] as const) {
+      makeTokenDue()
+      mockRefresh(previous).reply(200, toTokenResponse(next))
+      expectUsersWith(next)
+      expect(await run('list_users')).toMatchObject({exitCode: 0})
+    }
+  })
+
+  it('keeps its refresh token if the issuer sends no new one, or is down', async () => {
+    await logIn()
+    makeTokenDue()
+    mockRefresh('first').reply(200, {...toTokenResponse('second'), refresh_token: undefined, expires_in: 0})
+    expectUsersWith('second')
+    await run('list_users')
+    mockRefresh('first').reply(502)
+    expect(await run('list_users')).toMatchObject({exitCode: 69})
+    mockRefresh('first').reply(400, {error: 'invalid_grant'})
+    expect(await run('list_users')).toMatchObject({
+      exitCode: 77,
+      stderr: expect.stringMatching(/grant\): run rmqctl .* login/),
+    })
+  })
+
+  it.each([
+    {url: 'http://localhost:15673'},
+    {url: `${origin}/prefix`},
+    {proxy: 'socks5://localhost:1080'},
+    {oauth_issuer: 'https://other.example'},
+    {oauth_client_id: 'other'},
+  ])('is not used after the profile has changed to %j', async (settings) => {
+    await logIn()
+    writeProfile(settings)
+    expect(await run('list_users')).toMatchObject(notLoggedIn)
+  })
+
+  it('counts as missing if its file is damaged', async () => {
+    await logIn()
+    writeFileSync(`${listFiles()[0]}`, '{"accessToken": "s3cret')
+    expect(await run('list_users')).toMatchObject(notLoggedIn)
+  })
+
+  it.skipIf(process.platform === 'win32')('is not used if others can write to its file', async () => {
+    await logIn()
+    chmodSync(`${listFiles()[0]}`, 0o666)
+    expect(await run('list_users')).toMatchObject({exitCode: 78, stderr: expect.stringContaining('others can write')})
+  })
+
+  it('cannot be read by a definitions file', async () => {
+    await logIn()
+    const file = `${env.XDG_STATE_HOME}/definitions.json`
+    writeFileSync(file, JSON.stringify({users: [{name: 'a', password: `\${file:${listFiles()[0]}}`}]}))
+    const {exitCode, stderr} = await run('validate', file)
+    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('credentials')})
+  })
+})
+
+describe('a client secret', () => {
+  it('gets a token for each command, with the scope and the parameters', async () => {
+    writeProfile({oauth_client_secret: 'hunter2', oauth_scope: 'a b', oauth_parameters: 'audience=rabbitmq'})
+    const form = {
+      grant_type: 'client_credentials',
+      client_id: 'cli',
+      client_secret: 'hunter2',
+      scope: 'a b',
+      audience: 'rabbitmq',
+    }
+    mockDiscovery().post('/token', form).reply(200, toTokenResponse('client'))
+    expectUsersWith('client')
+    expect(await run('list_users')).toMatchObject({exitCode: 0})
+    expect(listFiles()).toEqual([])
+  })
+
+  it('is not sent to the issuer of another source', async () => {
+    writeProfile({oauth_client_secret: 'hunter2'})
+    const variables = {RMQCTL_OAUTH_ISSUER: 'https://other.example', RMQCTL_OAUTH_CLIENT_ID: 'other'}
+    expect(await runAs('rmqctl', {...env, ...variables}, 'list_users')).toMatchObject(notLoggedIn)
+  })
+})
