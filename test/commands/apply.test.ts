@@ -266,4 +266,42 @@ describe('apply --replace of an exchange', () => {
     for (const name of ['a', 'b']) broker.addExchange(name, 'fanout', idle)
     expect((await replace('--allow-data-loss-for', 'a')).stderr).toContain("The exchange 'b' has had publishers")
   })
+
+  describe('that gets its first publisher after the plan', () => {
+    const temporaryExchange = /^PUT \/exchanges\/rmqctl-exchange-/
+
+    function publishAt(request: RegExp, response?: [number, object]): FakeBroker {
+      useFakeClock()
+      const broker = new FakeBroker()
+      broker.addExchange('a', 'fanout')
+      broker.addExchange('b', 'topic')
+      broker.addQueue('orders')
+      broker.bind('a', 'orders', 'paid')
+      const responses = [response]
+      broker.on(request, () => {
+        Object.assign(broker.exchanges.get('a') ?? {}, idle)
+        return responses.pop()
+      })
+      return broker
+    }
+
+    it.each<[string, RegExp, [number, object]?]>([
+      ['while its bindings are copied', temporaryExchange],
+      ['while its deletion waits for a retry', /^DELETE \/exchanges\/a$/, [429, {}]],
+    ])('keeps it if that happens %s', async (_, request, response) => {
+      const broker = publishAt(request, response)
+      const {exitCode, stdout, stderr} = await replace('--retries', '1')
+      expect(broker.exchanges.get('a')).toMatchObject({type: 'fanout'})
+      expect(stdout + stderr).toMatch(/'a' has had publishers.*--allow-data-loss/)
+      expect(exitCode).toBe(2)
+      expect(broker.bindings).toMatchObject([{source: 'a', destination: 'orders'}])
+      expect(broker.leftovers).toEqual([])
+    })
+
+    it('replaces it with --allow-data-loss', async () => {
+      const broker = publishAt(temporaryExchange)
+      expect(await replace('--allow-data-loss')).toMatchObject({exitCode: 0})
+      expect(broker.exchanges.get('a')).toMatchObject({type: 'topic'})
+    })
+  })
 })

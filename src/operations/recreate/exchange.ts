@@ -2,6 +2,7 @@ import * as bulk from '../../client/api/definitions/bulk.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as permissions from '../../client/api/permissions/index.js'
 import {listWithUnknownBindings} from '../../client/api/queues/unavailable.js'
+import {hasRates} from '../../client/api/statistics.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {runCheck} from '../../client/http/revalidation.js'
@@ -9,6 +10,7 @@ import {ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
 import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {Exchange} from '../../model/topology.js'
+import type {ResourceRef} from '../state/counts.js'
 import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './rollback.js'
@@ -17,7 +19,8 @@ import {createIncompleteError, createRedeclaredError, LeaseLostError} from './ro
  * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the
  * meantime. Like `replaceQueues`, it can be called again after an interruption. Requires the administrator tag.
  *
- * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings
+ * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings, or (2) if
+ *   the exchange may have publishers and the item does not allow loss
  * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
 export async function replaceExchange(client: HttpClient, item: ReplacementItem): Promise<void> {
@@ -56,6 +59,15 @@ export function matchesExchange(exchange: Exchange | undefined, definition: Reso
   return toCanonicalJson(live) === toCanonicalJson(definition)
 }
 
+/** Returns the `detail` of a risk if clients may publish to an exchange while it is replaced. */
+export async function describePublishers(client: HttpClient, {vhost, name}: ResourceRef): Promise<string | undefined> {
+  const {message_stats: stats} = (await exchanges.find(client, vhost, name)) ?? {}
+  const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'
+  // Neither a rate of 0 nor an empty list of connections rules out a client that connects for each message.
+  if (stats?.publish_in !== undefined) return `has had publishers (its statistics have publish_in), and ${loss}`
+  return (await hasRates(client)) ? undefined : `has no publish statistics (rates_mode is none), and ${loss}`
+}
+
 const toTemporaryExchange = (item: ReplacementItem) => ({...item, name: temporaryObjectName(item)})
 
 async function saveAndDelete(client: HttpClient, item: ReplacementItem): Promise<void> {
@@ -70,6 +82,8 @@ async function saveAndDelete(client: HttpClient, item: ReplacementItem): Promise
     // Bindings may have been added in the meantime.
     await copyMissingBindings(client, item, tempExchange.name)
     await assertBindingsVisible(client, item.vhost)
+    const risk = item.allowsLoss ? undefined : await describePublishers(client, item)
+    if (risk) throw new ToolError(`the exchange '${item.name}' ${risk} with --allow-data-loss.`, 'differs')
   })
   await ignoreNotFound(exchanges.remove(client.withGuard(guard), item.vhost, item.name))
 }

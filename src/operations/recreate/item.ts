@@ -26,7 +26,7 @@ export type ReplacementItem = {
   name: string
   from: ResourceDefinition
   to: ResourceDefinition
-  /** Whether the new queue may drop messages that the old one retained. */
+  /** Whether the new queue may drop messages that the old one retained, or the exchange may have publishers. */
   allowsLoss?: boolean
   /**
    * Whether to delete the queue with its messages if it is still unavailable. Set only if the plan showed this and the

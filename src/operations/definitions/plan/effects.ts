@@ -1,10 +1,8 @@
-import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
-import {hasRates} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {describeUnwritable} from '../../../client/table_values.js'
 import {clock} from '../../../lib/clock.js'
@@ -17,6 +15,7 @@ import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {listBlockedUsers} from '../../recreate/block_clients.js'
+import {describePublishers} from '../../recreate/exchange.js'
 import {listJournals} from '../../recreate/journal.js'
 import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
@@ -205,13 +204,7 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
 
 /** Returns the `detail` of a risk if clients that cannot be blocked may use an object while it is replaced. */
 async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, users: readonly string[]) {
-  if (kind === exchange) {
-    const {message_stats: stats} = (await exchanges.find(client, String(item.vhost), String(item.name))) ?? {}
-    const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'
-    // Neither a rate of 0 nor an empty list of connections rules out a client that connects for each message.
-    if (stats?.publish_in !== undefined) return `has had publishers (its statistics have publish_in), and ${loss}`
-    return (await hasRates(client)) ? undefined : `has no publish statistics (rates_mode is none), and ${loss}`
-  }
+  if (kind === exchange) return describePublishers(client, toResourceRef(item))
   const caller = await session.whoami(client)
   if (users.includes(caller.name))
     return `has clients of ${caller.name} that cannot be blocked and may lose messages, because you log in as ${caller.name} too: use another user`
