@@ -12,7 +12,7 @@ import {loadDesiredState, toDesiredState} from '../operations/definitions/load/r
 import {type Comparison, compare} from '../operations/definitions/plan/comparison.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
 import {hasWrites} from '../operations/definitions/plan/plan.js'
-import {listReadableKinds} from '../operations/definitions/plan/readable_kinds.js'
+import {assertSourceVhost, listReadableKinds} from '../operations/definitions/plan/readable_kinds.js'
 import {predictFailure} from '../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../operations/definitions/report/report.js'
@@ -79,6 +79,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const source = connect(this.io, settings, {idleMs: 0})
     try {
       const sourceKinds = await listReadableKinds(source, explicitVhost, scope.filter)
+      await assertSourceVhost(source, explicitVhost)
       const targetKinds = await listReadableKinds(client, explicitVhost, scope.filter)
       const readKinds = sourceKinds.filter((kind) => targetKinds.includes(kind))
       const unread = kinds.filter((kind) => scope.filter.matchesKind(kind) && !readKinds.includes(kind))

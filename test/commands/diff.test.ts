@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
 import {notFound} from '../helpers/management.js'
-import {mockClusters} from '../helpers/migration.js'
+import {mockClusters, runMigrate} from '../helpers/migration.js'
 import {omittedQueues} from '../helpers/network.js'
 import {createClassicQueue, mockBroker, mockQueueUsage} from '../helpers/provisioning.js'
 import {run, runAs} from '../helpers/run.js'
@@ -234,6 +234,17 @@ it('diff --from finds the only queue of the target', async () => {
     'http://guest:s3cret@green:15672',
   )
   expect(stdout).toMatch(/- queue +a/)
+})
+
+it.each([
+  ['either cluster', [{name: '/'}]],
+  ['the source', [{name: '/'}, {name: 'nope'}]],
+])('diff --from and migrate plan fail for a virtual host that does not exist on %s', async (_, targetVhosts) => {
+  mockClusters({blue: {'/api/vhosts': [{name: '/'}]}, green: {'/api/vhosts': targetVhosts}})
+  const clusters = ['--from', 'http://guest:s3cret@blue:15672', '--to', 'http://guest:s3cret@green:15672']
+  const stderr = "Error: virtual host 'nope' does not exist on the source cluster, http://blue:15672.\n"
+  expect(await run('diff', ...clusters, '-p', 'nope')).toEqual({exitCode: 65, stdout: '', stderr})
+  expect(await runMigrate('plan', '-p', 'nope')).toMatchObject({exitCode: 65, stderr})
 })
 
 it.each([

@@ -11,6 +11,7 @@ import {describeItemWithVhost} from '../../operations/definitions/load/naming.js
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
 import {compare} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
+import {assertSourceVhost} from '../../operations/definitions/plan/readable_kinds.js'
 import {OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
@@ -86,6 +87,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   protected override async preflight() {
     await preflightMigration(this.old, this.client, this.step)
+    if (this.step.createsQueues) await assertSourceVhost(this.old.client, this.explicitVhost)
     this.io.hasUntrustedInput = true
     this.stored = await fetchLinks(this.old, this.client, this.selectedVhost)
     for (const {vhost, name} of this.stored.ignored)

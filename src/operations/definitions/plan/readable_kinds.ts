@@ -1,5 +1,6 @@
 import {describeMissingAccess} from '../../../client/api/session/access.js'
 import * as session from '../../../client/api/session/index.js'
+import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type AccessLevel, checkTag} from '../../preflight.js'
@@ -35,4 +36,14 @@ export async function listReadableKinds(client: HttpClient, onlyVhost?: string, 
   const missingAccess = await describeMissingAccess(client, onlyVhost)
   if (missingAccess) throw new ToolError(missingAccess, 'noPermission')
   return selected
+}
+
+/**
+ * Checks the selected virtual host, if any, of a cluster that another is compared with.
+ *
+ * @throws ToolError (65) if it does not exist, which would look as if nothing differed
+ */
+export async function assertSourceVhost(client: HttpClient, name: string | undefined): Promise<void> {
+  if (name !== undefined && !(await vhosts.exists(client, name)))
+    throw new ToolError(`virtual host '${name}' does not exist on the source cluster, ${client.url}.`, 'dataError')
 }
