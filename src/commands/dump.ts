@@ -49,7 +49,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {file = '-'} = this.args
     const vhostName = this.explicitVhost
     const isJson = this.printer.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, omitted, unreadable, variables} = await dump(this.client, vhostName)
+    const {definitions, omitted, unreadable, variables, hasUserPasswords} = await dump(this.client, vhostName)
     warnOfUnwritable(this.client, definitions)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
@@ -64,9 +64,10 @@ export default class Dump extends ApiCommand<typeof Dump> {
       this.io.warn(
         `Note: ${formatList(unreadable.map(({plural}) => plural))} were omitted, because reading them needs the administrator tag. The file has no lists for them, so apply --prune keeps them.`,
       )
+    const advice = " To keep the current password of a user, remove that user's password field instead."
     if (variables.length > 0)
       this.io.warn(
-        `Note: passwords were replaced with environment variables. Set them before you apply the file: ${variables.join(', ')}. To keep a current password, remove that password field from the file.`,
+        `Note: passwords were replaced with environment variables. Set them before you apply the file: ${variables.join(', ')}.${hasUserPasswords ? advice : ''}`,
       )
   }
 }

@@ -46,6 +46,22 @@ describe('dump', () => {
     },
   )
 
+  it.each([
+    [['-p', '/'], false],
+    [[], true],
+  ])('with %j advises removing a password only for users', async (args, hasUsers) => {
+    broker.shovels.set('relay', {'src-uri': 'amqp://app:s3cret@old', 'src-queue': 'a', 'dest-uri': 'amqp://'})
+    broker.on(/^GET \/users$/, () => [
+      200,
+      [{name: 'app', password_hash: 'A'.repeat(48), hashing_algorithm: 'rabbit_password_hashing_sha256', tags: []}],
+    ])
+    const {stderr} = await run('dump', ...args)
+    expect(stderr).toContain('DEFINITIONS_RELAY_SRC_URI_PASSWORD')
+    expect(stderr.match(/To keep.*/)?.[0]).toBe(
+      hasUsers ? "To keep the current password of a user, remove that user's password field instead." : undefined,
+    )
+  })
+
   it('does not cover a virtual host that is created while it runs', async () => {
     const responses = [[{name: '/'}]]
     broker.on(/^GET \/vhosts$/, () => [200, responses.pop() ?? [{name: '/'}, {name: 'new'}]])

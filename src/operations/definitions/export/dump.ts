@@ -22,6 +22,8 @@ export interface DumpResult {
   unreadable: Kind[]
   /** The variables that stand for secrets. */
   variables: string[]
+  /** Whether some of them are passwords of users, the only secrets that a file can omit. */
+  hasUserPasswords: boolean
 }
 
 /**
@@ -61,6 +63,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
     },
     unreadable: scopeKinds.filter((kind) => !readableKinds.includes(kind)),
     variables: references.variables,
+    hasUserPasswords: items.some(([category, fields]) => category === user.category && 'password' in fields),
     omitted: liveItems.filter(({kind, item}) =>
       kind.isBuiltIn?.(item) ? item.component === 'shovel' : isSelfDeleting(item),
     ),
