@@ -1,6 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
+import {exists as vhostExists} from '../../client/api/vhosts.js'
 import {runCheck} from '../../client/http/revalidation.js'
 import {resolveDestination} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
@@ -87,7 +88,11 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   protected override async preflight() {
     await preflightMigration(this.old, this.client, this.step)
-    if (this.step.createsQueues) await assertSourceVhost(this.old.client, this.explicitVhost)
+    const {explicitVhost} = this
+    // The later steps must work after the old virtual host has been deleted.
+    const isMigrated =
+      explicitVhost !== undefined && !this.step.createsQueues && (await vhostExists(this.client, explicitVhost))
+    if (!isMigrated) await assertSourceVhost(this.old.client, explicitVhost)
     this.io.hasUntrustedInput = true
     this.stored = await fetchLinks(this.old, this.client, this.selectedVhost)
     for (const {vhost, name} of this.stored.ignored)

@@ -13,6 +13,14 @@ const connection = {
 }
 
 describe('migrate finish', () => {
+  it('does not report success for a virtual host that neither cluster has', async () => {
+    mockClusters({blue: {'/api/vhosts': [{name: '/'}]}, green: {'/api/vhosts': [{name: '/'}]}})
+    expect(await runMigrate('finish', '-p', 'typo')).toMatchObject({
+      exitCode: 65,
+      stderr: "Error: virtual host 'typo' does not exist on the source cluster, http://blue:15672.\n",
+    })
+  })
+
   it.each([
     [
       'a queue that is active there',

@@ -188,7 +188,7 @@ describe('migrate switch', () => {
     [['a', '--all'], 64, 'specify exactly one of queue names, --match and --all'],
     [['--all', '--rollback', '--gradual'], 64, '--rollback cannot be combined with --gradual'],
     [['--match', '^'], 64, "--match '^' matches every name"],
-    [['--all', '-p', 'typo'], 65, "no queue in vhost 'typo' is connected"],
+    [['--all', '-p', 'typo'], 65, "virtual host 'typo' does not exist"],
     [['nosuch'], 65, "'nosuch' in vhost '/' is not connected: run migrate start."],
   ])('refuses %j', async (argv, exitCode, reason) => {
     mockClusters({blue: {}, green: {'/api/parameters': [createMigrationShovel('a', 'old')]}})
