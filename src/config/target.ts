@@ -3,7 +3,6 @@ import {ConfigError} from '../lib/errors.js'
 import {
   findSetting,
   type SettingKey,
-  type SettingScope,
   type SettingsLayer,
   type SourcedValue,
   settingKeys,
@@ -41,8 +40,11 @@ const namesCluster = (layer: SettingsLayer): boolean =>
 export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLayer[] {
   const addressLayer = findAddressLayer(layers)
   const isDefaultUrl = !addressLayer && !findNodeFlag(layers)
-  const applies = (layer: SettingsLayer, scope: SettingScope): boolean => {
+  const applies = (layer: SettingsLayer, key: SettingKey): boolean => {
+    const {scope} = settingSpecs[key]
     if (scope === 'general' || layer === addressLayer) return true
+    // Otherwise --kubernetes would fall back to kubectl's current context.
+    if (key === 'kube_context' && layer.kind === 'environment') return true
     if (hasAddress(layer)) return false
     if (scope === 'trust') return true
     if (scope === 'credentials') return layer.kind !== 'profile' || isDefaultUrl
@@ -50,22 +52,20 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
   }
   const restricted = layers.map((layer) => {
     const values = {...layer.values}
-    const ignoredKeys = settingKeys.filter(
-      (key) => values[key] !== undefined && !applies(layer, settingSpecs[key].scope),
-    )
+    const ignoredKeys = settingKeys.filter((key) => values[key] !== undefined && !applies(layer, key))
     for (const key of ignoredKeys) delete values[key]
     return {...layer, values, ignoredKeys}
   })
   assertOneRoute(restricted)
-  assertProfileKeepsBroker(restricted)
+  assertSameBroker(restricted)
   return restricted
 }
 
-/** Without an address, `ssh` turns the default URL into that of its host, to which no profile applies. */
+/** Without an address, `ssh` selects another broker than the local one, so the settings of a profile do not apply. */
 function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | undefined {
   const targetLayer = layers.find(namesCluster)
   if (targetLayer && hasAddress(targetLayer)) return targetLayer
-  return findNodeFlag(layers) ? undefined : layers.find((layer) => !hasAddress(layer) && layer.values.ssh !== undefined)
+  return layers.find((layer) => !hasAddress(layer) && layer.values.ssh !== undefined)
 }
 
 /** Rejects the settings that would have no effect. Variables may be meant for other profiles. */
@@ -83,22 +83,24 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
 
 /**
  * A loopback URL and a Kubernetes Service are relative to the far end of the tunnel. Through another tunnel, the
- * credentials and commands of their profile would reach another broker.
+ * credentials and commands of their source would reach another broker. Variables may leave the tunnel to an option.
  */
-function assertProfileKeepsBroker(layers: readonly SettingsLayer[]): void {
-  const profile = layers.find(hasAddress)
-  if (profile?.kind !== 'profile') return
-  const {kubernetes, kube_context: pinnedContext, proxy, url = [defaultUrl]} = profile.values
-  const keys: SettingKey[] = kubernetes === undefined ? ['ssh'] : ['kube_service']
-  if (pinnedContext !== undefined) keys.push('kube_context')
+function assertSameBroker(layers: readonly SettingsLayer[]): void {
+  const owner = layers.find(hasAddress)
+  if (!owner) return
+  const {kubernetes, proxy, url = [defaultUrl]} = owner.values
+  const keys: SettingKey[] = kubernetes === undefined ? ['ssh'] : ['kube_service', 'kube_context']
   if (isSocksProxy(proxy) || isSocksProxy(findSetting(layers, 'proxy')?.value)) keys.push('proxy')
   for (const key of keys) {
     const setting = findSetting(layers, key)
-    if (!setting || setting.value === profile.values[key]) continue
-    if (kubernetes !== undefined || url.some((text) => isLoopback(parseUrl(text, profile).url.hostname)))
-      throw setting.layer.createError(
-        `${setting.source} would lead the profile ${JSON.stringify(profile.profile)} to another broker: add ${kubernetes === undefined ? '--url' : '--kubernetes'}, or change the profile.`,
-      )
+    const isFixed = owner.values[key] !== undefined || (owner.kind === 'profile' && key !== 'kube_context')
+    if (!setting || !isFixed || setting.value === owner.values[key]) continue
+    if (kubernetes === undefined && !url.some((text) => isLoopback(parseUrl(text, owner).url.hostname))) continue
+    const subject = owner.profile === undefined ? 'the variables' : `the profile ${JSON.stringify(owner.profile)}`
+    const option = kubernetes === undefined ? '--url' : '--kubernetes'
+    throw setting.layer.createError(
+      `${setting.source} would send the settings of ${subject} to another broker: add ${option}.`,
+    )
   }
 }
 
@@ -122,8 +124,10 @@ export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
   }
   if (!layers.some(hasAddress)) assertNoIgnoredAddress(layers)
   const sshLayer = findAddressLayer(layers)
-  if (sshLayer) return [{address: {url: new URL(defaultUrl)}, layer: sshLayer, key: 'ssh'}]
   const node = findNodeFlag(layers)
+  // A node name without a host would be completed with the name of this machine.
+  if (sshLayer && (hasAddress(sshLayer) || !/@./.test(node?.value ?? '')))
+    return [{address: {url: new URL(defaultUrl)}, layer: sshLayer, key: 'ssh'}]
   if (!node) return [{address: {url: new URL(defaultUrl)}}]
   const [, host = ''] = qualifyNodeName(node.value).split('@')
   return [{address: {url: deriveUrl(host, layers)}, layer: node.layer, key: 'node'}]

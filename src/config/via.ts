@@ -47,7 +47,15 @@ export async function resolveViaSettings(
       timeout: findSetting(layers, 'timeout')?.value,
     },
   }
-  if (via) return {...common, ...(await resolveTemplate(via, node, layers.some(hasAddress)))}
+  if (via)
+    return {
+      ...common,
+      ...(await resolveTemplate(
+        via,
+        node,
+        layers.some((layer) => hasAddress(layer) || layer.values.ssh !== undefined),
+      )),
+    }
   if (kubernetes && kinds === 'any') {
     const cluster = await (await import('./tunnels/kubernetes.js')).KubernetesCluster.resolve(context, layers)
     const template = await cluster.findExecCommand(node && resolveNodeNameWithUrl(node.value))

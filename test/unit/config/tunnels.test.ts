@@ -187,6 +187,35 @@ describe.skipIf(process.platform === 'win32')('the target with a tunnel', () => 
     expect(readCalls()).toEqual([])
   })
 
+  it.each([
+    [{RMQCTL_URL: 'http://localhost:15672', RMQCTL_SSH: 'prod'}, '--ssh staging'],
+    [{RMQCTL_KUBERNETES: 'a/b', RMQCTL_KUBE_CONTEXT: 'prod'}, '--kube-context staging'],
+  ])('of the variables %j cannot be changed with %s', async (env, options) => {
+    const outcome = await rmqctl(`${options} list_users`, env)
+    expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining('to another broker')})
+  })
+
+  it('keeps RMQCTL_KUBE_CONTEXT if an option names another cluster', async () => {
+    await rmqctl('--kubernetes a/b list_users', {RMQCTL_KUBERNETES: 'c/d', RMQCTL_KUBE_CONTEXT: 'chosen'})
+    expect(readCalls().map(({args}) => args[0])).toEqual(['--context=chosen', '--context=chosen'])
+  })
+
+  it.each(['', '-n rabbit ', '-n rabbit@mq1 '])(
+    'does not run the via of the local broker with %s--ssh',
+    async (node) => {
+      config.write(stringify({default: {via: '/bin/echo'}}))
+      expect(await rmqctl(`${node}--ssh bastion stop_app`)).toMatchObject({exitCode: 69, stdout: ''})
+    },
+  )
+
+  it.each([
+    ['rabbit', 'localhost:15672'],
+    ['rabbit@mq1', 'mq1:15672'],
+  ])('of --ssh and -n %s is %s', async (node, host) => {
+    await rmqctl(`--ssh bastion -n ${node} list_users`)
+    expect(requests[0]).toMatchObject({host})
+  })
+
   it('of a profile with a remote URL can get another bastion', async () => {
     config.write(stringify({default: {url: 'http://mq.internal', ssh: 'one', ...secrets}}))
     expect(await rmqctl('--ssh two list_users')).toMatchObject({exitCode: 0})
