@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
+import {connectionFlags} from '../cli/parser/flags.js'
 import {withLogin} from '../cli/runners/batch/conflicts.js'
 import {type BatchJob, prepareJobs, readBatch} from '../cli/runners/batch/jobs.js'
 import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
@@ -40,7 +41,9 @@ export default class Batch extends ApiCommand<typeof Batch> {
   protected override async prepare() {
     await super.prepare()
     const text = await readBatch(this.io, this.args.file)
-    this.#jobs = await prepareJobs(text, {...this.scope, parent: this.connection})
+    const flags = Object.fromEntries(Object.entries(this.flags).filter(([name]) => name in connectionFlags))
+    const inherited = {flags, args: this.connectionArgs}
+    this.#jobs = await prepareJobs(text, {...this.scope, parent: this.connection, inherited})
   }
 
   protected override banner() {

@@ -1,4 +1,4 @@
-import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
@@ -25,6 +25,15 @@ const grantLine = (user: string) => `set_permissions ${user} '^a' '.*' ''`
 const banner = (user: string, vhost = '/') => `Setting permissions for user "${user}" in vhost "${vhost}" ...\n`
 
 describe('batch', () => {
+  it('applies its connection options to the lines that read the settings themselves', async () => {
+    const config = join(directory, 'config.toml')
+    writeFileSync(config, '[other]\nurl = "http://other.example"\n', {mode: 0o600})
+    const options = ['--config', config, '--profile', 'other', '--username', 'guest', '--parallel', '1']
+    const {exitCode, stdout} = await batch(['config show', 'config add new vhost=a'], ...options)
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('url\thttp://other.example')})
+    expect(readFileSync(config, 'utf8')).toMatch(/\[new\]\nvhost = "a"\n$/)
+  })
+
   it('runs the commands of a file and prints their output in order', async () => {
     grant('alice')
     grant('bob', 204, 'v')

@@ -1,5 +1,6 @@
 import {Command} from '@oclif/core/command'
 import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
+import type {ConnectionFlags} from '../../config/layers.js'
 import type {ExitName} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import type {FormatterName} from '../../output/formatters/index.js'
@@ -79,7 +80,12 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   /** The flags that a suggested command needs to reach the same broker. */
   protected get connectionArgs(): string[] {
-    return toConnectionArgs(this.invocation.options)
+    return this.scope.inherited?.args ?? toConnectionArgs(this.invocation.options)
+  }
+
+  /** The flags that a line of a batch takes from the batch, so that everything it resolves is about the same broker. */
+  protected get inheritedFlags(): ConnectionFlags {
+    return this.scope.inherited?.flags ?? {}
   }
 
   protected get isDryRun(): boolean {
@@ -120,7 +126,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
       throw fromOclifError(error)
     })
     this.args = args as typeof this.args
-    this.flags = withAbsentBooleans(flags, definitions.flags) as typeof this.flags
+    this.flags = {...withAbsentBooleans(flags, definitions.flags), ...this.inheritedFlags} as typeof this.flags
 
     const argValues = Object.values(args)
     this.printer = new Printer(this, this.flags, this.statics.defaultFormatter)

@@ -20,6 +20,13 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   protected file = ''
   #assertEditable: ProfileCheck = () => {}
 
+  /** A command that edits a profile would save the other flags in it. */
+  protected override get inheritedFlags() {
+    const flags = super.inheritedFlags
+    if (this.statics.effect === 'read') return flags
+    return flags.config === undefined ? {} : {config: flags.config}
+  }
+
   protected override validate(): void {
     if (this.statics.effect === 'write' && this.flags.profile !== undefined)
       throw new UsageError('--profile is not supported here: pass the profile name as an argument')

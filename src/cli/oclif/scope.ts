@@ -1,5 +1,6 @@
 import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
+import type {ConnectionFlags} from '../../config/layers.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'
 import type {Connection} from '../connection/connection.js'
@@ -17,6 +18,8 @@ export interface Scope {
   context: Context
   /** The connection of the command that runs this one, such as `batch`. Its settings and sockets are shared. */
   parent?: Connection | undefined
+  /** The connection options of the batch that the command is a line of, parsed and as they were given. */
+  inherited?: {flags: ConnectionFlags; args: string[]}
   /** The command's own connection, if its settings are already resolved. */
   connection?: Connection
 }

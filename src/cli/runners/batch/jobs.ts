@@ -20,7 +20,7 @@ import {getResourceAccess, type ResourceAccess, unrestrictedAccess} from './conf
 import {type BatchLine, type InvalidLine, splitLines} from './lines.js'
 
 /** What the commands of a batch inherit from the `batch` command. */
-type BatchContext = Scope & {parent: Connection}
+type BatchContext = Scope & Required<Pick<Scope, 'inherited'>> & {parent: Connection}
 
 /** One command of a batch. */
 export class BatchJob {
@@ -63,7 +63,7 @@ const batchWideFlags = [...Object.keys(connectionFlags), 'script-name', 'aliases
  * @throws ToolError
  */
 async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promise<BatchJob> {
-  const {context, parent} = batch
+  const {context, parent, inherited} = batch
   const unparsed = await findCommand(context, await parseCommandLine(argv), batch.invocation)
   const {name, options} = unparsed
   if (!hasCommand(unparsed)) throw new ToolError(`unknown command '${redactCommandName(name, argv)}'`, 'usage')
@@ -82,7 +82,7 @@ async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promi
   // With --match or --where, the objects that it will change are not known yet.
   const isNamed = !selectsObjects(Class, invocation.options)
   const access = isNamed ? getResourceAccess(id, vhost, invocation.args) : unrestrictedAccess
-  const scope = {invocation, context, parent}
+  const scope = {invocation, context, parent, inherited}
   if (invocation.options.has('help')) return new BatchJob(number, access, false, scope)
   const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand
   if (Class.viaReason !== undefined || (parent.settings.isViaAlways && usesBroker))
