@@ -1,7 +1,8 @@
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
-import {appendFileSync, rmSync} from 'node:fs'
+import {appendFileSync, rmSync, writeFileSync} from 'node:fs'
 import {type AddressInfo, connect, createServer} from 'node:net'
+import {join} from 'node:path'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
@@ -98,6 +99,21 @@ describe('--ssh', () => {
     const lines = ['Host busy', 'HostName 127.0.0.1', `Port ${sshd.port}`, 'ExitOnForwardFailure yes', 'LogLevel QUIET']
     appendFileSync(sshd.configFile, `${lines.join('\n')}\nLocalForward 127.0.0.1:${port} localhost:1\n`)
     expect(await user.run(['--ssh', 'busy', '--url', url, 'list_vhosts'])).toMatchObject({exitCode: 0})
+  })
+
+  it('leaves no ssh behind a wrapper script, with a fork, or for a user without a shell', async () => {
+    const lines = ['Host forking', 'HostName 127.0.0.1', `Port ${sshd.port}`, 'ForkAfterAuthentication yes']
+    appendFileSync(sshd.configFile, `${lines.join('\n')}\nClearAllForwardings yes\n`)
+    writeFileSync(join(user.home, 'ssh'), `#!/bin/sh\nPATH='${sshd.env.PATH}' ssh "$@"\nexit\n`, {mode: 0o755})
+    const env = {PATH: `${user.home}:${process.env.PATH}`, SHELL: '/usr/sbin/nologin'}
+    expect(await user.run(['--ssh', 'forking', '--url', url, 'list_vhosts'], {env})).toMatchObject({exitCode: 0})
+    await user.waitUntilNoProcessIsLeft()
+  })
+
+  it('ends a ProxyCommand that hangs', async () => {
+    appendFileSync(sshd.configFile, 'Host hanging\nProxyCommand sleep 600\n')
+    expect(await user.run(['--ssh', 'hanging', '--url', url, '-t', '1', 'list_vhosts'])).toMatchObject({exitCode: 75})
+    await user.waitUntilNoProcessIsLeft()
   })
 
   // The URL is also reachable directly, so a fallback would succeed.

@@ -35,15 +35,16 @@ const currentContexts = new WeakMap<Io, Promise<string | undefined>>()
  * Returns the name of kubectl's current context, or `undefined` if there is none, as in a pod with a service account.
  *
  * @param source the setting that requires kubectl
+ * @param timeout in seconds
  * @throws ConfigError (78) if kubectl is not installed
  */
-export function readCurrentContext(context: Context, source: string): Promise<string | undefined> {
+export function readCurrentContext(context: Context, source: string, timeout?: number): Promise<string | undefined> {
   return getOrCompute(currentContexts, context.io.root, async () => {
     const options = {
       args: ['config', 'view', '--output=jsonpath={.current-context}'],
       purpose: 'read its configuration',
     }
-    const name = await new ProgramRun(context, toProgram(source, undefined), options).waitForOutput()
+    const name = await new ProgramRun(context, toProgram(source, timeout), options).waitForOutput()
     return name.trim() || undefined
   })
 }
@@ -71,8 +72,10 @@ export class KubernetesCluster {
     const target = findKubernetesTarget(layers) as KubernetesTarget
     const {source, layer} = target
     if (layer.file !== undefined) await assertTrusted(layer.file, `${source} is not used`)
-    const contextName = findSetting(layers, 'kube_context')?.value ?? (await readCurrentContext(context, source))
-    return new KubernetesCluster(context, target, findSetting(layers, 'timeout')?.value, contextName)
+    const timeout = findSetting(layers, 'timeout')?.value
+    const contextName =
+      findSetting(layers, 'kube_context')?.value ?? (await readCurrentContext(context, source, timeout))
+    return new KubernetesCluster(context, target, timeout, contextName)
   }
 
   /** Creates the tunnel to the port of a URL on the Service. kubectl chooses one of its pods each time it starts. */
@@ -99,7 +102,7 @@ export class KubernetesCluster {
   async readCredentials(username: string | undefined): Promise<Credentials> {
     const {namespace, secret, passwordKey} = this.#target
     const label = `the Secret ${namespace}/${secret}`
-    const {data = {}} = await this.#get<{data?: Record<string, string>}>(label, 'secret', secret)
+    const data = (await this.#get<{data?: Record<string, string>}>(label, 'secret', secret)).data ?? {}
     const read = (key: string, advice: string) => {
       if (Object.hasOwn(data, key)) return Buffer.from(`${data[key]}`, 'base64').toString()
       const keys = formatList(Object.keys(data)) || 'none'
@@ -142,7 +145,7 @@ export class KubernetesCluster {
     const options = {args: this.#toArgs('get', ...args, '--output=json'), purpose: `read ${label}`}
     const output = await new ProgramRun(this.#context, this.#program, options).waitForOutput()
     try {
-      return JSON.parse(output)
+      return {...JSON.parse(output)}
     } catch {
       // The parser's message would quote the Secret.
       throw new ToolError(`kubectl did not print JSON for ${label}.`, 'unavailable')

@@ -40,12 +40,17 @@ const graceMs = 1000
 
 /**
  * Replaces itself with the program, after starting a process that terminates the program when rmqctl's end of stdin is
- * closed. That also covers SIGKILL and crashes. ssh keeps SIGINT ignored, so that rmqctl can finish the work in flight
- * after Ctrl-C. Windows needs none of this, because Node.js puts child processes into a job object.
+ * closed. That also covers SIGKILL and crashes, and the children of a wrapper script or of ProxyCommand. ssh keeps SIGINT
+ * ignored, so that rmqctl can finish the work in flight after Ctrl-C. Windows needs none of this, because Node.js puts
+ * child processes into a job object.
  */
 const launcher = `trap '' INT QUIT
 exec 3<&0 </dev/null
-{ read -r _ <&3; kill -TERM -$$ || kill -TERM $$; } >/dev/null 2>&1 &
+terminate() {
+  for child in $(pgrep -P "$1"); do terminate "$child"; done
+  kill -TERM "$1"; kill -CONT "$1"
+}
+({ read -r _ <&3; terminate $$; kill -TERM -$$; } >/dev/null 2>&1 &)
 exec "$@" 3<&-`
 
 /** One run of a program. It starts when it is created. */
@@ -126,7 +131,8 @@ export class ProgramRun {
   /** Terminates the program, and waits until it has exited. */
   async stop(): Promise<void> {
     this.isRunning = false
-    this.#child.kill('SIGTERM')
+    if (this.#child.stdin) this.#child.stdin.destroy()
+    else this.#child.kill()
     const cancel = clock.setTimer(() => this.#child.kill('SIGKILL'), graceMs)
     await this.#exit
     cancel()

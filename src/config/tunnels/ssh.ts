@@ -17,6 +17,10 @@ const sshOptions = [
   `LocalCommand=echo ${readyMarker}`,
   // A shared connection would keep the ports open after rmqctl has exited.
   'ControlPath=none',
+  // So would a fork. OpenSSH before 8.7 lacks that option.
+  'IgnoreUnknown=*',
+  'ForkAfterAuthentication=no',
+  'ClearAllForwardings=no',
   // The user's own forwardings may be in use by another session. A failure of ours is read from stderr.
   'ExitOnForwardFailure=no',
   'LogLevel=INFO',
@@ -54,6 +58,8 @@ export async function createSshTunnel(
     denied: /Permission denied \(|Too many authentication failures/,
     misconfigured: /host key is known|Host key for .* has changed|Host key verification failed|Bad configuration/,
   }
+  // ssh runs LocalCommand with the user's shell, which a service account lacks.
+  const env = /\/(nologin|false)$/.test(context.env.SHELL ?? '') ? {...context.env, SHELL: '/bin/sh'} : context.env
   // From the bastion to another host, requests travel outside the tunnel.
   const protects = (url: URL) => isLoopback(url.hostname)
   return new PortForward(context, `ssh ${value}`, protects, async () => {
@@ -62,7 +68,7 @@ export async function createSshTunnel(
       '-L',
       `127.0.0.1:${ports[index]}:${url.hostname}:${getPort(url)}`,
     ])
-    const run = new ProgramRun(context, program, {
+    const run = new ProgramRun({...context, env}, program, {
       args: ['-N', ...sshOptions.flatMap((option) => ['-o', option]), ...forwardings, ...destination],
       purpose: `open a tunnel through ${value}`,
       // Another process has taken the port in the meantime, and must not receive the credentials.
