@@ -1,3 +1,4 @@
+import {validateToken} from '../client/http/auth.js'
 import {Login} from '../client/http/login.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
@@ -174,16 +175,6 @@ function validateUsername(username = defaultUsername): Username {
   if (username.value.includes(':'))
     throw new ConfigError('HTTP authentication does not support user names that contain a colon.')
   return username
-}
-
-/**
- * Returns the token unchanged.
- *
- * @throws ConfigError (78) if it cannot be sent in an HTTP header
- */
-export function validateToken(text: string): string {
-  if (/^[\x21-\x7e]+$/.test(text)) return text
-  throw new ConfigError('The token is empty or has invalid characters.')
 }
 
 const missingPasswordError = (username: string, origin: string) =>

@@ -39,12 +39,23 @@ describe('login', () => {
     expect(listFiles()).toEqual([])
   })
 
+  it.each([
+    [400, {error: 'access_denied', error_description: 5}, 77],
+    [200, {...toTokenResponse('a'), access_token: 's3cret\n'}, 78],
+    [200, {}, 69],
+  ])('stores nothing after the odd response %d %j', async (status, body, exitCode) => {
+    mockDeviceCode().post('/token').reply(status, body)
+    expect(await run('login')).toMatchObject({exitCode})
+    expect(listFiles()).toEqual([])
+  })
+
   it('contacts nobody in a dry run', async () => {
     expect(await run('login', '--dry-run')).toMatchObject({exitCode: 0})
   })
 
   it.each([
     ['another issuer', () => mockDiscovery({issuer: 'https://other.example'}), 78, 'does not match'],
+    ['a malformed issuer', () => mockDiscovery({issuer: '::'}), 78, 'check oauth_issuer'],
     ['no device flow', () => mockDiscovery({device_authorization_endpoint: undefined}), 78, 'device flow'],
     ['an HTTP endpoint', () => mockDiscovery({device_authorization_endpoint: 'http://sso.example'}), 69, 'HTTPS'],
     [

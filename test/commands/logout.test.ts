@@ -1,8 +1,10 @@
+import {setTimeout} from 'node:timers/promises'
+
 import {describe, expect, it} from 'vitest'
 
-import {mockDiscovery, useSingleSignOn} from '../helpers/issuer.js'
+import {acceptToken, mockDiscovery, toTokenResponse, useSingleSignOn} from '../helpers/issuer.js'
 
-const {run, logIn, listFiles} = useSingleSignOn()
+const {run, logIn, listFiles, makeTokenDue} = useSingleSignOn()
 const mockRevocation = () => mockDiscovery().post('/revoke', ({token}) => token === 's3cret-refresh-first')
 
 describe('logout', () => {
@@ -18,6 +20,30 @@ describe('logout', () => {
     await logIn()
     mockRevocation().reply(503)
     expect(await run('logout')).toMatchObject({exitCode: 0, stderr: expect.stringContaining('was not revoked')})
+    expect(listFiles()).toEqual([])
+  })
+
+  it('waits for a renewal in flight, and revokes its token', async () => {
+    await logIn()
+    makeTokenDue()
+    let logout: ReturnType<typeof run> | undefined
+    mockDiscovery()
+      .post('/token')
+      .reply(200, async () => {
+        mockDiscovery()
+          .post('/revoke', ({token}) => token === 's3cret-refresh-second')
+          .reply(200)
+        logout = run('logout')
+        // A logout that does not wait has finished by then.
+        await Promise.race([logout, setTimeout(1000)])
+        return toTokenResponse('second')
+      })
+    acceptToken('second')
+      .get('/api/users')
+      .query(true)
+      .reply(200, [{name: 'a', tags: []}])
+    await run('list_users')
+    expect(await logout).toMatchObject({exitCode: 0, stderr: ''})
     expect(listFiles()).toEqual([])
   })
 

@@ -21,6 +21,16 @@ export function authorizationHeader(credentials: Credentials): string {
   return toBasicCredentials(credentials)
 }
 
+/**
+ * Returns the token unchanged.
+ *
+ * @throws ConfigError (78) if it cannot be sent in an HTTP header
+ */
+export function validateToken(text: string): string {
+  if (/^[\x21-\x7e]+$/.test(text)) return text
+  throw new ConfigError('The token is empty or has invalid characters.')
+}
+
 /** Encodes a username and password for basic authentication (RFC 7617). */
 export const toBasicCredentials = ({username, password}: {username: string; password: string}): string =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
@@ -30,7 +40,9 @@ export function readExpiry(credentials: Credentials): number {
   const [, payload = ''] = 'token' in credentials ? credentials.token.split('.') : []
   try {
     const {exp} = JSON.parse(Buffer.from(payload, 'base64url').toString())
-    return typeof exp === 'number' ? exp * 1000 : Number.POSITIVE_INFINITY
+    return typeof exp === 'number' && !Number.isNaN(new Date(exp * 1000).getTime())
+      ? exp * 1000
+      : Number.POSITIVE_INFINITY
   } catch {
     return Number.POSITIVE_INFINITY
   }

@@ -13,7 +13,7 @@ import type {Shutdown} from '../../output/signals.js'
 type Edit = (text: string) => string | Promise<string>
 
 const defaultLockTimeoutMs = 10_000
-/** A writer that holds the lock for longer than this is presumed dead. */
+/** A writer that has not touched its file for this long is presumed dead. */
 const staleLockMs = 5000
 
 /**
@@ -77,6 +77,8 @@ async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: str
   const removeHook = shutdown.addHook(() => rmSync(lockDirectory, {recursive: true, force: true}))
   try {
     const handle = await open(tempFile, 'wx', 0o600)
+    // An edit may wait for the network.
+    const heartbeat = setInterval(() => handle.utimes(new Date(), new Date()).catch(() => {}), staleLockMs / 5).unref()
     try {
       // Another writer may have considered this lock stale and recreated the directory.
       if ((await readdir(lockDirectory)).length > 1) return false
@@ -84,6 +86,7 @@ async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: str
       await handle.writeFile(await edit(text || ''))
       await handle.sync()
     } finally {
+      clearInterval(heartbeat)
       await handle.close()
     }
     await rename(tempFile, target)

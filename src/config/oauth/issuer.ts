@@ -20,6 +20,8 @@ export type TokenResponse = openid.TokenEndpointResponse
 
 /** The limit for each request, in seconds. */
 const maxTimeout = 30
+/** How long the device flow waits for the user, in seconds. */
+const maxCodeLifetime = 3600
 const maxResponseBytes = 1_000_000
 
 /**
@@ -49,7 +51,7 @@ export class Issuer {
         )
       const response = await openid.initiateDeviceAuthorization(configuration, this.#settings.parameters)
       onCode(response.verification_uri_complete ?? response.verification_uri, response.user_code)
-      const signal = AbortSignal.timeout(response.expires_in * 1000)
+      const signal = AbortSignal.timeout(Math.ceil(Math.min(response.expires_in, maxCodeLifetime) * 1000))
       return openid.pollDeviceAuthorizationGrant(configuration, response, {}, {signal}).catch((error) => {
         throw signal.aborted ? new TimedOut('idle', 'The code has expired before the login was approved.') : error
       })
@@ -101,13 +103,17 @@ export class Issuer {
 
   /** No error becomes a cause, because it may hold a response with a token. */
   #translateError(error: Error, subject: string): Error {
+    if (error instanceof ToolError) return error
     if (error.cause instanceof ToolError) return error.cause
     if (error instanceof openid.ResponseBodyError || error instanceof openid.WWWAuthenticateChallengeError) {
       const reply = error instanceof openid.ResponseBodyError ? error : error.cause[0]?.parameters
       const summary = `${this.#label} refused ${subject} (${reply?.error ?? error.status})`
-      return new LoginRefused({summary, detail: reply?.error_description && `${toClause(reply.error_description)}.`})
+      return new LoginRefused({
+        summary,
+        detail: reply?.error_description && `${toClause(`${reply.error_description}`)}.`,
+      })
     }
-    if (!(error instanceof openid.ClientError)) return error
+    // The library also throws TypeError and RangeError for some malformed responses.
     if (this.#configuration)
       return new ToolError(`${this.#label} sent an invalid response: ${error.message}.`, 'unavailable')
     return new ConfigError({

@@ -1,3 +1,4 @@
+import {validateToken} from '../../client/http/auth.js'
 import {Login, toMarginMs} from '../../client/http/login.js'
 import {isLoopback} from '../../client/http/options.js'
 import {LoginRefused} from '../../lib/errors.js'
@@ -59,8 +60,7 @@ export class SingleSignOn {
    * @returns whether there were any
    */
   async logOut(): Promise<boolean> {
-    const stored = await this.file.read()
-    await this.file.remove()
+    const stored = await this.file.remove()
     if (stored?.refreshToken === undefined) return stored !== undefined
     const warn = (reason: string) => this.#context.io.warn(`Warning: the refresh token was not revoked: ${reason}`)
     // The token must not be sent to another issuer.
@@ -116,7 +116,7 @@ export class SingleSignOn {
 
   #toStoredLogin({access_token, refresh_token, expires_in: seconds = 3600}: TokenResponse): StoredLogin {
     const renewAt = Date.now() + seconds * 1000 - toMarginMs(seconds * 1000)
-    return {binding: this.#binding, accessToken: access_token, refreshToken: refresh_token, renewAt}
+    return {binding: this.#binding, accessToken: validateToken(access_token), refreshToken: refresh_token, renewAt}
   }
 
   async #getIssuer(): Promise<Issuer> {

@@ -1,7 +1,8 @@
 import {createHash} from 'node:crypto'
+import {existsSync} from 'node:fs'
 import {readdir, rm} from 'node:fs/promises'
 import {join} from 'node:path'
-import {ConfigError} from '../../lib/errors.js'
+import {ConfigError, ignoreError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
 import type {Context} from '../../output/context.js'
 import {readTextFile} from '../../output/input.js'
@@ -17,6 +18,9 @@ export interface StoredLogin {
   /** When the access token is due for renewal, in milliseconds since the epoch. */
   renewAt: number
 }
+
+/** A renewal takes two requests of at most 30 seconds each. */
+const lockTimeoutMs = 65_000
 
 const locateDirectory = (env: NodeJS.ProcessEnv) =>
   join(locateXdgDirectory(env, 'XDG_STATE_HOME', join('.local', 'state')), 'rmqctl', 'tokens')
@@ -52,24 +56,36 @@ export class TokenFile {
   /** Replaces the login while other processes wait, since an issuer may accept a refresh token only once. */
   async update(renew: (current: StoredLogin | undefined) => Promise<StoredLogin>): Promise<StoredLogin> {
     let login: StoredLogin | undefined
-    await rewriteFile(this.#context.shutdown, this.path, async (text) => {
+    await this.#rewrite(async (text) => {
       login ??= await renew(parse(text))
       return `${JSON.stringify(login)}\n`
     })
     return login as StoredLogin
   }
 
-  async remove(): Promise<void> {
+  /** Removes the login after any renewal in flight, which would restore it. @returns what it has removed */
+  async remove(): Promise<StoredLogin | undefined> {
+    let login: StoredLogin | undefined
+    const clear = async (text: string) => {
+      login = parse(text) ?? login
+      return ''
+    }
+    if (existsSync(this.path)) await this.#rewrite(clear).catch(ignoreError(ConfigError))
     await rm(this.path, {force: true}).catch(({code}) => {
       if (code !== 'ENOTDIR') throw new ConfigError(`The file ${this.path} cannot be removed (${code}).`)
     })
+    return login
+  }
+
+  #rewrite(edit: (text: string) => Promise<string>): Promise<void> {
+    return rewriteFile(this.#context.shutdown, this.path, edit, lockTimeoutMs)
   }
 }
 
 function parse(text: string): StoredLogin | undefined {
   try {
     const login = JSON.parse(text)
-    return typeof login.accessToken === 'string' && /^[!-~]+$/.test(login.accessToken) ? login : undefined
+    return typeof login.accessToken === 'string' ? login : undefined
   } catch {
     return undefined
   }

@@ -153,6 +153,14 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     expect(readFileSync(file, 'utf8')).toBe('old\nslow\nquick\n')
   })
 
+  it('is kept by a writer that waits for the network', async () => {
+    const file = fresh('x', 'old\n')
+    const {child, closed} = await startLockHolder(file)
+    await expect(rewriteFile(new Shutdown(), file, () => 'new', 7000)).rejects.toMatchObject({exit: 'temporary'})
+    child.stdin.end()
+    await closed
+  })
+
   it('is lost by a writer that was stopped for long, which then starts again', async () => {
     const file = fresh('x', 'old\n')
     const {child, closed} = await startLockHolder(file)
