@@ -1,5 +1,6 @@
 import {type ChangeCheck, HttpClient} from '../client/http/client.js'
 import type {ClientHooks, ConnectionLimits} from '../client/http/options.js'
+import {redactSecrets} from '../lib/redact.js'
 import type {Io} from '../output/io.js'
 import type {Settings} from './resolve.js'
 
@@ -23,6 +24,6 @@ export const createHooks = (io: Io, {traceHttp}: Settings): ClientHooks => ({
   onRequest: (describe, send) => io.withProgress({kind: 'response', describe}, send),
   onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),
   onWarning: (warning) => io.warn(`Warning: ${warning}`),
-  ...(traceHttp && {onResponse: (trace) => io.notify(`${trace}\n`)}),
+  ...(traceHttp && {onResponse: (trace) => io.notify(`${redactSecrets(trace)}\n`)}),
   ...(io.root.stderr.isTTY && {onUnencrypted: (warning) => io.notify(`Warning: ${warning}\n`)}),
 })
