@@ -1,8 +1,9 @@
 import {homedir} from 'node:os'
-import {dirname, join, resolve} from 'node:path'
+import {delimiter, dirname, join, resolve} from 'node:path'
+import {unescape as unescapeUri} from 'node:querystring'
 import {ConfigError, ignoreError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import type {ConnectionFlags} from './layers.js'
+import {type ConnectionFlags, createFlagLayer, type SettingKey} from './layers.js'
 import {listTokenFiles} from './oauth/token_file.js'
 import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import type {Settings} from './resolve.js'
@@ -10,7 +11,7 @@ import {isTable} from './toml.js'
 
 /** The credentials that rmqctl itself uses, and the files that hold them. */
 export interface OwnCredentials {
-  /** Configuration, password, key and token files, also of other profiles. They need not exist. */
+  /** Configuration, password, key, token and kubeconfig files, also of other profiles. They need not exist. */
   files: string[]
   /** Passwords, tokens, passphrases and the values of headers. */
   secrets: string[]
@@ -32,6 +33,14 @@ export async function listOwnCredentials(
   const profiles = await readProfiles(flags, context).catch(ignoreError(ConfigError))
   const tables = [...(profiles?.tables.values() ?? [])].filter(isTable)
   const profileFiles = tables.flatMap((table) => [table.password_file, table.key]).filter(isText)
+  const findValues = (key: SettingKey) => {
+    const values = [
+      createFlagLayer(flags).values[key],
+      env[`RMQCTL_${key.toUpperCase()}`],
+      ...tables.map((table) => table[key]),
+    ]
+    return values.flat().filter(isText)
+  }
   const logins = []
   for (const target of settings?.targets ?? []) logins.push(await target.login.getCredentials())
   const files = [
@@ -43,15 +52,14 @@ export async function listOwnCredentials(
     env.RMQCTL_PASSWORD_FILE,
     env.RMQCTL_KEY,
     ...(await listTokenFiles(env)),
+    ...(env.KUBECONFIG ?? join(env.HOME || homedir(), '.kube', 'config')).split(delimiter),
     ...profileFiles.map((file) => resolve(dirname(config), file)),
   ]
   const secrets = [
-    env.RMQCTL_PASSWORD,
-    env.RMQCTL_TOKEN,
-    env.RMQCTL_KEY_PASSPHRASE,
-    env.RMQCTL_OAUTH_CLIENT_SECRET,
-    ...tables.flatMap((table) => [table.password, table.token, table.key_passphrase, table.oauth_client_secret]),
-    ...(settings?.targets ?? []).flatMap(({headers = {}}) => Object.values(headers)),
+    ...(['password', 'token', 'key_passphrase', 'oauth_client_secret'] as const).flatMap(findValues),
+    // In `X-Key: Bearer TOKEN`, the secret is the last word. A short one is more likely a name.
+    ...findValues('http_header').flatMap((lines) => lines.match(/[^\s:]{8,}(?=\s*$)/gm) ?? []),
+    ...findValues('proxy').map((url) => unescapeUri(/^(?:\w+:\/\/)?[^:]*:(.*)@/.exec(url)?.[1] ?? '')),
     ...logins.map((login) => ('token' in login ? login.token : login.password)),
   ]
   const usernames = [

@@ -94,6 +94,15 @@ describe('a variable', () => {
     expect(await validate('PASSWORD_RESET_QUEUE')).toMatchObject(success)
   })
 
+  it.each([
+    {RMQCTL_HTTP_HEADER: 'X-Key: Bearer s3cret@1'},
+    {RMQCTL_PROXY: 'socks5://alice:s3cret%401@proxy'},
+    {RMQCTL_OAUTH_CLIENT_SECRET: 's3cret@1'},
+  ])('is refused if it holds the secret in %j', async (env) => {
+    const outcome = await runAs('rmqctl', {...env, COPY: 's3cret@1'}, 'validate', defineReference('env:COPY'))
+    expect(outcome).toEqual(refusal('own credentials'))
+  })
+
   it("may hold rmqctl's password only for that user, or if it is named", async () => {
     const env = {COPY: 's3cret', RMQCTL_USERNAME: 'admin', RMQCTL_PASSWORD: 's3cret'}
     const validate = (name: string, ...args: string[]) =>
@@ -149,6 +158,13 @@ describe('a referenced file', () => {
     const args = ['--config', config, '--password-file', inRoot('defs/password')]
     expect(await run('diff', ...args, defineReference(`file:${name}`))).toEqual(
       refusal("holds rmqctl's own credentials"),
+    )
+  })
+
+  it('is refused if it is the kubeconfig', async () => {
+    const env = {KUBECONFIG: write('defs/kubeconfig', 's3cret')}
+    expect(await runAs('rmqctl', env, 'validate', defineReference('file:kubeconfig'))).toEqual(
+      refusal('own credentials'),
     )
   })
 })
