@@ -19,7 +19,7 @@ export interface ParsedUrl {
 export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
   const createError = (problem: string) =>
     layer.createError(`The URL ${stripUserinfo(text)} in ${layer.source('url')} ${problem}.`)
-  if (/^\s*amqps?:\/\//i.test(text)) throw amqpUriError(text.trim(), layer)
+  if (/^\s*amqps?:\/\//i.test(text)) throw amqpUriError(text.trim(), layer.source('url'), layer.createError)
   if (!/^https?:\/\//i.test(text.trim())) {
     const isHost = /^[\w.-]+(:\d+)?$/.test(text.trim())
     throw createError(`must begin with http:// or https://${isHost ? `, such as http://${text.trim()}` : ''}`)
@@ -45,7 +45,7 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
 }
 
 /** Hosted brokers hand out an AMQP URI, and serve the management API on port 443 of the same host. */
-function amqpUriError(uri: string, layer: SettingsLayer): Error {
+export function amqpUriError(uri: string, source: string, createError: SettingsLayer['createError']): Error {
   const [, userinfo = '', address = ''] = /^[^/]*\/\/(?:(.*)@)?(.*)$/s.exec(uri) ?? []
   // Without an @, a password could be taken for the port or the virtual host.
   const [, host = 'HOST', vhost = ''] = /^(\[.*?\]|[\w.-]+)(?::\d+)?(?:\/([^?#]*))?(?:[?#]|$)/.exec(address) ?? []
@@ -54,8 +54,8 @@ function amqpUriError(uri: string, layer: SettingsLayer): Error {
   const settings = {url: isTls ? `https://${host}` : `http://${host}:15672`, username, vhost}
   const args = Object.entries(settings).flatMap(([key, value]) => (value ? `${key}=${unescapeUri(value)}` : []))
   const note = isTls ? ' (on a self-managed broker, add the port 15671)' : ''
-  return layer.createError(
-    `${layer.source('url')} is an AMQP URI, but rmqctl uses the management API. Save its URL${note} with: rmqctl config add NAME ${shellJoin(args)} --prompt password`,
+  return createError(
+    `${source} is an AMQP URI, but rmqctl uses the management API. Save its URL${note} with: rmqctl config add NAME ${shellJoin(args)} --prompt password`,
   )
 }
 

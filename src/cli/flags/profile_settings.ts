@@ -2,7 +2,6 @@
 
 import {resolve} from 'node:path'
 import * as Args from '@oclif/core/args'
-import * as Flags from '@oclif/core/flags'
 import {checkProfile} from '../../config/check.js'
 import type {ProfileChanges, ProfileValue} from '../../config/file/edits.js'
 import {
@@ -18,11 +17,13 @@ import {
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
 import {readCurrentContext} from '../../config/tunnels/kubernetes.js'
+import {amqpUriError} from '../../config/urls.js'
 import {ConfigError, ignoreError, ToolError, UsageError} from '../../lib/errors.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
 import type {Context} from '../../output/context.js'
 import type {Printer} from '../../output/printer.js'
-import {readPassword} from '../../output/prompt.js'
+import {readSecrets} from '../../output/prompt.js'
+import {repeatable} from '../parser/flags.js'
 import {secret} from '../parser/redact_argv.js'
 
 export const settingArgs = {
@@ -37,13 +38,13 @@ export const settingArgs = {
 }
 
 export const settingFlags = {
-  prompt: Flags.string({
+  prompt: repeatable({
     helpValue: '<key>',
-    summary: 'Read a secret such as password or token from standard input, or prompt for it',
+    summary: 'Read a secret such as password or token from standard input, or prompt for it; can be repeated',
   }),
 }
 
-type SettingFlags = ConnectionFlags & {prompt?: string | undefined}
+type SettingFlags = ConnectionFlags & {prompt?: string[] | undefined}
 
 /**
  * @param assignments such as `username=alice`
@@ -55,17 +56,19 @@ export function parseSettings(
   flags: SettingFlags,
   unsetKeys: readonly string[] = [],
 ): ProfileChanges {
-  const {prompt} = flags
+  const {prompt: secrets = []} = flags
   const changes = parseProfileChanges(assignments, flags, unsetKeys)
-  if (prompt !== undefined && !secretKeys.includes(parseSettingKey(prompt)))
-    throw new UsageError(`--prompt must be one of ${secretKeys.join(', ')}.`)
-  if (prompt !== undefined && changes.has(prompt)) throw new UsageError(`${prompt} is specified twice.`)
-  if (changes.size === 0 && prompt === undefined) throw UsageError.notEnoughArguments()
+  for (const [index, key] of secrets.entries()) {
+    if (!secretKeys.includes(parseSettingKey(key)))
+      throw new UsageError(`--prompt must be one of ${secretKeys.join(', ')}.`)
+    if (changes.has(key) || secrets.indexOf(key) < index) throw new UsageError(`${key} is specified twice.`)
+  }
+  if (changes.size === 0 && secrets.length === 0) throw UsageError.notEnoughArguments()
   return changes
 }
 
 /**
- * Adds the secret that `--prompt` names to the changes, and validates the profile with them applied. It prints warnings,
+ * Adds the secrets that `--prompt` names to the changes, and validates the profile with them applied. It prints warnings,
  * for example about a file that does not exist on this machine.
  *
  * @throws UsageError for a changed value that is malformed
@@ -79,9 +82,10 @@ export async function completeSettings(
 ): Promise<ProfileChanges> {
   const changes = new Map(parsed)
   if (prompt !== undefined && !isDryRun) {
-    const secret = await readPassword(context, `Enter ${prompt} for profile ${JSON.stringify(profile)}: `, true)
-    if (!secret) throw new UsageError(`standard input has no ${prompt}.`)
-    changes.set(prompt, secret)
+    const prompts = prompt.map((key) => `Enter ${key} for profile ${JSON.stringify(profile)}: `)
+    const secrets = await readSecrets(context, prompts, true)
+    if (!secrets?.every(Boolean)) throw new UsageError(`standard input has no ${prompt.join(' or no ')}.`)
+    for (const [index, key] of prompt.entries()) changes.set(key, secrets[index])
   }
   const current = tables.get(profile)
   const saved = isTable(current) ? current : {}
@@ -118,7 +122,8 @@ function parseProfileChanges(
   const valuesByKey = new Map<SettingKey, string[]>()
   for (const arg of args) {
     const [, key = '', text = ''] = /^([^=]*)=(.*)$/s.exec(arg) ?? []
-    if (/^(http|amqp)s?:/.test(arg)) throw new UsageError(`write url=${arg}`)
+    if (/^amqps?:/.test(arg)) throw amqpUriError(arg, 'the argument', (message) => new UsageError(message))
+    if (/^https?:/.test(arg)) throw new UsageError(`write url=${arg}`)
     if (!arg.includes('=')) throw new UsageError('write each setting as key=value, or as an option.')
     valuesByKey.set(parseSettingKey(key), [...(valuesByKey.get(parseSettingKey(key)) ?? []), text])
   }
@@ -127,7 +132,7 @@ function parseProfileChanges(
     if (changes.has(key)) throw new UsageError(`${key} is specified twice.`)
     changes.set(key, value)
   }
-  for (const [key, rawValues] of valuesByKey) addChange(key, parseAssignment(key, rawValues))
+  for (const [key, rawValues] of valuesByKey) addChange(key, toProfileValue(key, parseAssignment(key, rawValues)))
   const {values} = createFlagLayer(flags)
   for (const key of settingKeys) {
     const value = values[key]
@@ -154,7 +159,7 @@ function parseAssignment(key: SettingKey, rawValues: readonly string[]): Profile
 }
 
 /**
- * Makes paths absolute, because they are relative to the working directory in a flag, but to the config file in a
+ * Makes paths absolute, because they are relative to the working directory on a command line, but to the config file in a
  * profile.
  */
 function toProfileValue(key: SettingKey, value: ProfileValue): ProfileValue {

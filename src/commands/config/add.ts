@@ -16,6 +16,7 @@ export default class Add extends ConfigCommand<typeof Add> {
     '<%= config.bin %> <%= command.id %> prod url=https://mq:15671 username=alice --prompt password',
     '<%= config.bin %> <%= command.id %> lab --url http://lab1:15672 --url http://lab2:15672 --vhost orders',
   ]
+  static override access = 'a broker only for the test'
   static override args = settingArgs
   static override flags = settingFlags
   static override effect = 'write' as const

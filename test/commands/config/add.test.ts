@@ -1,10 +1,12 @@
 import {execFileSync} from 'node:child_process'
+import {resolve} from 'node:path'
 import {fileURLToPath} from 'node:url'
 import {parse} from 'smol-toml'
 import {beforeEach, describe, expect, it} from 'vitest'
 import {dryRunMessage} from '../../helpers/base_commands.js'
 
 import {useConfigFile} from '../../helpers/config_file.js'
+import {withStreams} from '../../helpers/run.js'
 
 const config = useConfigFile()
 const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
@@ -30,6 +32,23 @@ describe('config add', () => {
     expect(config.read()).toBe(
       `${before}\n\n[lab]\nurl = ["http://localhost:1", "http://localhost:2"]\ntimeout = 5\nvhost = "a/b"\n`,
     )
+  })
+
+  it('reads one line for each --prompt, and resolves paths against the working directory', async () => {
+    const {runAs} = withStreams({stdin: 'X-Key: s3cret\nhunter2\n'})
+    const argv = ['cacert=ca.pem', '--prompt', 'http_header', '--prompt', 'password']
+    await runAs('rmqctl', {RMQCTL_CONFIG: config.file}, 'config', 'add', 'prod', ...argv)
+    expect(parse(config.read())).toEqual({
+      prod: {cacert: resolve('ca.pem'), http_header: 'X-Key: s3cret', password: 'hunter2'},
+    })
+  })
+
+  it('answers an AMQP URI with the settings to use', async () => {
+    const {exitCode, stderr} = await config.run('add', 'prod', 'amqps://alice:s3cret=@mq.example/orders')
+    expect({exitCode, stderr}).toEqual({
+      exitCode: 64,
+      stderr: expect.stringContaining('url=https://mq.example username=alice'),
+    })
   })
 
   it('keeps the line endings of the file', async () => {
@@ -80,7 +99,7 @@ describe('config add', () => {
       exitCode: 0,
       stderr: expect.stringMatching(/^Warning: The file .*nope of password_file of profile "prod" .* \(ENOENT\)\.\n$/),
     })
-    expect(config.read()).toBe('[prod]\npassword_file = "nope"\n')
+    expect(config.read()).toBe(`[prod]\npassword_file = ${JSON.stringify(resolve('nope'))}\n`)
   })
 
   it('changes nothing in a dry run', async () => {
