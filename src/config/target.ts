@@ -40,11 +40,12 @@ const namesCluster = (layer: SettingsLayer): boolean =>
 export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLayer[] {
   const addressLayer = findAddressLayer(layers)
   const isDefaultUrl = !addressLayer && !findNodeFlag(layers)
+  const defaultProfile = layers.at(-1)?.kind === 'profile' ? layers.at(-1) : undefined
   const applies = (layer: SettingsLayer, key: SettingKey): boolean => {
     const {scope} = settingSpecs[key]
     if (scope === 'general' || layer === addressLayer) return true
     // Otherwise --kubernetes would fall back to kubectl's current context.
-    if (key === 'kube_context' && layer.kind === 'environment') return true
+    if (key === 'kube_context' && addressLayer?.values.kubernetes !== undefined && layer !== defaultProfile) return true
     if (hasAddress(layer)) return false
     if (scope === 'trust') return true
     if (scope === 'credentials') return layer.kind !== 'profile' || isDefaultUrl

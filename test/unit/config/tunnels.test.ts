@@ -195,6 +195,15 @@ describe.skipIf(process.platform === 'win32')('the target with a tunnel', () => 
     expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining('to another broker')})
   })
 
+  it.each([
+    ['--profile default ', 'pinned'],
+    ['', 'current'],
+  ])('of %s--kubernetes is in the %s context', async (options, name) => {
+    config.write(stringify({default: {kubernetes: 'a/b', kube_context: 'pinned'}}))
+    await rmqctl(`${options}--kubernetes a/b list_users`)
+    expect(readCalls().at(-1)?.args[0]).toBe(`--context=${name}`)
+  })
+
   it('keeps RMQCTL_KUBE_CONTEXT if an option names another cluster', async () => {
     await rmqctl('--kubernetes a/b list_users', {RMQCTL_KUBERNETES: 'c/d', RMQCTL_KUBE_CONTEXT: 'chosen'})
     expect(readCalls().map(({args}) => args[0])).toEqual(['--context=chosen', '--context=chosen'])
