@@ -25,5 +25,5 @@ export const createHooks = (io: Io, {traceHttp}: Settings): ClientHooks => ({
   onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),
   onWarning: (warning) => io.warn(`Warning: ${warning}`),
   ...(traceHttp && {onResponse: (trace) => io.notify(`${redactSecrets(trace)}\n`)}),
-  ...(io.root.stderr.isTTY && {onUnencrypted: (warning) => io.notify(`Warning: ${warning}\n`)}),
+  ...(io.root.stderr.isTTY && {onUnencrypted: (warning) => io.root.warnOnce(`Warning: ${warning}`)}),
 })

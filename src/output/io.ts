@@ -40,6 +40,8 @@ export interface Streams {
 
 /** Output that is redrawn in place, and so depends on what else is written to the terminal. */
 export interface LiveView {
+  /** Whether it reads the keyboard, so that another program cannot prompt. */
+  readonly readsKeys: boolean
   /** Runs a task in which another program may write to the terminal, and restores the view afterwards. */
   shareTerminal<T>(task: () => Promise<T>): Promise<T>
 }

@@ -1,8 +1,8 @@
-import {spawn} from 'node:child_process'
+import {execFileSync, spawn} from 'node:child_process'
 import {once} from 'node:events'
-import {appendFileSync, rmSync, writeFileSync} from 'node:fs'
+import {appendFileSync, copyFileSync, rmSync, writeFileSync} from 'node:fs'
 import {type AddressInfo, connect, createServer} from 'node:net'
-import {join} from 'node:path'
+import {dirname, join} from 'node:path'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
@@ -119,7 +119,11 @@ describe('--ssh', () => {
   // The URL is also reachable directly, so a fallback would succeed.
   it.each([
     ['unknown-key', 78, 'ssh cannot open a tunnel through unknown-key: Host key verification failed.'],
-    ['denied', 77, /^Error: ssh cannot open a tunnel through denied: .*Permission denied \(publickey\)\.\n$/],
+    [
+      'denied',
+      77,
+      /^Error: ssh cannot open a tunnel through denied: .*Permission denied \(publickey\); .*ssh-agent\.\n$/,
+    ],
     ['127.0.0.1:1', 69, /^Error: ssh cannot open a tunnel through 127.0.0.1:1: .*Connection refused\.\n$/],
     ['no-forwarding', 69, /^Error: .*\(through ssh no-forwarding\).*administratively prohibited[^\n]*\n$/],
   ])('reports the reason of ssh for %s, and changes nothing', async (host, exitCode, reason) => {
@@ -130,6 +134,28 @@ describe('--ssh', () => {
     expect(outcome.stderr).toMatch(reason)
     expect(outcome.stderr).not.toContain('may have')
     expect((await callApi(broker, 'GET', '/cluster-name')).body.name).not.toBe('wrong')
+  })
+
+  it.each(['list_users', 'doctor'])('reports why the bastion cannot reach an HTTPS URL in %s', async (command) => {
+    const {stdout, stderr} = await user.run(['--ssh', 'no-forwarding', '--url', tlsUrl, command])
+    expect(stdout + stderr).toContain('administratively prohibited')
+  })
+
+  it('ends top instead of prompting for a passphrase over its screen', async () => {
+    const key = join(user.home, 'key')
+    copyFileSync(join(dirname(sshd.configFile), 'client_key'), key)
+    execFileSync('ssh-keygen', ['-q', '-p', '-P', '', '-N', 'bunny', '-f', key])
+    // The host `denied` has no other key that the server accepts.
+    const wrapper = `#!/bin/sh\nPATH='${sshd.env.PATH}' exec ssh -i '${key}' "$@"\n`
+    writeFileSync(join(user.home, 'ssh'), wrapper, {mode: 0o755})
+    const terminal = await user.openTerminal(['--ssh', 'denied', '--url', url, 'top'], {
+      PATH: `${user.home}:${process.env.PATH}`,
+    })
+    await terminal.waitFor(/Enter passphrase/)
+    await terminal.type('bunny\n')
+    await terminal.waitFor(/\d+ queues/)
+    sshd.dropConnections()
+    expect(await terminal.waitFor(/code \d+/)).toMatch(/add it to ssh-agent\.\ncode 77/)
   })
 
   it('lets ssh ask about a host key on a terminal', async () => {

@@ -258,7 +258,7 @@ export class Endpoint {
         limits: this.#limits,
         requestLine: formatRequest(request),
         hasRespondedBefore,
-        tunnelFailure: this.target.tunnel?.findFailureSince?.(startMs),
+        tunnelFailure: await this.target.tunnel?.findFailureSince?.(startMs),
         ...progress,
       }
       const overdue = !progress.hasHeaders && isOverdue() ? this.#toOverdueAttempt(request, sentAtMs) : undefined

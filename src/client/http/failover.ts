@@ -227,12 +227,12 @@ export class Failover {
   }
 
   /** Warns at most once per cluster. */
-  #warnIfUnencrypted({isUnencrypted, url}: Endpoint, credentials: Credentials): void {
+  #warnIfUnencrypted({isUnencrypted, url, target}: Endpoint, credentials: Credentials): void {
     if (!isUnencrypted || this.#cluster.hasWarned) return
     this.#cluster.hasWarned = true
     const secretKind = 'token' in credentials ? 'token' : 'password'
     this.hooks.onUnencrypted?.(
-      `the ${secretKind} is sent to ${url} without encryption: use https:// if the broker supports it.`,
+      `the ${secretKind} is sent to ${url} without encryption${target.tunnel ? ' outside the tunnel' : ''}: use https:// if the broker supports it.`,
     )
   }
 

@@ -57,7 +57,7 @@ export interface Tunnel {
   /** Connects to the host and port of a URL, after reopening the tunnel if it has dropped. @throws ToolError */
   connect(url: URL, timeoutMs: number): Promise<Socket>
   /** Returns the tunnel's own reason for closing a connection that was used since a time of `clock.now`. */
-  findFailureSince?(startMs: number): string | undefined
+  findFailureSince?(startMs: number): Promise<string | undefined>
 }
 
 /** How changes may affect the user that rmqctl logs in as. */

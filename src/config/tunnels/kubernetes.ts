@@ -142,7 +142,8 @@ export class KubernetesCluster {
   }
 
   async #get<T>(label: string, ...args: string[]): Promise<T> {
-    const options = {args: this.#toArgs('get', ...args, '--output=json'), purpose: `read ${label}`}
+    const advice = {pattern: /secrets ".*-default-user" not found/, text: 'for a Helm chart, add --kube-secret'}
+    const options = {args: this.#toArgs('get', ...args, '--output=json'), purpose: `read ${label}`, advice}
     const output = await new ProgramRun(this.#context, this.#program, options).waitForOutput()
     try {
       return {...JSON.parse(output)}

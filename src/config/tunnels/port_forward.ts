@@ -60,7 +60,7 @@ export class PortForward implements Tunnel {
     return socket
   }
 
-  findFailureSince(startMs: number): string | undefined {
+  async findFailureSince(startMs: number): Promise<string | undefined> {
     return this.#forwarding?.run.findLineSince(startMs)
   }
 }

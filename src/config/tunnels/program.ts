@@ -28,7 +28,7 @@ export interface RunOptions {
   isDetached?: boolean
   /** Matches a line after which it keeps running, but is of no use. */
   broken?: RegExp
-  /** A clause to add if the line about a wrong setting matches. */
+  /** A clause to add to the program's reason, if that matches. */
   advice?: {pattern: RegExp; text: string}
 }
 
@@ -124,7 +124,9 @@ export class ProgramRun {
   }
 
   /** Returns the first line that the program has written to stderr since a time of `clock.now`. */
-  findLineSince(startMs: number): string | undefined {
+  async findLineSince(startMs: number): Promise<string | undefined> {
+    // It logs a failure before it closes the socket, but Node.js may read the socket first.
+    await new Promise((resolve) => setImmediate(resolve))
     return this.#lines.find(({atMs}) => atMs >= startMs)?.text
   }
 
@@ -174,11 +176,14 @@ export class ProgramRun {
     const {name, denied, misconfigured} = this.#program
     const summary = `${name} cannot ${this.#options.purpose}`
     const lines = this.#lines.map(({text}) => toClause(text))
-    const explain = (line: string) => ({summary, detail: line.endsWith('?') ? line : `${line}.`})
+    const {advice} = this.#options
+    const explain = (line: string) => {
+      const text = advice?.pattern.test(line) ? `${line}; ${advice.text}` : line
+      return {summary, detail: text.endsWith('?') ? text : `${text}.`}
+    }
     const denial = lines.findLast((line) => denied.test(line))
     const mistake = lines.find((line) => misconfigured.test(line))
-    const {advice} = this.#options
-    if (mistake) return new ConfigError(explain(advice?.pattern.test(mistake) ? `${mistake}; ${advice.text}` : mistake))
+    if (mistake) return new ConfigError(explain(mistake))
     if (denial) return new LoginRefused(explain(denial))
     // A jump host's ssh reports the reason, and the other one only that the connection was closed.
     const reason = lines.findLast((line) => !/^(kex_exchange_identification|Connection closed by UNKNOWN)/.test(line))

@@ -23,7 +23,12 @@ export function createSocksTunnel({url: proxyUrl, source, userinfo}: ForwardProx
       } catch (error) {
         // The library's errors have no code, and they hold its options with the password, so they are not a cause.
         const {message} = error as Error
-        const explanation = {summary: `${label} of ${source} cannot be used for ${url.host}`, detail: `${message}.`}
+        // `ssh -D` gives no reason.
+        const advice = message === 'Socket closed' ? '; check the host and the port of the URL' : ''
+        const explanation = {
+          summary: `${label} of ${source} cannot be used for ${url.host}`,
+          detail: `${message}${advice}.`,
+        }
         if (/authentication/i.test(message)) throw new ConfigError(explanation)
         throw /timed out/.test(message)
           ? new TimedOut('connect', explanation)

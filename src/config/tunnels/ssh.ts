@@ -68,9 +68,17 @@ export async function createSshTunnel(
       '-L',
       `127.0.0.1:${ports[index]}:${url.hostname}:${getPort(url)}`,
     ])
+    const {liveView, stderr} = context.io.root
+    const isDetached = liveView?.readsKeys === true
+    const advice = {
+      pattern: /Permission denied \(/,
+      text: 'if the key has a passphrase, add it to ssh-agent',
+    }
     const run = new ProgramRun({...context, env}, program, {
       args: ['-N', ...sshOptions.flatMap((option) => ['-o', option]), ...forwardings, ...destination],
       purpose: `open a tunnel through ${value}`,
+      isDetached,
+      ...((isDetached || !stderr.isTTY) && {advice}),
       // Another process has taken the port in the meantime, and must not receive the credentials.
       broken: new RegExp(`cannot listen to port: (${ports.join('|')})$`),
     })

@@ -27,6 +27,7 @@ export interface ScreenListener {
 
 /** A full-screen terminal session. The terminal is restored on `close`, and on any other exit. */
 export class ScreenSession implements LiveView {
+  readonly readsKeys = true
   readonly #frame: Frame
   #isOpen = false
   #removeHook = () => {}

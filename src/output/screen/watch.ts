@@ -46,6 +46,7 @@ export async function watch(
 
 /** The last lines of a terminal, which are redrawn in place. */
 class LiveRegion implements LiveView {
+  readonly readsKeys = false
   #previousLines: string[] = []
   #visibleLines: readonly ScreenLine[] = []
   #failingSince: Date | undefined

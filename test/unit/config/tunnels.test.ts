@@ -90,7 +90,7 @@ describe.skipIf(process.platform === 'win32')('a tunnel', () => {
   })
 
   it.each([
-    ['--ssh bastion', 'Warning: x\nalice@bastion: Permission denied (publickey).', 77],
+    ['--ssh bastion', 'Warning: x\nalice@bastion: Permission denied (publickey)', 77],
     ['--ssh bastion', 'Host key verification failed.', 78],
     ['--ssh bastion', 'ssh: Could not resolve hostname bastion: Name or service not known', 69],
     ['--kubernetes a/b', 'Error from server (Forbidden): secrets "b-default-user" is forbidden', 77],

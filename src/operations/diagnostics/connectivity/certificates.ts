@@ -30,7 +30,7 @@ export async function checkTls(target: Target, timeoutMs: number, proxied?: Dupl
   } catch (error) {
     const errorContext = {url, label: url.origin, hasRespondedBefore: false, wasSent: false, hasHeaders: false}
     const limits = {connectMs: timeoutMs, idleMs: timeoutMs, maxResponseBytes: 0}
-    const tunnelFailure = tunnel?.findFailureSince?.(startMs)
+    const tunnelFailure = await tunnel?.findFailureSince?.(startMs)
     return [errorToResult('tls', translateConnectionError(error, {...errorContext, limits, tunnelFailure}))]
   }
   const certificate = socket.getPeerCertificate(true)
