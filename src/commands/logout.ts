@@ -14,6 +14,10 @@ export default class Logout extends BaseCommand<typeof Logout> {
 
   protected override async work() {
     const signOn = await SingleSignOn.resolve(this.context, await readLayers(this.flags, this.context))
-    await this.printer.printMessage((await signOn.logOut()) ? 'Logged out.' : 'There is no stored login.')
+    await this.printer.printMessage(
+      (await signOn.logOut())
+        ? 'Logged out.'
+        : 'There is no stored login for this broker. To select another, use --profile.',
+    )
   }
 }

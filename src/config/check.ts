@@ -156,7 +156,7 @@ const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   oauth_issuer: (layer) => parseIssuer(findSetting([layer], 'oauth_issuer') as SourcedValue<string>),
   endpoint_order: (layer) => orderEndpoints([], findSetting([layer], 'endpoint_order'), {}),
   username: checkCredentials,
-  token: ({values}) => validateToken(`${values.token}`),
+  token: ({values, source}) => validateToken(`${values.token}`, source('token')),
   password_file: checkCredentials,
   password_command: (layer, context) => checkSecretCommand(layer, context, 'password_command'),
   token_command: (layer, context) => checkSecretCommand(layer, context, 'token_command'),

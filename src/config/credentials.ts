@@ -125,7 +125,7 @@ export class CredentialResolver {
     const file = findSetting([layer], 'password_file')
     const text = file ? readFirstLine(file) : `${layer.values[key]}`
     if (key !== 'token') return toPassword(source, async () => text)
-    validateToken(text)
+    validateToken(text, source)
     return toToken(source, async () => text, false)
   }
 
@@ -160,7 +160,7 @@ const toPassword = (source: string, read: () => Promise<string>): Secret => ({
 const toToken = (source: string, read: () => Promise<string>, isRenewable: boolean): Secret => ({
   kind: 'token',
   source,
-  createLogin: () => new Login(async () => ({token: validateToken(await read()), source}), isRenewable),
+  createLogin: () => new Login(async () => ({token: validateToken(await read(), source), source}), isRenewable),
 })
 
 const defaultUsername: Username = {value: 'guest'}

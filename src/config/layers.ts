@@ -132,15 +132,20 @@ export function createFlagLayer(flags: Readonly<Record<string, unknown>>): Setti
 }
 
 /**
- * An empty variable counts as unset, except for the password: a missing secret must not fall back to the password of
- * `guest`.
+ * An empty variable counts as unset, except for these secrets: a missing one must not fall back to the password of
+ * `guest`, or to the device flow.
  */
 export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   const toVariableName = (key: SettingKey) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
   const values: Record<string, unknown> = {}
   for (const key of settingKeys) {
     const text = env[toVariableName(key)]
-    if (text === undefined || (text === '' && key !== 'password') || settingSpecs[key].kind === 'words') continue
+    if (
+      text === undefined ||
+      (text === '' && key !== 'password' && key !== 'oauth_client_secret') ||
+      settingSpecs[key].kind === 'words'
+    )
+      continue
     values[key] = parseSettingText(key, toVariableName(key), text)
   }
   return {kind: 'environment', values: values as SettingValues, source: toVariableName, createError: configError}

@@ -1,5 +1,5 @@
 import {once} from 'node:events'
-import {dirname, resolve} from 'node:path'
+import {basename, dirname, resolve} from 'node:path'
 import {ConfigError, TimedOut} from '../lib/errors.js'
 import {assertTrusted} from '../lib/file_owners.js'
 import {shellSplit} from '../lib/shell_split.js'
@@ -37,7 +37,7 @@ export async function prepareSecretCommand(
       const {code} = error as NodeJS.ErrnoException
       if (code === undefined) throw error
       const hint = program.startsWith('.') ? ' Its path is relative to that file.' : ''
-      throw new ConfigError(`The command of ${source} cannot be run (${code}).${hint}`)
+      throw new ConfigError(`The command of ${source} cannot be run (${basename(program)}: ${code}).${hint}`)
     })
   return () => context.io.root.liveView?.shareTerminal(run) ?? run()
 }

@@ -86,6 +86,7 @@ describe('login', () => {
     [{oauth_issuer: 'https://a:s3cret@sso.example'}, {}, 'must be an https:// URL'],
     [{oauth_client_id: undefined}, {}, 'requires oauth_client_id'],
     [{password: 's3cret'}, {}, 'Only one of password'],
+    [{}, {RMQCTL_OAUTH_CLIENT_SECRET: ''}, 'RMQCTL_OAUTH_CLIENT_SECRET is empty'],
     [{}, {RMQCTL_PASSWORD: 's3cret'}, 'RMQCTL_PASSWORD takes precedence over oauth_issuer'],
   ])('refuses the profile %j with the variables %j', async (settings, variables, message) => {
     writeProfile(settings)

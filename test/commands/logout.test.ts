@@ -13,7 +13,7 @@ describe('logout', () => {
     mockRevocation().reply(200)
     expect(await run('logout')).toEqual({exitCode: 0, stdout: 'Logged out.\n', stderr: ''})
     expect(listFiles()).toEqual([])
-    expect(await run('logout')).toEqual({exitCode: 0, stdout: 'There is no stored login.\n', stderr: ''})
+    expect(await run('logout')).toEqual({exitCode: 0, stdout: expect.stringContaining('no stored login'), stderr: ''})
   })
 
   it('removes the tokens and warns if the issuer is down', async () => {

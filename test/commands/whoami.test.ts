@@ -55,7 +55,7 @@ Credentials:   RMQCTL_PASSWORD
   it.each([
     [-60, 'Not_Authorized', /refused the token, which expired at .* \(401\): replace it in --token\.\n$/],
     [60, 'Not_Authorized', /refused the token \(401\): check that the broker accepts its issuer and audience/],
-    [60, 'Not management user', /has no tag \(401\): the token lacks a scope such as rabbitmq.tag:management\.\n$/],
+    [60, 'Not management user', /has no tag \(401\): the token lacks a scope such as rabbitmq.tag:management \(/],
   ])('explains why a token that is valid for %d seconds gets "%s"', async (lifetime, reason, message) => {
     refuse(reason)
     const {exitCode, stderr} = await run('whoami', '--token', createToken(lifetime))
@@ -77,7 +77,7 @@ describe('a permission error', () => {
 
   it('of a gateway suggests a header', async () => {
     nock(origin).get('/api/whoami').reply(403, 'Forbidden')
-    expect((await run('whoami')).stderr).toContain('(403): a gateway may require --http-header.')
+    expect((await run('whoami')).stderr).toContain('(403): a gateway may have refused it: check --http-header.')
   })
 
   it('names the missing scope of a token', async () => {

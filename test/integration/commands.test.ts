@@ -766,7 +766,7 @@ const local: Record<string, Test> = {
   autocomplete: prints('list_queues\n', 'list_q'),
   completion: prints(/^complete .*rmqctl/m, 'bash'),
   whoami: prints(broker.username),
-  logout: prints('There is no stored login.'),
+  logout: prints('There is no stored login'),
   help: prints('List queues', 'list_queues'),
   version: prints(readJson('package.json').version),
   'diagnostics:erlang_cookie_sources': prints('Cookie File'),

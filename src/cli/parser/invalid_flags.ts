@@ -5,9 +5,12 @@ import type {Invocation} from './invocation.js'
 import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.js'
 import {type FlagDefinitions, type ParsedTokens, resolveFlagName} from './tokenize.js'
 
-/** Our flags, with their names in rabbitmqadmin v1 and v2. */
+/** Our flags, with their names in rabbitmqadmin v1 and v2, kubectl and curl. */
 const foreignSpellings: Record<string, string[]> = {
   url: ['-H', '--host', '--hostname', '-P', '--port', '-U', '--base-uri', '--path-prefix', '--use-tls', '--ssl'],
+  kubernetes: ['--k8s', '--namespace'],
+  'kube-context': ['--context'],
+  'http-header': ['--header'],
   vhost: ['-V'],
   username: ['-u', '--user'],
   profile: ['-N'],

@@ -26,9 +26,9 @@ export function authorizationHeader(credentials: Credentials): string {
  *
  * @throws ConfigError (78) if it cannot be sent in an HTTP header
  */
-export function validateToken(text: string): string {
+export function validateToken(text: string, source: string): string {
   if (/^[\x21-\x7e]+$/.test(text)) return text
-  throw new ConfigError('The token is empty or has invalid characters.')
+  throw new ConfigError(`The token of ${source} is empty or has invalid characters.`)
 }
 
 /** Encodes a username and password for basic authentication (RFC 7617). */

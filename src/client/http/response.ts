@@ -178,13 +178,13 @@ function describeError(request: RequestLine, response: HttpResponse, reason: str
     return {
       summary: `${label} refused ${identity.name}, which has no tag (401)`,
       detail: identity.isToken
-        ? 'the token lacks a scope such as rabbitmq.tag:management.'
-        : 'add the tag management, monitoring or administrator with set_user_tags.',
+        ? 'the token lacks a scope such as rabbitmq.tag:management (for a login, set oauth_scope).'
+        : 'add the tag management, monitoring or administrator with set_user_tags, or for an LDAP user in tag_queries.',
     }
   }
   const detail = reasonLine ? `${toClause(reasonLine)}.` : undefined
   if (status === 401 || status === 403) {
-    const gatewayHint = hasBrokerHeaders(response) ? undefined : 'a gateway may require --http-header.'
+    const gatewayHint = hasBrokerHeaders(response) ? undefined : 'a gateway may have refused it: check --http-header.'
     return {
       summary: `${label} does not let ${identity.name} ${requestLine} (${status})`,
       detail: describeMissingTag(request, identity, reasonLine) ?? detail ?? gatewayHint,

@@ -38,7 +38,9 @@ export function findOAuthSettings(allLayers: readonly SettingsLayer[]): OAuthSet
   const clientId = findSetting(layers, 'oauth_client_id')?.value
   if (!clientId)
     throw issuer.layer.createError(`${issuer.source} requires oauth_client_id, the ID of an OAuth 2 client.`)
-  const clientSecret = findSetting(layers, 'oauth_client_secret')?.value
+  const secret = findSetting(layers, 'oauth_client_secret')
+  if (secret?.value === '') throw secret.layer.createError(`${secret.source} is empty.`)
+  const clientSecret = secret?.value
   const scope = findSetting(layers, 'oauth_scope')?.value ?? (clientSecret === undefined ? defaultDeviceScope : '')
   const parameters = Object.fromEntries(new URLSearchParams(findSetting(layers, 'oauth_parameters')?.value))
   return {

@@ -116,7 +116,12 @@ export class SingleSignOn {
 
   #toStoredLogin({access_token, refresh_token, expires_in: seconds = 3600}: TokenResponse): StoredLogin {
     const renewAt = Date.now() + seconds * 1000 - toMarginMs(seconds * 1000)
-    return {binding: this.#binding, accessToken: validateToken(access_token), refreshToken: refresh_token, renewAt}
+    return {
+      binding: this.#binding,
+      accessToken: validateToken(access_token, 'the issuer'),
+      refreshToken: refresh_token,
+      renewAt,
+    }
   }
 
   async #getIssuer(): Promise<Issuer> {

@@ -189,7 +189,9 @@ describe('a token', () => {
 
   it('is refused without being printed if a header cannot contain it', async () => {
     for (const token of ['', 'a b', 'a\nb', 'é'])
-      await expect(showLogins({}, {flags: {token}})).rejects.toThrow(/^The token is empty or has invalid characters\.$/)
+      await expect(showLogins({}, {flags: {token}})).rejects.toThrow(
+        /^The token of --token is empty or has invalid characters\.$/,
+      )
   })
 })
 
