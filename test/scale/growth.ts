@@ -24,6 +24,11 @@ export const exceptions: readonly Exception[] = [
     reason: 'it lists the objects of the virtual host',
   },
   {
+    commands: ['whoami'],
+    growth: 'cluster',
+    reason: 'it lists the names of the virtual hosts that the user can see',
+  },
+  {
     commands: ['list_consumers'],
     growth: 'vhost',
     reason: 'only the queue listing tells which consumers are those of streams, which rabbitmqctl omits',
