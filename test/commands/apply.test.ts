@@ -267,6 +267,24 @@ describe('apply --replace of an exchange', () => {
     expect((await replace('--allow-data-loss-for', 'a')).stderr).toContain("The exchange 'b' has had publishers")
   })
 
+  it('keeps it if it becomes a dead-letter exchange while its deletion waits for a retry', async () => {
+    useFakeClock()
+    const broker = new FakeBroker()
+    broker.addExchange('a', 'fanout')
+    broker.addExchange('b', 'topic')
+    broker.addQueue('failed')
+    broker.bind('a', 'failed', '')
+    broker.on(/^DELETE \/exchanges\/a$/, () => {
+      if (broker.queues.has('orders')) return undefined
+      broker.addQueue('orders', createMessages(3), {'x-dead-letter-exchange': 'a', 'x-message-ttl': 1000})
+      return [429, {}]
+    })
+    const {exitCode, stdout} = await replace('--retries', '1')
+    expect(broker.exchanges.get('a')).toMatchObject({type: 'fanout'})
+    expect({exitCode, stdout}).toEqual({exitCode: 2, stdout: expect.stringContaining('would now lose messages')})
+    expect(broker.leftovers).toEqual([])
+  })
+
   describe('that gets its first publisher after the plan', () => {
     const temporaryExchange = /^PUT \/exchanges\/rmqctl-exchange-/
 

@@ -15,20 +15,23 @@ import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.j
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './rollback.js'
 
+type ItemCheck = (item: ReplacementItem) => Promise<void>
+
 /**
  * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the
  * meantime. Like `replaceQueues`, it can be called again after an interruption. Requires the administrator tag.
  *
+ * @param check runs before the deletion, and again if that is delayed
  * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings, or (2) if
  *   the exchange may have publishers and the item does not allow loss
  * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
-export async function replaceExchange(client: HttpClient, item: ReplacementItem): Promise<void> {
+export async function replaceExchange(client: HttpClient, item: ReplacementItem, check?: ItemCheck): Promise<void> {
   try {
     const exchange = await exchanges.find(client, item.vhost, item.name)
     if (exchange && !matchesExchange(exchange, item.to)) {
       if (!matchesExchange(exchange, item.from)) throw createRedeclaredError(item)
-      await saveAndDelete(client, item)
+      await saveAndDelete(client, item, check)
     }
     await recreateAndRestore(client, item, item.to)
   } catch (error) {
@@ -70,7 +73,7 @@ export async function describePublishers(client: HttpClient, {vhost, name}: Reso
 
 const toTemporaryExchange = (item: ReplacementItem) => ({...item, name: temporaryObjectName(item)})
 
-async function saveAndDelete(client: HttpClient, item: ReplacementItem): Promise<void> {
+async function saveAndDelete(client: HttpClient, item: ReplacementItem, check?: ItemCheck): Promise<void> {
   const tempExchange = toTemporaryExchange(item)
   // The temporary exchange has the new type, so that the broker rejects an invalid binding before anything is deleted.
   const declaration = {...(item.to as exchanges.ExchangeDeclaration), auto_delete: false}
@@ -82,6 +85,7 @@ async function saveAndDelete(client: HttpClient, item: ReplacementItem): Promise
     // Bindings may have been added in the meantime.
     await copyMissingBindings(client, item, tempExchange.name)
     await assertBindingsVisible(client, item.vhost)
+    await check?.(item)
     const risk = item.allowsLoss ? undefined : await describePublishers(client, item)
     if (risk) throw new ToolError(`the exchange '${item.name}' ${risk} with --allow-data-loss.`, 'differs')
   })

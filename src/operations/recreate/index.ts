@@ -216,7 +216,7 @@ async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   for (const item of run.journal.items.filter(({kind}) => kind === 'exchange')) {
     if (options.signal?.aborted) break
     try {
-      await replaceExchange(client, item)
+      await replaceExchange(client, item, options.checkExchange)
       onItemDone(item)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error

@@ -1,4 +1,6 @@
+import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
+import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitFields} from '../../../lib/json.js'
 import {replaceAll} from '../../recreate/index.js'
 import type {ReplacementItem, ResourceDefinition} from '../../recreate/item.js'
@@ -16,17 +18,21 @@ import {checkRisks, type Execution, revalidate} from './revalidate.js'
 export async function applyReplacements(execution: Execution, changes: Change[]): Promise<void> {
   for (const group of groupValues(changes, vhostNameOf)) {
     if (execution.signal.aborted) return
+    const checkedAt = clock.now()
     await revalidate(execution, group, checkRisks)
     // The default queue type changes only with all queues.
     const isIntact = group.every(execution.outcomes.isPending)
     await replaceInVhost(
       execution,
       group.filter(execution.outcomes.isPending).filter(({kind}) => isIntact || kind !== vhost),
+      checkedAt,
     )
   }
 }
 
-async function replaceInVhost({client, io, outcomes, signal, allowsLoss}: Execution, changes: Change[]) {
+/** @param checkedAt when `checkRisks` began, by `clock.now` */
+async function replaceInVhost(execution: Execution, changes: Change[], checkedAt: number) {
+  const {client, io, outcomes, signal, allowsLoss} = execution
   const vhostChange = changes.find(({kind}) => kind === vhost)
   const replacements = changes.filter(({kind}) => kind !== vhost)
   const changesByItem = new Map<ReplacementItem, Change>(
@@ -44,6 +50,13 @@ async function replaceInVhost({client, io, outcomes, signal, allowsLoss}: Execut
       movesNothing: !replacements.some(movesMessages),
       defaultType: vhostChange?.item.default_queue_type as string | undefined,
       signal,
+      async checkExchange(item) {
+        if (client.delays.sumSince(checkedAt) === 0) return
+        const change = changesByItem.get(item) as Change
+        await revalidate(execution, [change], checkRisks)
+        const {error} = outcomes.get(change)
+        if (error !== undefined) throw new ToolError(error, 'differs')
+      },
       onItemProgress(item, share) {
         const change = changesByItem.get(item) as Change
         outcomes.inFlight.add(change)

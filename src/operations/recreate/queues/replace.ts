@@ -30,6 +30,8 @@ export interface ProgressOptions {
   signal?: AbortSignal | undefined
   /** Called while a queue is replaced, with the estimated share of its work that is done, from 0 to 1. */
   onItemProgress?: ((item: ReplacementItem, share: number) => void) | undefined
+  /** Called as part of the last check before an exchange is deleted. If it throws, the exchange stays. */
+  checkExchange?: ((item: ReplacementItem) => Promise<void>) | undefined
   /** Called after each item, with the error if its replacement failed. */
   onItemDone?: ((item: ReplacementItem, error?: ToolError) => void) | undefined
 }
