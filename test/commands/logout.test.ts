@@ -1,10 +1,11 @@
+import {chmodSync} from 'node:fs'
 import {setTimeout} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
 import {acceptToken, mockDiscovery, toTokenResponse, useSingleSignOn} from '../helpers/issuer.js'
 
-const {run, logIn, listFiles, makeTokenDue} = useSingleSignOn()
+const {env, run, logIn, listFiles, makeTokenDue} = useSingleSignOn()
 const mockRevocation = () => mockDiscovery().post('/revoke', ({token}) => token === 's3cret-refresh-first')
 
 describe('logout', () => {
@@ -44,6 +45,17 @@ describe('logout', () => {
       .reply(200, [{name: 'a', tags: []}])
     await run('list_users')
     expect(await logout).toMatchObject({exitCode: 0, stderr: ''})
+    expect(listFiles()).toEqual([])
+  })
+
+  it.skipIf(process.platform === 'win32')('is part of config remove only if that succeeds', async () => {
+    await logIn()
+    chmodSync(env.RMQCTL_CONFIG, 0o666)
+    expect(await run('config', 'remove', 'default')).toMatchObject({exitCode: 78})
+    expect(listFiles()).toHaveLength(1)
+    chmodSync(env.RMQCTL_CONFIG, 0o600)
+    mockRevocation().reply(200)
+    expect(await run('config', 'remove', 'default')).toMatchObject({exitCode: 0, stderr: ''})
     expect(listFiles()).toEqual([])
   })
 

@@ -1,9 +1,9 @@
+import {existsSync} from 'node:fs'
 import * as Args from '@oclif/core/args'
 import {ConfigCommand} from '../../cli/base/config.js'
 import {ifExistsFlag} from '../../cli/parser/flags.js'
 import {omitClusterVariables} from '../../config/clusters.js'
 import {removeProfile} from '../../config/file/edits.js'
-import {SingleSignOn} from '../../config/oauth/single_sign_on.js'
 import {TokenFile} from '../../config/oauth/token_file.js'
 import type {Profiles} from '../../config/profiles.js'
 import {readLayers} from '../../config/sources.js'
@@ -45,18 +45,17 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   protected override async work() {
     const {profile} = this.args
     const tokenFile = new TokenFile(this.context, [this.file, profile])
-    if (await tokenFile.read()) await this.#logOut(profile).catch(ignoreError(ToolError))
-    await tokenFile.remove()
+    const signOn = existsSync(tokenFile.path)
+      ? await this.#resolveSignOn(profile).catch(ignoreError(ToolError))
+      : undefined
     await this.saveEdit(profile, (text, location) => removeProfile(text, profile, location))
+    await (signOn ? signOn.logOut() : tokenFile.remove())
   }
 
   /** It fails if the profile is no longer valid, which must not prevent its removal. */
-  async #logOut(profile: string) {
+  async #resolveSignOn(profile: string) {
+    const {SingleSignOn} = await import('../../config/oauth/single_sign_on.js')
     const context = omitClusterVariables(this.context)
-    const signOn = await SingleSignOn.resolve(
-      context,
-      await readLayers({config: this.file, profile: [profile]}, context),
-    )
-    await signOn.logOut()
+    return SingleSignOn.resolve(context, await readLayers({config: this.file, profile: [profile]}, context))
   }
 }
