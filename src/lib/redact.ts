@@ -54,6 +54,8 @@ export const stripUserinfo = (url: string): string => url.replace(userinfoPatter
  */
 export function redactSecrets(text: string, name = '', replacer = defaultReplacer): string {
   if (isSecretName(name)) return replacer(name, text)
+  // A bastion takes no password, but a user may try one.
+  if (/^(--)?ssh$/.test(name)) return text.replace(/:.*@/s, ':****@')
   if (name === 'via') return redactCommandLine(text)
   if (/^\s*[[{"]/.test(text)) return redactJson(text, replacer)
   const [key = ''] = /^[\w.-]+(?==)/.exec(text) ?? []

@@ -2,7 +2,7 @@ import {ConfigCommand} from '../../cli/base/config.js'
 import {readProfiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
 import {compareBytes} from '../../lib/byte_order.js'
-import {stripUserinfo} from '../../lib/redact.js'
+import {redactSecrets, stripUserinfo} from '../../lib/redact.js'
 
 export default class List extends ConfigCommand<typeof List> {
   static override summary = 'List the profiles'
@@ -27,7 +27,11 @@ export default class List extends ConfigCommand<typeof List> {
       return {
         profile,
         current: profile === current,
-        url: [[url].flat().map(formatSetting).join(', '), kubernetes && `kubernetes ${kubernetes}`, ssh && `ssh ${ssh}`]
+        url: [
+          [url].flat().map(formatSetting).join(', '),
+          kubernetes && `kubernetes ${kubernetes}`,
+          ssh && `ssh ${redactSecrets(`${ssh}`, 'ssh')}`,
+        ]
           .filter(Boolean)
           .join(' through '),
         username: formatSetting(username),

@@ -147,6 +147,18 @@ describe.skipIf(process.platform === 'win32')('a tunnel', () => {
     expect(readCalls()).toEqual([])
   })
 
+  it('does not show a password in the name of the bastion', async () => {
+    config.write(stringify({default: {ssh: 'alice:s3cret@bastion'}}))
+    for (const line of [
+      'config list',
+      'config show',
+      '--script-name rabbitmqctl list_users --ssh alice:s3cret@bastion',
+    ]) {
+      const {stdout, stderr} = await rmqctl(line)
+      expect(stdout + stderr).toContain('alice:****@bastion')
+    }
+  })
+
   it('is not opened for shell completion', async () => {
     await rmqctl('__complete bash rmqctl delete_user a', {RMQCTL_SSH: 'bastion'})
     expect(readCalls()).toEqual([])
