@@ -3,7 +3,6 @@ import type {ForwardProxy, Target, TlsFiles, TlsOptions, Tunnel} from '../client
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {CredentialResolver} from './credentials.js'
-import {orderEndpoints} from './endpoint_order.js'
 import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
 import {resolveProxy} from './proxies.js'
@@ -70,8 +69,9 @@ export async function resolveSettings(
   const resolver = new CredentialResolver(context, timeout, isUnattended)
   const tunnel = await createPortForward(layers, urlSources, context, isUnattended)
   const targets = await resolveTargets(layers, urlSources, {resolver, tunnel}, context)
+  const order = findSetting(layers, 'endpoint_order')
   return {
-    targets: await orderEndpoints(targets, findSetting(layers, 'endpoint_order'), env),
+    targets: order ? await (await import('./endpoint_order.js')).orderEndpoints(targets, order, env) : targets,
     ...(timeout !== undefined && {timeout}),
     retries: findSetting(layers, 'retries')?.value ?? 2,
     ...(findSetting(layers, 'wait_for_statistics')?.value && {waitsForStatistics: true}),

@@ -16,7 +16,6 @@ import {
 } from '../../config/layers.js'
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
-import {readCurrentContext} from '../../config/tunnels/kubernetes.js'
 import {amqpUriError} from '../../config/urls.js'
 import {ConfigError, ignoreError, ToolError, UsageError} from '../../lib/errors.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
@@ -90,6 +89,7 @@ export async function completeSettings(
   const current = tables.get(profile)
   const saved = isTable(current) ? current : {}
   if (changes.get('kubernetes') && !changes.has('kube_context') && !saved.kube_context) {
+    const {readCurrentContext} = await import('../../config/tunnels/kubernetes.js')
     // The profile must not follow `kubectl config use-context` to another cluster. A check below reports a missing kubectl.
     const name =
       context.env.RMQCTL_KUBE_CONTEXT ||
