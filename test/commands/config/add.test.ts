@@ -43,7 +43,7 @@ describe('config add', () => {
     })
   })
 
-  it('answers an AMQP URI with the settings to use', async () => {
+  it('refuses an AMQP URI, and names the settings to use', async () => {
     const {exitCode, stderr} = await config.run('add', 'prod', 'amqps://alice:s3cret=@mq.example/orders')
     expect({exitCode, stderr}).toEqual({
       exitCode: 64,
