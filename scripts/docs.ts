@@ -5,9 +5,11 @@
 import {existsSync, readFileSync, writeFileSync} from 'node:fs'
 
 import {schema} from '../src/operations/definitions/load/schema.js'
+import {readRecords} from '../test/chaos/report.js'
 import {matrixVersions} from '../test/helpers/broker/versions.js'
 import {resultsFile} from '../test/helpers/summary_reporter.js'
 import {suiteProjects} from '../vitest.matrix.config.js'
+import {chaosPage} from './chaos_page.js'
 import {commandsPage} from './commands_page.js'
 import {compatibilityPage} from './compatibility_page.js'
 import {dataSourcesPage} from './data_sources_page.js'
@@ -20,6 +22,7 @@ writeFileSync(inRoot('docs/reference/commands.md'), commandsPage(readCommands())
 writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, null, 2)}\n`)
 writeFileSync(inRoot('docs/reference/compatibility.md'), compatibilityPage())
 writeFileSync(inRoot('docs/reference/data-sources.md'), dataSourcesPage())
+writeFileSync(inRoot('docs/internals/chaos-results.md'), chaosPage(readRecords()))
 
 const readJson = (file: string) => JSON.parse(readFileSync(inRoot(file), 'utf8'))
 const projects = suiteProjects.map(({test}) => ({name: test.name, version: test.provide.version}))

@@ -5,7 +5,7 @@ import {locateInstallationOrExit} from '../test/helpers/broker/locate.js'
 /**
  * Runs the chaos suite in a new network namespace. It needs root on Linux. See docs/internals/chaos-tests.md.
  *
- * Usage: npm run test:chaos [-- --seed N --rounds N --first N --broker VERSION --operations A,B --faults A,B]
+ * Usage: npm run test:chaos [-- OPTION …]
  */
 
 const args = process.argv.slice(2)

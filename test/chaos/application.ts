@@ -66,6 +66,12 @@ export class Application {
   /** Returns the IDs of the messages that a queue had before the operation. */
   backlogOf = (queue: string): string[] => this.#backlogs.get(queue) ?? []
 
+  /** The median number of confirms per second of the slowest publisher, or 0 before the publishers start. */
+  get measuredRate(): number {
+    const rates = this.#publishers.map(({workload}) => workload.findMedianRate()).filter((rate) => rate > 0)
+    return rates.length > 0 ? Math.min(...rates) : 0
+  }
+
   get history(): History {
     const confirmed = new Map<string, string[]>()
     const delivered = new Map<string, string[]>()
@@ -151,7 +157,7 @@ export class Application {
       vhost: this.vhost,
       user: {username: this.vhost, password},
       queue,
-      intervalMs: 200,
+      intervalMs: 1000 / this.plan.publishRate,
       ...(route && {route}),
     })
   }

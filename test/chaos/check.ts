@@ -48,19 +48,25 @@ export function tally({confirmed, delivered, remaining}: History, moves: Record<
 
 export const countLost = ({lost}: Tally): number => Object.values(lost).flat().length
 
+/** The messages that one queue lost, and the number that its control queue lost. */
+export interface Loss {
+  queue: string
+  ids: string[]
+  controlCount: number
+}
+
 /**
- * Describes the losses that RabbitMQ does not explain. It explains those of a queue only if its control queue lost
+ * Returns the losses that RabbitMQ does not explain. It explains those of a queue only if its control queue lost
  * messages too, and at least half as many: the two publishers are not in step.
  */
-export function findLosses(tested: Tally, control?: Tally): string[] {
+export function findLosses(tested: Tally, control?: Tally): Loss[] {
   return Object.entries(tested.lost)
     .map(([queue, ids]) => ({queue, ids, controlCount: control?.lost[queue]?.length ?? 0}))
     .filter(({ids, controlCount}) => ids.length > 2 * controlCount)
-    .map(
-      ({queue, ids, controlCount}) =>
-        `${queue} lost ${ids.length} messages (${ids[0]} to ${ids.at(-1)}), its control queue ${controlCount}`,
-    )
 }
+
+export const describeLoss = ({queue, ids, controlCount}: Loss): string =>
+  `${queue} lost ${ids.length} messages (${ids[0]} to ${ids.at(-1)}), its control queue ${controlCount}`
 
 const formatEntries = (object: object) => JSON.stringify(Object.entries(object).sort())
 

@@ -12,7 +12,7 @@ export interface Target {
   node: Broker
   variant: FaultPlan['variant']
   /** The process and the request in flight, for a fault during the operation. */
-  rmqctl?: {child: ChildProcess; dropResponse: () => void}
+  rmqctl?: {child: ChildProcess; dropResponse?: () => void}
 }
 
 /** Causes a fault, and returns the function that ends it. It throws if it cannot, as for a node that is restarting. */
@@ -78,7 +78,8 @@ export const faults: Record<FaultName, Fault> = {
   },
 
   async drop_response({rmqctl}) {
-    rmqctl?.dropResponse()
+    if (!rmqctl?.dropResponse) throw new Error('rmqctl has sent no request')
+    rmqctl.dropResponse()
     return () => {}
   },
 
@@ -89,8 +90,11 @@ export const faults: Record<FaultName, Fault> = {
   },
 }
 
+/** Whether a fault makes its node unreachable without closing its connections. */
+export const isolatesNode = ({name}: FaultPlan) => name === 'freeze_node' || name === 'partition'
+
 /** Whether a fault outlasts `net_ticktime`, so that the other nodes declare its node down. That takes up to 75 seconds. */
-export const outlastsNetTick = ({name, isLong}: FaultPlan) => isLong && (name === 'freeze_node' || name === 'partition')
+export const outlastsNetTick = (fault: FaultPlan) => fault.isLong && isolatesNode(fault)
 
 /** Waits for as long as a fault lasts. Most end early when rmqctl has exited. */
 export async function awaitDuration(fault: FaultPlan, exited: Promise<unknown>): Promise<void> {

@@ -1,38 +1,70 @@
 import {appendFileSync, mkdirSync, mkdtempSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {findLosses} from './check.js'
+import {countLost, describeLoss, findLosses} from './check.js'
 import {setUpNamespace} from './network.js'
 import {operations} from './operations/index.js'
 import {formatRepeatCommand, parseOptions} from './options.js'
-import {planRound} from './plan.js'
-import {formatResult, formatSummary, type RoundResult} from './report.js'
+import {listFaults, planRound} from './plan.js'
+import {
+  formatResult,
+  formatSummary,
+  type MessageCounts,
+  type RoundResult,
+  recordedResultsFile,
+  toRecord,
+} from './report.js'
 import {Round} from './round.js'
 import {Testbed} from './testbed.js'
 
 async function play(round: Round): Promise<RoundResult> {
   const {plan, testbed} = round
   const startedAt = Date.now()
-  const result: RoundResult = {...round.report, plan, problems: round.problems, seconds: 0}
+  let counts: MessageCounts | undefined
   round.log(JSON.stringify(plan))
   try {
     await testbed.control.reset()
     await operations[plan.operation](round)
-    const [tested, control] = await Promise.all([round.tested.finish(), round.control.finish()])
-    result.tallies = {tested, control}
-    // A restart touches the control queues too, so they explain nothing.
-    const losses =
-      plan.operation === 'rolling_restart'
-        ? [tested, control].flatMap((it) => findLosses(it))
-        : findLosses(tested, control)
-    round.problems.push(...losses)
-    if (tested.unreachable > 0)
-      round.problems.push(`${tested.unreachable} messages are on the broker, but the application cannot consume them`)
+    counts = await countMessages(round)
   } catch (error) {
     round.problems.push(`the round could not be completed: ${error}`)
   }
   await round.close()
-  return {...result, ...round.report, seconds: Math.round((Date.now() - startedAt) / 1000)}
+  return {
+    broker: testbed.version,
+    seed: plan.seed,
+    round: plan.round,
+    nodeCount: plan.nodeCount,
+    publishRate: plan.publishRate,
+    measuredRate: round.tested.measuredRate,
+    operation: plan.operation,
+    faults: listFaults(plan).map(({name}) => name),
+    ...round.report,
+    ...(counts && {counts}),
+    problems: round.problems,
+    seconds: Math.round((Date.now() - startedAt) / 1000),
+  }
+}
+
+/** Consumes both virtual hosts, and adds each loss that RabbitMQ does not explain to the problems of the round. */
+async function countMessages(round: Round): Promise<MessageCounts> {
+  const [tested, control] = await Promise.all([round.tested.finish(), round.control.finish()])
+  // A restart touches the control queues too, so they explain nothing.
+  const losses =
+    round.plan.operation === 'rolling_restart'
+      ? [tested, control].flatMap((it) => findLosses(it))
+      : findLosses(tested, control)
+  round.problems.push(...losses.map(describeLoss))
+  if (tested.unreachable > 0)
+    round.problems.push(`${tested.unreachable} messages are on the broker, but the application cannot consume them`)
+  const lost = losses.flatMap(({ids}) => ids).length
+  return {
+    confirmed: tested.confirmed,
+    lost,
+    lostByBroker: countLost(tested) + countLost(control) - lost,
+    unreachable: tested.unreachable,
+    duplicated: tested.duplicated,
+  }
 }
 
 /** @returns whether the brokers are fit for the next round */
@@ -53,18 +85,18 @@ let testbed: Testbed | undefined
 for (let number = options.first; number < options.first + options.rounds; number++) {
   const directory = join(reportDirectory, `round-${number}`)
   mkdirSync(directory)
-  testbed ??= await Testbed.start(options.version)
+  testbed ??= await Testbed.start(options.version, options.nodeCount)
   const round = new Round(planRound(options.seed, number, options), testbed, directory)
   const result = await play(round)
   results.push(result)
-  appendFileSync(join(reportDirectory, 'results.jsonl'), `${JSON.stringify(result)}\n`)
+  if (options.isRecorded) appendFileSync(recordedResultsFile, `${JSON.stringify(toRecord(result))}\n`)
   console.log(formatResult(result))
   if (result.problems.length > 0) console.log(`  Repeat it with: ${formatRepeatCommand(options, number)}`)
   if (result.problems.length > 0) testbed.copyLogs(directory)
-  if (result.tallies && (await cleanUp(round).catch(() => false))) continue
+  if (result.counts && (await cleanUp(round).catch(() => false))) continue
   await testbed.stop()
   testbed = undefined
 }
 await testbed?.stop()
-console.log(`\n${formatSummary(results)}`)
+console.log(`\n${formatSummary(results.map(toRecord))}`)
 process.exit(results.every(({problems}) => problems.length === 0) ? 0 : 1)

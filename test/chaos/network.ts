@@ -4,7 +4,8 @@ import {nodeSourceAddress} from '../helpers/broker/native.js'
 
 const ip = (command: string) => execFileSync('ip', command.split(' '))
 
-const blackholePriority = 10
+/** The rules that isolate a node come before this one, and each node has a priority of its own. */
+const localPriority = 100
 
 /**
  * Prepares the new network namespace that this process runs in. The namespace ends with its last process.
@@ -16,7 +17,7 @@ export function setUpNamespace(): void {
     throw new Error('The chaos suite needs a network namespace of its own: start it with npm run test:chaos')
   ip('link set lo up')
   // The rule for local addresses comes first by default, so no other rule would apply to them.
-  ip(`rule add priority ${blackholePriority + 1} lookup local`)
+  ip(`rule add priority ${localPriority} lookup local`)
   ip('rule del priority 0')
 }
 
@@ -34,7 +35,7 @@ export function isolate(node: number, distributionPorts: readonly number[]): () 
   const peers = [...distributionPorts.keys()].filter((peer) => peer !== node)
   const rules = peers
     .flatMap((peer) => [...selectConnection(node, peer), ...selectConnection(peer, node)])
-    .map((selector) => `priority ${blackholePriority} ${selector} blackhole`)
+    .map((selector) => `priority ${node + 1} ${selector} blackhole`)
   for (const rule of rules) ip(`rule add ${rule}`)
   return () => {
     for (const rule of rules) ip(`rule del ${rule}`)

@@ -1,17 +1,20 @@
 import {randomInt} from 'node:crypto'
 import {parseArgs} from 'node:util'
 import {type BrokerVersion, defaultVersion} from '../helpers/broker/versions.js'
-import {type Decks, faultNames, operationNames} from './plan.js'
+import {type Decks, defaultScale, faultNames, operationNames, type Scale} from './plan.js'
 
-export interface Options extends Decks {
+export interface Options extends Decks, Scale {
   version: BrokerVersion
   seed: number
   /** The number of the first round. */
   first: number
   rounds: number
+  /** Whether to add the results to those in docs/internals/chaos-tests.md. */
+  isRecorded: boolean
 }
 
 const text = {type: 'string'} as const
+const toggle = {type: 'boolean', default: false} as const
 
 /**
  * Parses the command line. By default, the seed is random, and there are as many rounds as it takes to cover every
@@ -20,8 +23,25 @@ const text = {type: 'string'} as const
  * @throws Error for an unknown flag or an invalid value
  */
 export function parseOptions(args: string[]): Options {
-  const options = {seed: text, rounds: text, first: text, broker: text, operations: text, faults: text}
-  const {values} = parseArgs({args, options})
+  const {values} = parseArgs({
+    args,
+    options: {
+      seed: text,
+      rounds: text,
+      first: text,
+      broker: text,
+      operations: text,
+      faults: text,
+      nodes: text,
+      rate: text,
+      'two-faults': toggle,
+      record: toggle,
+    },
+  })
+  const nodeCount = parseCount('nodes', values.nodes) ?? defaultScale.nodeCount
+  if (nodeCount < 3) throw new Error('--nodes takes 3 or more')
+  if (values['two-faults'] && values.faults === 'kill_rmqctl')
+    throw new Error('--two-faults takes another fault besides kill_rmqctl')
   return {
     version: values.broker ?? defaultVersion,
     seed: parseCount('seed', values.seed) ?? randomInt(1, 1_000_000),
@@ -29,6 +49,10 @@ export function parseOptions(args: string[]): Options {
     rounds: parseCount('rounds', values.rounds) ?? Math.max(operationNames.length, faultNames.length),
     operations: parseChoices('operations', operationNames, values.operations),
     faults: parseChoices('faults', faultNames, values.faults),
+    nodeCount,
+    faultCount: values['two-faults'] ? 2 : 1,
+    publishRate: parseCount('rate', values.rate) ?? defaultScale.publishRate,
+    isRecorded: values.record,
   }
 }
 
@@ -46,10 +70,14 @@ function parseChoices<T extends string>(flag: string, choices: readonly T[], val
 }
 
 /** Returns the command that repeats one round. */
-export function formatRepeatCommand({version, seed, operations, faults}: Options, round: number): string {
+export function formatRepeatCommand(options: Options, round: number): string {
+  const {version, seed, operations, faults, nodeCount, faultCount, publishRate} = options
   return [
     `npm run test:chaos -- --broker ${version} --seed ${seed} --first ${round} --rounds 1`,
     ...(operations.length < operationNames.length ? [`--operations ${operations}`] : []),
     ...(faults.length < faultNames.length ? [`--faults ${faults}`] : []),
+    ...(nodeCount === defaultScale.nodeCount ? [] : [`--nodes ${nodeCount}`]),
+    ...(faultCount === 1 ? [] : ['--two-faults']),
+    ...(publishRate === defaultScale.publishRate ? [] : [`--rate ${publishRate}`]),
   ].join(' ')
 }

@@ -23,7 +23,16 @@ export const faultNames = [
 ] as const
 export type FaultName = (typeof faultNames)[number]
 
-export const clusterSize = 3
+/** The size of a round. */
+export interface Scale {
+  nodeCount: number
+  /** The number of faults that are in effect at the same time. */
+  faultCount: 1 | 2
+  /** Of each publisher, in messages per second. */
+  publishRate: number
+}
+
+export const defaultScale: Scale = {nodeCount: 3, faultCount: 1, publishRate: 5}
 
 export interface QueuePlan {
   name: string
@@ -51,7 +60,7 @@ export interface FaultPlan {
 }
 
 /** Everything that is random about a round. It does not depend on the RabbitMQ version. */
-export interface RoundPlan {
+export interface RoundPlan extends Scale {
   seed: number
   /** Counted from 1. */
   round: number
@@ -59,6 +68,8 @@ export interface RoundPlan {
   /** An integer from 0 to 5 that selects among the forms of the operation, such as the step of a migration. */
   variant: number
   fault: FaultPlan
+  /** It strikes another node a few requests after the first fault, and ends with it. */
+  secondFault?: FaultPlan
   /** The indexes of the nodes whose URLs rmqctl gets, in order. */
   endpoints: number[]
   exchangeType: 'direct' | 'topic'
@@ -80,43 +91,83 @@ function deal<T>(cards: readonly T[], index: number, ...key: (string | number)[]
 }
 
 /** Plans a round. It depends only on the arguments, so a round can be repeated without the ones before it. */
-export function planRound(seed: number, round: number, {operations, faults}: Decks = fullDecks): RoundPlan {
+export function planRound(seed: number, round: number, settings: Partial<Decks & Scale> = {}): RoundPlan {
+  const {operations, faults, nodeCount, faultCount, publishRate} = {...fullDecks, ...defaultScale, ...settings}
   const random = new Random(seed, 'round', round)
   const operation = deal(operations, round - 1, seed, 'operations')
-  const fault = planFault(random, deal(faults, round - 1, seed, 'faults'))
-  const nodes = random.shuffle(Array.from({length: clusterSize}, (_, index) => index))
+  const dealt = planFault(random, deal(faults, round - 1, seed, 'faults'), nodeCount)
+  const [fault, secondFault] =
+    faultCount === 1 ? [dealt] : addFault(new Random(seed, 'second fault', round), dealt, faults, nodeCount)
+  const nodes = random.shuffle(Array.from({length: nodeCount}, (_, index) => index))
   // With only the URL of a node that has failed already, rmqctl would do nothing.
   const hasOneUrl = random.chance(1 / 3) && !(fault.timing === 'before' && nodes[0] === fault.node)
   return {
     seed,
     round,
+    nodeCount,
+    faultCount,
+    publishRate,
     operation,
     variant: random.below(6),
     fault,
+    ...(secondFault && {secondFault}),
     endpoints: hasOneUrl ? nodes.slice(0, 1) : nodes,
     exchangeType: random.pick(['direct', 'topic'] as const),
-    queues: planQueues(random, operation),
+    queues: planQueues(random, operation, nodeCount),
   }
 }
 
-function planFault(random: Random, name: FaultName): FaultPlan {
+function planFault(random: Random, name: FaultName, nodeCount: number): FaultPlan {
   const needsRequest = name === 'drop_response' || name === 'kill_rmqctl'
   return {
     name,
     timing: random.chance(1 / 4) && !needsRequest ? 'before' : 'during',
     position: random.fraction(),
-    node: random.below(clusterSize),
+    node: random.below(nodeCount),
     isLong: random.chance(1 / 2),
     variant: random.pick([0, 1] as const),
   }
 }
 
+/** A CLI tool causes the first three, and may hang while another node is unreachable. The last one ends the run. */
+const injectionOrder: readonly FaultName[] = [
+  'drain_node',
+  'alarm',
+  'stop_node',
+  'kill_node',
+  'freeze_node',
+  'partition',
+  'drop_response',
+  'kill_rmqctl',
+]
+
+/** Adds a fault on another node, and returns both in the order in which they strike. */
+function addFault(
+  random: Random,
+  dealt: FaultPlan,
+  names: readonly FaultName[],
+  nodeCount: number,
+): [FaultPlan, FaultPlan] {
+  const candidates = names.filter((name) => name !== 'kill_rmqctl' || name !== dealt.name)
+  const added = {
+    ...planFault(random, random.pick(candidates), nodeCount),
+    node: (dealt.node + 1 + random.below(nodeCount - 1)) % nodeCount,
+  }
+  const isAddedFirst = injectionOrder.indexOf(added.name) < injectionOrder.indexOf(dealt.name)
+  const [first, second] = isAddedFirst ? [added, dealt] : [dealt, added]
+  return [first, {...second, timing: 'during'}]
+}
+
+/** Returns the faults of a round in the order in which they strike. */
+export const listFaults = ({fault, secondFault}: RoundPlan): FaultPlan[] =>
+  secondFault ? [fault, secondFault] : [fault]
+
 /** The first queue always has a backlog that nobody consumes, so that every operation has messages to lose. */
-function planQueues(random: Random, operation: OperationName): RoundPlan['queues'] {
+function planQueues(random: Random, operation: OperationName, nodeCount: number): RoundPlan['queues'] {
   const planQueue = (number: number): QueuePlan => ({
     name: `q${number}`,
     type: random.pick(['classic', 'mirrored', 'quorum'] as const),
-    node: random.below(clusterSize),
+    node: random.below(nodeCount),
     backlog: random.pick([0, 50, 500]),
     hasConsumer: random.chance(2 / 3),
     exchange: random.pick(['', 'events', 'ingress'] as const),

@@ -1,62 +1,115 @@
-import {countLost, type Tally} from './check.js'
-import {faultNames, operationNames, type RoundPlan} from './plan.js'
+import {readFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {defaultScale, type FaultName, faultNames, type OperationName, operationNames} from './plan.js'
 import type {FaultReport} from './round.js'
 
+/** Numbers of messages. Except for the losses, they describe only the tested virtual host. */
+export interface MessageCounts {
+  confirmed: number
+  /** The losses that the control virtual host does not explain, and that are therefore attributed to rmqctl. */
+  lost: number
+  /** The other losses in both virtual hosts. */
+  lostByBroker: number
+  unreachable: number
+  duplicated: number
+}
+
 export interface RoundResult extends FaultReport {
-  plan: RoundPlan
+  /** The RabbitMQ version. */
+  broker: string
+  seed: number
+  round: number
+  nodeCount: number
+  /** The planned rate of each publisher, in messages per second. */
+  publishRate: number
+  /** The median rate of the slowest publisher, in confirms per second. */
+  measuredRate: number
+  operation: OperationName
+  /** The planned faults. */
+  faults: FaultName[]
   /** Absent if the round ended before the messages were counted. */
-  tallies?: {tested: Tally; control: Tally}
+  counts?: MessageCounts
   /** Empty if the round has passed. */
   problems: string[]
   seconds: number
 }
 
+/** A result without the texts of its problems, which contain paths and host names. */
+export type RoundRecord = Omit<RoundResult, 'problems'> & {hasPassed: boolean}
+
+export const toRecord = ({problems, ...result}: RoundResult): RoundRecord => ({
+  ...result,
+  hasPassed: problems.length === 0,
+})
+
+/** The rounds that ran with `--record`, one JSON object on each line. */
+export const recordedResultsFile = join(import.meta.dirname, 'results.jsonl')
+
+export const readRecords = (): RoundRecord[] =>
+  readFileSync(recordedResultsFile, 'utf8')
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line))
+
 /** Formats a result as one line, and one more for each problem. */
-export function formatResult({plan, hasHit, wasSplit, exitCodes, tallies, problems, seconds}: RoundResult): string {
-  const {name, timing, isLong} = plan.fault
-  const notes = [timing, isLong ? 'long' : 'short', ...(hasHit ? [] : ['MISSED']), ...(wasSplit ? ['split brain'] : [])]
-  const counts = tallies
-    ? `${tallies.tested.confirmed} confirmed, ${countLost(tallies.tested)} lost, ${tallies.tested.unreachable} unreachable, ${tallies.tested.duplicated} duplicated; control: ${countLost(tallies.control)} lost`
-    : 'not counted'
-  const exits = exitCodes.map((code) => code ?? 'killed').join(', ')
-  const status = problems.length === 0 ? 'ok' : 'FAILED'
-  const line = `round ${plan.round} ${status}: ${plan.operation}, ${name} (${notes.join(', ')}); exit ${exits}; ${counts}; ${seconds} s`
+export function formatResult(result: RoundResult): string {
+  const {round, operation, faults, faultsHit, wasSplit, exitCodes, counts, measuredRate, problems, seconds} = result
+  const notes = [`${faultsHit.length} of ${faults.length} hit`, ...(wasSplit ? ['split brain'] : [])]
+  const parts = [
+    `${operation}, ${faults.join(' and ')} (${notes.join(', ')})`,
+    `exit ${exitCodes.map((code) => code ?? 'killed').join(', ')}`,
+    counts ? formatCounts(counts) : 'not counted',
+    `${measuredRate} messages/s`,
+    `${seconds} s`,
+  ]
+  const line = `round ${round} ${problems.length === 0 ? 'ok' : 'FAILED'}: ${parts.join('; ')}`
   return [line, ...problems.map((problem) => `  ${problem}`)].join('\n')
 }
 
-/** Formats the totals for each operation and each fault as a Markdown table. */
-export function formatSummary(results: readonly RoundResult[]): string {
-  const formatRow = (label: string, selected: readonly RoundResult[]) => {
-    const tallies = selected.flatMap((result) => result.tallies ?? [])
-    const sum = (count: (item: (typeof tallies)[number]) => number) =>
-      tallies.reduce((total, item) => total + count(item), 0)
-    const cells = [
-      selected.length,
-      selected.filter(({hasHit}) => hasHit).length,
-      selected.filter(({problems}) => problems.length > 0).length,
-      sum(({tested}) => tested.confirmed),
-      sum(({tested}) => countLost(tested)),
-      sum(({tested}) => tested.unreachable),
-      sum(({tested}) => tested.duplicated),
-      sum(({control}) => countLost(control)),
-    ]
-    return `| ${label} | ${cells.join(' | ')} |`
-  }
+const formatCounts = ({confirmed, lost, lostByBroker, unreachable, duplicated}: MessageCounts) =>
+  `${confirmed} confirmed, ${lost} lost, ${lostByBroker} lost by RabbitMQ, ${unreachable} unreachable, ${duplicated} duplicated`
+
+type Row = [label: string, isSelected: (record: RoundRecord) => boolean]
+
+/** A round counts for a fault only if the fault hit, and for a rate only if its publishers reached 90% of it. */
+function listRows(records: readonly RoundRecord[]): Row[] {
+  const listValues = <T>(read: (record: RoundRecord) => T) => [...new Set(records.map(read))].sort()
+  const highRates = listValues(({publishRate}) => publishRate).filter((rate) => rate !== defaultScale.publishRate)
   return [
-    '| | rounds | fault hit | failed | confirmed | lost | unreachable | duplicated | lost in control queues |',
-    `|${' --- |'.repeat(9)}`,
-    ...operationNames.map((name) =>
-      formatRow(
-        name,
-        results.filter(({plan}) => plan.operation === name),
-      ),
+    ...listValues(({broker}) => broker).map((version): Row => [`RabbitMQ ${version}`, (it) => it.broker === version]),
+    ...listValues(({nodeCount}) => nodeCount).map((count): Row => [`${count} nodes`, (it) => it.nodeCount === count]),
+    ['No fault hit', (it) => it.faultsHit.length === 0],
+    ['One fault', (it) => it.faultsHit.length === 1],
+    ['Two faults', (it) => it.faultsHit.length === 2],
+    ...highRates.map(
+      (rate): Row => [`${rate} messages a second`, (it) => it.publishRate === rate && it.measuredRate >= 0.9 * rate],
     ),
-    ...faultNames.map((name) =>
-      formatRow(
-        name,
-        results.filter(({plan}) => plan.fault.name === name),
-      ),
-    ),
-    formatRow('all', results),
-  ].join('\n')
+    ...operationNames.map((name): Row => [`\`${name}\``, (it) => it.operation === name]),
+    ...faultNames.map((name): Row => [`\`${name}\``, (it) => it.faultsHit.includes(name)]),
+    ['**Total**', () => true],
+  ]
+}
+
+const columns: Record<string, (record: RoundRecord) => number> = {
+  Rounds: () => 1,
+  Failed: ({hasPassed}) => Number(!hasPassed),
+  'Not counted': ({counts}) => Number(!counts),
+  Confirmed: ({counts}) => counts?.confirmed ?? 0,
+  'Lost by rmqctl': ({counts}) => counts?.lost ?? 0,
+  'Lost by RabbitMQ': ({counts}) => counts?.lostByBroker ?? 0,
+  Unreachable: ({counts}) => counts?.unreachable ?? 0,
+  Duplicated: ({counts}) => counts?.duplicated ?? 0,
+}
+
+/** Formats the totals by version, size, operation and fault as a Markdown table. Rows without rounds are omitted. */
+export function formatSummary(records: readonly RoundRecord[]): string {
+  const rows = listRows(records).flatMap(([label, isSelected]) => {
+    const selected = records.filter(isSelected)
+    const sums = Object.values(columns).map((count) => selected.reduce((sum, record) => sum + count(record), 0))
+    return selected.length > 0 ? [[label, ...sums.map((sum) => sum.toLocaleString('en-GB'))]] : []
+  })
+  const titles = Object.keys(columns)
+  return [['Rounds with', ...titles], ['---', ...titles.map(() => '---:')], ...rows]
+    .map((cells) => `| ${cells.join(' | ')} |`)
+    .join('\n')
 }

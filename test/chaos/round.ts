@@ -8,11 +8,12 @@ import {program} from '../helpers/paths.js'
 import {restartShovelPlugins} from '../safety/nodes.js'
 import {Application} from './application.js'
 import {diffDefinitions, type Outcome, readClaim} from './check.js'
-import {awaitDuration, faults, outlastsNetTick, type Target} from './faults.js'
+import {awaitDuration, faults, isolatesNode, outlastsNetTick, type Target} from './faults.js'
 import {NodeProxies} from './node_proxies.js'
-import type {RoundPlan} from './plan.js'
+import {type FaultName, type FaultPlan, listFaults, type RoundPlan} from './plan.js'
 import type {Testbed} from './testbed.js'
 import {type Definitions, defineTopology, fetchDefinitions, findLeftovers} from './topology.js'
+import {soonAfter} from './trigger.js'
 import {pollProblems} from './wait.js'
 
 /** Returns the ways in which the broker differs from what is expected. */
@@ -33,12 +34,12 @@ export interface Step {
   startsOver?: boolean
 }
 
-/** What happened under the fault. */
+type ActiveFault = FaultPlan & {undo: () => unknown}
+
+/** What happened under the faults. */
 export interface FaultReport {
-  /** Whether the fault was in effect while rmqctl ran. */
-  hasHit: boolean
-  /** The request at which the fault struck. */
-  request?: string | undefined
+  /** The faults that were in effect while rmqctl ran. A fault misses if rmqctl exits first. */
+  faultsHit: FaultName[]
   /** Whether Mnesia reported a partition, so that the node had to be restarted. */
   wasSplit: boolean
   /** Of the first run and the reruns. */
@@ -54,10 +55,10 @@ const warmUpMs = 6000
 /** The state of a round, and the actions that an operation is written in. */
 export class Round {
   readonly tested: Application
-  /** The same queues and clients on the three nodes, in a virtual host that rmqctl is never given. */
+  /** The same queues and clients on the cluster, in a virtual host that rmqctl is never given. */
   readonly control: Application
   readonly problems: string[] = []
-  readonly report: FaultReport = {hasHit: false, wasSplit: false, exitCodes: []}
+  readonly report: FaultReport = {faultsHit: [], wasSplit: false, exitCodes: []}
   /** The other cluster of a migration. */
   peer: Broker | undefined
   readonly proxies = new NodeProxies((line) => this.log(line))
@@ -82,11 +83,11 @@ export class Round {
     )
   }
 
-  /** Returns the URLs at which rmqctl reaches the three nodes. */
+  /** Returns the URLs at which rmqctl reaches the cluster. */
   listUrls = (): Promise<string[]> =>
     Promise.all(this.plan.endpoints.map((index) => this.proxies.urlOf(this.testbed.node(index))))
 
-  /** Appends the URLs of the three nodes to a command line. */
+  /** Appends the URLs of the cluster to a command line. */
   withUrls = async (...args: string[]): Promise<string[]> => [
     ...args,
     ...(await this.listUrls()).flatMap((url) => ['--url', url]),
@@ -110,7 +111,7 @@ export class Round {
     await sleep(warmUpMs)
   }
 
-  /** Compares the tested virtual host with the expected definitions, by default on the three nodes. */
+  /** Compares the tested virtual host with the expected definitions, by default on the cluster. */
   async checkDefinitions(expected: Partial<Definitions>, broker?: Broker): Promise<string[]> {
     return diffDefinitions(expected, await this.#fetchDefinitions(broker))
   }
@@ -154,36 +155,53 @@ export class Round {
   }
 
   async #runFirst(step: Step): Promise<Outcome> {
-    const {fault} = this.plan
-    const node = this.testbed.node(fault.node)
-    let undo: (() => unknown) | undefined
-    const inject = async (rmqctl?: Target['rmqctl']) => {
-      this.log(`injecting ${fault.name}`)
-      const target = {testbed: this.testbed, node, variant: fault.variant, ...(rmqctl && {rmqctl})}
-      undo = await faults[fault.name](target).catch((error) => void this.log(`the fault missed: ${error}`))
+    const {fault, secondFault} = this.plan
+    const active: ActiveFault[] = []
+    const inject = async (planned: FaultPlan, rmqctl?: Target['rmqctl']) => {
+      this.log(`injecting ${planned.name} on node ${planned.node}`)
+      const node = this.testbed.node(planned.node)
+      const target = {testbed: this.testbed, node, variant: planned.variant, ...(rmqctl && {rmqctl})}
+      const undo = await faults[planned.name](target).catch((error) => void this.log(`the fault missed: ${error}`))
+      if (undo) active.push({...planned, undo})
       this.log('injected')
     }
 
-    if (fault.timing === 'before') await inject()
+    if (fault.timing === 'before') await inject(fault)
     const {child, exited} = this.#spawn(step.args)
-    if (fault.timing === 'during')
-      this.report.request = await this.proxies.intercept(step.isTrigger, exited, (dropResponse) =>
-        inject({child, dropResponse}),
-      )
-    this.report.hasHit = undo !== undefined
+    const injectAt = (planned: FaultPlan, isTrigger: Step['isTrigger'], until: Promise<unknown>) =>
+      this.proxies.intercept(isTrigger, until, (dropResponse) => inject(planned, {child, dropResponse}))
+    if (fault.timing === 'during') await injectAt(fault, step.isTrigger, exited)
+    if (secondFault) {
+      // The first fault may keep rmqctl waiting for a response.
+      const request = await injectAt(secondFault, soonAfter(secondFault), Promise.race([exited, sleep(5000)]))
+      if (request === undefined && child.exitCode === null) await inject(secondFault, {child})
+    }
+    this.report.faultsHit = active.map(({name}) => name)
 
     const finished = exited.then(() => this.#runForbidden(step))
-    if (undo) await awaitDuration(fault, finished)
+    await Promise.all(active.map((each) => awaitDuration(each, finished)))
+    await this.#heal(active, finished)
+    return exited
+  }
+
+  /** Ends the faults together, because a node may need the other one to start. */
+  async #heal(active: readonly ActiveFault[], finished: Promise<unknown>): Promise<void> {
+    const {testbed} = this
+    const isolated = active.filter(isolatesNode).map(({node}) => testbed.node(node))
+    const victims = isolated.length > 0 ? isolated : listFaults(this.plan).map(({node}) => testbed.node(node))
     this.log('healing')
-    await undo?.()
-    this.report.wasSplit = await this.testbed.awaitRecovery(node)
+    await Promise.all(active.map(({undo}) => undo()))
+    this.report.wasSplit = await testbed.awaitRecovery(victims)
     await finished
     // On 4.2.5, the shovel supervisor of a node that was cut off from Khepri may crash, and is not restarted.
     // After stop_app and start_app, the other nodes may still call the old one.
-    if (undo && outlastsNetTick(fault) && !this.report.wasSplit) await this.testbed.control.perform(node, 'restart')
-    await this.testbed.awaitRecovery(node)
+    if (active.some(outlastsNetTick) && !this.report.wasSplit)
+      for (const node of isolated) {
+        await testbed.control.perform(node, 'restart')
+        await testbed.awaitRecovery(victims)
+      }
+    await testbed.awaitRecovery(victims)
     this.log('healed')
-    return exited
   }
 
   /**

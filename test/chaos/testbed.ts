@@ -7,7 +7,6 @@ import type {BrokerVersion} from '../helpers/broker/versions.js'
 import {NodeControl} from '../helpers/live/node_control.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {runCtl} from '../safety/nodes.js'
-import {clusterSize} from './plan.js'
 import {waitFor} from './wait.js'
 
 interface NodeStatus {
@@ -17,7 +16,7 @@ interface NodeStatus {
   partitions?: string[]
 }
 
-/** The brokers that the rounds share: three nodes with default settings, and a single node to migrate from or to. */
+/** The brokers that the rounds share: a cluster with default settings, and a single node to migrate from or to. */
 export class Testbed {
   #peer: StartedBroker | undefined
 
@@ -27,8 +26,8 @@ export class Testbed {
     readonly control: NodeControl,
   ) {}
 
-  static async start(version: BrokerVersion): Promise<Testbed> {
-    const cluster = await startCluster({version, size: clusterSize, hasDefaultIntervals: true})
+  static async start(version: BrokerVersion, size: number): Promise<Testbed> {
+    const cluster = await startCluster({version, size, hasDefaultIntervals: true})
     return new Testbed(version, cluster, await NodeControl.start(cluster))
   }
 
@@ -51,16 +50,16 @@ export class Testbed {
    * Waits until the nodes see each other and all queues are available. A drained node stays drained, because rmqctl may
    * have left it so.
    *
-   * @param victim the node to restart if Mnesia reports a partition, which it never ends by itself
+   * @param victims the nodes to restart if Mnesia reports a partition, which it never ends by itself
    * @returns whether there was such a partition
    */
-  async awaitRecovery(victim: Broker): Promise<boolean> {
+  async awaitRecovery(victims: readonly Broker[]): Promise<boolean> {
     let wasSplit = false
     await waitFor('the cluster to recover', async () => {
       const statuses = await listNodes(await this.findServingNode())
       if (!wasSplit && statuses.some(({partitions = []}) => partitions.length > 0)) {
         wasSplit = true
-        await restartApplication(victim)
+        for (const victim of victims) await restartApplication(victim)
       }
       const serving = this.nodes.filter(({node}) => !statuses.find(({name}) => name === node)?.being_drained)
       return (await Promise.all(serving.map(findNodeProblems))).flat()

@@ -8,3 +8,10 @@ export function atWrite({position}: Pick<FaultPlan, 'position'>, count: number):
   let remaining = Math.floor(position * count)
   return (request) => isWrite(request) && remaining-- === 0
 }
+
+/** Selects one of the next three writes, or the tenth request: after a fault, rmqctl may not write again. */
+export function soonAfter(fault: Pick<FaultPlan, 'position'>): (request: string) => boolean {
+  const isSelectedWrite = atWrite(fault, 3)
+  let remaining = 10
+  return (request) => isSelectedWrite(request) || --remaining === 0
+}

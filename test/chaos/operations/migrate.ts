@@ -12,7 +12,7 @@ import {waitFor} from '../wait.js'
 const statisticsDelayMs = 11_000
 
 /**
- * Migrates the virtual host from the three nodes to a single one, or the other way. The fault strikes in one of the three
+ * Migrates the virtual host from the cluster to a single node, or the other way. The fault strikes in one of the three
  * commands. Clients publish on both clusters until the switch, and whatever stays on the old cluster counts as lost.
  */
 export async function migrate(round: Round): Promise<void> {
@@ -38,7 +38,8 @@ export async function migrate(round: Round): Promise<void> {
     const path = `/queues/${tested.vhost}?disable_stats=true&enable_queue_totals=true`
     const queues: {name: string; messages?: number}[] = await sendRequest(broker, 'GET', path)
     // Messages keep arriving, so a few are always on their way.
-    return queues.filter(({messages = Infinity}) => messages > 100).map(({name}) => `${name} keeps its messages`)
+    const inFlight = Math.max(100, 2 * plan.publishRate)
+    return queues.filter(({messages = Infinity}) => messages > inFlight).map(({name}) => `${name} keeps its messages`)
   }
 
   await run(0, ['start'], 18, () => checkCopied(round, definitions, target))

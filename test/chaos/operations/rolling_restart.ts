@@ -4,7 +4,7 @@ import type {Round} from '../round.js'
 /** A fault strikes at one of this many requests after the start of the run, or after the start of a restart. */
 const requestsPerNode = 60
 
-/** Restarts the three nodes, with or without draining them. */
+/** Restarts all nodes, with or without draining them. */
 export async function rollingRestart(round: Round): Promise<void> {
   const {testbed, plan} = round
   const {control, nodes} = testbed

@@ -37,6 +37,7 @@ export interface WorkloadReport {
 const responseTimeoutMs = 10_000
 const reconnectDelayMs = 200
 const maxUnconfirmed = 200
+const minTimerMs = 20
 
 /**
  * A publisher with confirms and a consumer of one queue. Each has a connection of its own, and reconnects when that is
@@ -105,6 +106,16 @@ export class Workload {
     return Math.round(longest)
   }
 
+  /** Returns the median number of confirms in a second, of the seconds in which the publisher had any. */
+  findMedianRate(): number {
+    const counts = new Map<number, number>()
+    for (const time of this.#confirmTimes) {
+      const second = Math.floor(time / 1000)
+      counts.set(second, (counts.get(second) ?? 0) + 1)
+    }
+    return [...counts.values()].sort((a, b) => a - b)[counts.size >> 1] ?? 0
+  }
+
   /**
    * Stops publishing, consumes what is left, and counts the messages by ID. A stream is read again from its start,
    * because it must still have the messages that were consumed.
@@ -152,6 +163,8 @@ export class Workload {
   }
 
   async #publishSteadily(channel: ConfirmChannel, signal: AbortSignal): Promise<void> {
+    const {intervalMs = 50} = this.options
+    let dueTime = performance.now()
     let unconfirmed = 0
     let lastResponseTime = performance.now()
     const onResponse = (isConfirmed: boolean) => {
@@ -160,12 +173,14 @@ export class Workload {
       if (isConfirmed) this.#confirmTimes.push(lastResponseTime)
     }
     while (performance.now() - lastResponseTime < responseTimeoutMs) {
-      if (unconfirmed < maxUnconfirmed) {
+      // A timer fires late, so a high rate takes several messages at a time.
+      for (; dueTime <= performance.now(); dueTime += intervalMs) {
+        if (unconfirmed >= maxUnconfirmed) continue
         unconfirmed++
         // Publishing throws on a closed channel, which ends the connection anyway.
         this.#publish(channel).then(onResponse, () => {})
       }
-      await sleep(this.options.intervalMs ?? 50, undefined, {signal})
+      await sleep(Math.max(dueTime - performance.now(), minTimerMs), undefined, {signal})
     }
   }
 

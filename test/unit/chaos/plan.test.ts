@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
 import {formatRepeatCommand, parseOptions} from '../../chaos/options.js'
-import {faultNames, operationNames, planRound} from '../../chaos/plan.js'
-import {atWrite} from '../../chaos/trigger.js'
+import {faultNames, listFaults, operationNames, planRound, type Scale} from '../../chaos/plan.js'
+import {atWrite, soonAfter} from '../../chaos/trigger.js'
 
-const planRounds = (seed: number, count: number) =>
-  Array.from({length: count}, (_, index) => planRound(seed, index + 1))
+const planRounds = (seed: number, count: number, scale: Partial<Scale> = {}) =>
+  Array.from({length: count}, (_, index) => planRound(seed, index + 1, scale))
 
 describe('the plan of a chaos round', () => {
   it('depends only on the seed and the number of the round', () => {
@@ -34,21 +34,50 @@ describe('the plan of a chaos round', () => {
     }
   })
 
-  it.each([[[]], [['--broker', '3.13.7', '--operations', 'migrate,apply_prune', '--faults', 'alarm']]])(
-    'is repeated by the printed command (%j)',
-    (args) => {
-      const options = parseOptions(args)
-      const repeated = parseOptions(formatRepeatCommand(options, 5).split(' ').slice(4))
-      expect(repeated).toEqual({...options, first: 5, rounds: 1})
+  it('places queues, faults and URLs on all five nodes', () => {
+    const plans = planRounds(1, 100, {nodeCount: 5})
+    const nodes = new Set([0, 1, 2, 3, 4])
+    expect(new Set(plans.map(({fault}) => fault.node))).toEqual(nodes)
+    expect(new Set(plans.map(({queues}) => queues[0].node))).toEqual(nodes)
+    expect(new Set(plans.map(({endpoints}) => endpoints[0]))).toEqual(nodes)
+  })
+
+  it('plans the second fault on another node, while rmqctl is still running', () => {
+    const pairs = planRounds(1, 500, {faultCount: 2}).map(listFaults)
+    for (const [first, second] of pairs) {
+      expect(second).toMatchObject({timing: 'during'})
+      expect(second?.node).not.toBe(first?.node)
+      expect(first?.name).not.toBe('kill_rmqctl')
+    }
+    const unorderedPairs = (faultNames.length * (faultNames.length + 1)) / 2
+    expect(new Set(pairs.map((pair) => pair.map(({name}) => name).join())).size).toBe(unorderedPairs - 1)
+  })
+
+  it.each([
+    [[]],
+    [['--broker', '3.13.7', '--operations', 'migrate,apply_prune', '--faults', 'alarm']],
+    [['--nodes', '5', '--two-faults', '--rate', '500']],
+  ])('is repeated by the printed command (%j)', (args) => {
+    const options = parseOptions(args)
+    const repeated = parseOptions(formatRepeatCommand(options, 5).split(' ').slice(4))
+    expect(repeated).toEqual({...options, first: 5, rounds: 1})
+  })
+
+  it.each(['--seed=x', '--rounds=0', '--faults=flood', '--operations=', '--nodes=2', '--rate=fast'])(
+    'rejects %s',
+    (arg) => {
+      expect(() => parseOptions([arg])).toThrow(/takes/)
     },
   )
-
-  it.each(['--seed=x', '--rounds=0', '--faults=flood', '--operations='])('rejects %s', (arg) => {
-    expect(() => parseOptions([arg])).toThrow(/takes/)
-  })
 
   it('selects one write, and counts neither reads nor lease renewals', () => {
     const requests = ['PUT /api/a', 'GET /api/b', 'PUT /api/queues/v/rmqctl-replacing-1', 'POST /api/c', 'PUT /api/d']
     expect(requests.filter(atWrite({position: 0.5}, 3))).toEqual(['POST /api/c'])
+  })
+
+  it('selects a read for the second fault if rmqctl no longer writes', () => {
+    const reads = Array.from({length: 20}, (_, index) => `GET /api/${index + 1}`)
+    expect(reads.filter(soonAfter({position: 0}))).toEqual(['GET /api/10'])
+    expect(['GET /api/a', 'PUT /api/b'].filter(soonAfter({position: 0}))).toEqual(['PUT /api/b'])
   })
 })
