@@ -1,10 +1,6 @@
 import {join} from 'node:path'
 
-import {installOnce} from './broker/cache.js'
-import {createCondaEnvironment} from './broker/conda.js'
-import {assertPrograms, detectMachine} from './broker/machine.js'
-
-const machine = detectMachine()
+import {installCondaPackages} from './broker/conda.js'
 
 /**
  * Returns the path of a Node.js of a major version: the one in `RMQCTL_TEST_NODEJS_<major>`, the running one, or
@@ -16,10 +12,5 @@ export function locateNodejs(major: number): string {
   const configuredPath = process.env[`RMQCTL_TEST_NODEJS_${major}`]
   if (configuredPath) return configuredPath
   if (process.version.startsWith(`v${major}.`)) return process.execPath
-  const entry = join(machine.cacheDirectory, `nodes/conda-forge-${major}`)
-  installOnce(entry, (directory) => {
-    assertPrograms(machine, 'micromamba')
-    createCondaEnvironment(machine, directory, `nodejs=${major}`)
-  })
-  return join(entry, 'env/bin/node')
+  return join(installCondaPackages(`nodes/conda-forge-${major}`, `nodejs=${major}`), 'bin/node')
 }

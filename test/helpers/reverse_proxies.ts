@@ -5,9 +5,7 @@ import {connect} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {installOnce} from './broker/cache.js'
-import {createCondaEnvironment} from './broker/conda.js'
-import {assertPrograms, detectMachine} from './broker/machine.js'
+import {installCondaPackages} from './broker/conda.js'
 import {findFreePorts} from './broker/ports.js'
 import {requireProgram} from './programs.js'
 
@@ -63,13 +61,7 @@ export interface TraefikOptions {
 
 /** Installs conda-forge's Traefik in the cache, unless it is there, and returns its path. */
 function locateTraefik(): string {
-  const machine = detectMachine()
-  const entry = join(machine.cacheDirectory, 'conda-forge-traefik-3.7')
-  installOnce(entry, (directory) => {
-    assertPrograms(machine, 'micromamba')
-    createCondaEnvironment(machine, directory, 'traefik=3.7')
-  })
-  return join(entry, 'env/bin/traefik')
+  return join(installCondaPackages('conda-forge-traefik-3.7', 'traefik=3.7'), 'bin/traefik')
 }
 
 /** Returns Traefik's dynamic configuration. The router `ping` tells when it has been loaded. */

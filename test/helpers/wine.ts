@@ -3,9 +3,8 @@ import {copyFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 
-import {installOnce} from './broker/cache.js'
-import {createCondaEnvironment} from './broker/conda.js'
-import {assertPrograms, detectMachine, runProgram} from './broker/machine.js'
+import {installCondaPackages} from './broker/conda.js'
+import {detectMachine, runProgram} from './broker/machine.js'
 import {root} from './paths.js'
 import {requireProgram} from './programs.js'
 
@@ -18,12 +17,7 @@ const machine = detectMachine()
  * @throws SourceUnavailable
  */
 export function installWindowsNodejs(): string {
-  const entry = join(machine.cacheDirectory, 'nodes/conda-forge-win-64-22')
-  installOnce(entry, (directory) => {
-    assertPrograms(machine, 'micromamba')
-    createCondaEnvironment(machine, directory, '--platform=win-64', 'nodejs=22')
-  })
-  return join(entry, 'env')
+  return installCondaPackages('nodes/conda-forge-win-64-22', '--platform=win-64', 'nodejs=22')
 }
 
 const toWindowsPath = (path: string) => `Z:${path.replaceAll('/', '\\')}`

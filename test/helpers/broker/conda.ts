@@ -3,7 +3,7 @@ import {homedir} from 'node:os'
 import {delimiter, join} from 'node:path'
 
 import {installOnce} from './cache.js'
-import {assertPrograms, type Logger, type Machine, runProgram} from './machine.js'
+import {assertPrograms, detectMachine, type Logger, type Machine, runProgram} from './machine.js'
 import {createNativeInstallation} from './native.js'
 import type {Installation} from './plan.js'
 import {type BrokerVersion, matchesVersion} from './versions.js'
@@ -13,7 +13,7 @@ import {type BrokerVersion, matchesVersion} from './versions.js'
  *
  * @throws SourceUnavailable if micromamba fails
  */
-export function createCondaEnvironment(machine: Machine, directory: string, ...specs: string[]) {
+function createCondaEnvironment(machine: Machine, directory: string, ...specs: string[]) {
   const root = join(directory, 'root')
   const prefixArgs = ['--root-prefix', root, '--prefix', join(directory, 'env')]
   // micromamba writes to ~/.conda and ~/.mamba, so it gets a different HOME. It still reads the user's settings, such
@@ -27,6 +27,23 @@ export function createCondaEnvironment(machine: Machine, directory: string, ...s
     {env},
   )
   rmSync(root, {recursive: true, force: true})
+}
+
+/**
+ * Installs conda-forge packages in the user's cache, unless they are already there.
+ *
+ * @param name of the cache entry
+ * @returns the directory of the environment
+ * @throws SourceUnavailable if micromamba is missing or fails
+ */
+export function installCondaPackages(name: string, ...specs: string[]): string {
+  const machine = detectMachine()
+  const entry = join(machine.cacheDirectory, name)
+  installOnce(entry, (directory) => {
+    assertPrograms(machine, 'micromamba')
+    createCondaEnvironment(machine, directory, ...specs)
+  })
+  return join(entry, 'env')
 }
 
 /**

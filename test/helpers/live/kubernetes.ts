@@ -3,9 +3,7 @@ import {mkdirSync, rmSync, symlinkSync, writeFileSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
 import {promisify} from 'node:util'
 
-import {installOnce} from '../broker/cache.js'
-import {createCondaEnvironment} from '../broker/conda.js'
-import {assertPrograms, detectMachine} from '../broker/machine.js'
+import {installCondaPackages} from '../broker/conda.js'
 import {findFreePorts} from '../broker/ports.js'
 import {CertificateAuthority, readPair} from '../certificates.js'
 import {startDaemon} from './daemon.js'
@@ -27,13 +25,8 @@ interface Rule {
 
 /** Returns the directory with etcd, kube-apiserver and kubectl, and downloads them from conda-forge if necessary. */
 function locatePrograms(): string {
-  const machine = detectMachine()
-  const entry = join(machine.cacheDirectory, `conda-forge-kubernetes-${version}`)
-  installOnce(entry, (directory) => {
-    assertPrograms(machine, 'micromamba')
-    createCondaEnvironment(machine, directory, `kubernetes-server=${version}`, `kubernetes-client=${version}`, 'etcd')
-  })
-  return join(entry, 'env/bin')
+  const specs = [`kubernetes-server=${version}`, `kubernetes-client=${version}`, 'etcd']
+  return join(installCondaPackages(`conda-forge-kubernetes-${version}`, ...specs), 'bin')
 }
 
 const toOptions = (values: Record<string, string | number>) =>
