@@ -173,7 +173,9 @@ it('does not take the response to the probe for a rejection if nginx hides the h
     'nginx',
     `proxy_hide_header Vary; proxy_hide_header Content-Security-Policy; ${nginxPlain}`,
   )
-  await callApi(broker, 'PUT', path('/', 'gwa/b'), {})
+  for (const name of ['gwa/b', 'gwa%2Fb']) await callApi(broker, 'PUT', path('/', name), {})
+  expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 0})
+  expect([await exists('/', 'gwa/b'), await exists('/', 'gwa%2Fb')]).toEqual([true, false])
   expect(await through(url, 'delete_queue', 'gwa/b')).toMatchObject({exitCode: 0})
   expect(await exists('/', 'gwa/b')).toBe(false)
 })
@@ -211,9 +213,15 @@ describe('behind a reverse proxy that allows only some paths', () => {
     })
 
     it(`reads the virtual host / if only the probe for encoded slashes gets ${description}, as with LavinMQ`, async () => {
-      const url = await proxies.start('nginx', letThrough('(?!whoami(%2F|%252F))', refusal))
+      // nginx matches a location against the decoded path.
+      const url = await proxies.start('nginx', letThrough('(?!whoami(/|%2F))', refusal))
       const {stdout} = await through(broker.url, '-q', 'list_queues', 'name')
       expect(await through(url, '-q', 'list_queues', 'name')).toEqual({exitCode: 0, stdout, stderr: ''})
+    })
+
+    it(`refuses a name that contains %2F if only the probe for such names gets ${description}`, async () => {
+      const url = await proxies.start('nginx', letThrough('(?!whoami%2F)', refusal))
+      expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 78})
     })
   }
 })

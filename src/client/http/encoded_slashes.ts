@@ -7,12 +7,14 @@ export interface Probe extends RequestLine {
   status: number
 }
 
+const slashProbe: Probe = {method: 'GET', path: '/api/whoami%2F', status: 400}
+
 /**
  * The encodings that reverse proxies alter. RabbitMQ looks up both probe paths among its static files, where a slash in
  * a name is a bad request (400) and any other name is not found (404). The altered path `/api/whoami/` exists (200).
  */
 const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
-  [/%2F/, {method: 'GET', path: '/api/whoami%2F', status: 400}],
+  [/%2F/, slashProbe],
   // With AllowEncodedSlashes but without nocanon, Apache keeps `%2F` and turns `%252F` into `%2F`.
   [/%252F/i, {method: 'GET', path: '/api/whoami%252F', status: 404}],
 ]
@@ -54,7 +56,8 @@ export const mayBeRejection = (response: HttpResponse): boolean =>
  *
  * @param send resolves to `undefined` if there is no response
  * @returns `stopping` if the node is shutting down, `blocked` if a reverse proxy allows only some paths, or `kept` if
- *   the broker has a different management API (LavinMQ) that still handles encoded slashes
+ *   the broker has a different management API (LavinMQ) that still handles encoded slashes, or if a reverse proxy only
+ *   hides the headers of the broker
  */
 export async function diagnoseProbeFailure(
   probe: Probe,
@@ -62,7 +65,14 @@ export async function diagnoseProbeFailure(
 ): Promise<'stopping' | 'blocked' | 'kept'> {
   const whoamiResponse = await send({...probe, path: '/api/whoami'})
   if (whoamiResponse?.status !== 200) return 'stopping'
-  const exchangeResponse = probe.path.endsWith('%2F') ? await send(amqDirectRequest) : undefined
+  if (probe !== slashProbe) {
+    // If the other probe gets through without the headers of the broker, this one did too. The node is running now.
+    const slashResponse = await send(slashProbe)
+    const hidesHeaders =
+      slashResponse && mayBeRejection(slashResponse) && (await send(amqDirectRequest))?.status !== 400
+    return hidesHeaders && (await send(probe))?.status === probe.status ? 'kept' : 'blocked'
+  }
+  const exchangeResponse = await send(amqDirectRequest)
   return exchangeResponse?.status === 200 && /"name": ?"amq\.direct"/.test(exchangeResponse.text) ? 'kept' : 'blocked'
 }
 
