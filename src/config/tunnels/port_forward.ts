@@ -52,6 +52,7 @@ export class PortForward implements Tunnel {
 
   async connect(url: URL): Promise<Socket> {
     const {run, getPort} = await this.open()
+    run.resume()
     const socket = connect({host: '127.0.0.1', port: getPort(url), noDelay: true})
     await once(socket, 'connect').catch(async (cause) => {
       await run.stop()

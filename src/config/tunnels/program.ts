@@ -130,6 +130,11 @@ export class ProgramRun {
     return this.#lines.find(({atMs}) => atMs >= startMs)?.text
   }
 
+  /** Continues the program if a signal has stopped it. Its port would accept connections, and forward nothing. */
+  resume(): void {
+    if (process.platform !== 'win32') this.#child.kill('SIGCONT')
+  }
+
   /** Terminates the program, and waits until it has exited. */
   async stop(): Promise<void> {
     this.isRunning = false

@@ -32,7 +32,13 @@ const net = require('node:net')
 const args = process.argv.slice(2)
 require('node:fs').appendFileSync(${JSON.stringify(log)}, JSON.stringify({args, pid: process.pid, env: process.env}) + '\\n')
 const forward = (port, onListening) => {
-  const server = net.createServer((socket) => socket.on('error', () => {}).pipe(net.connect(${port}, '127.0.0.1')).pipe(socket))
+  let stops = Boolean(process.env.STOPS)
+  const server = net.createServer((socket) => {
+    if (!stops) return socket.on('error', () => {}).pipe(net.connect(${port}, '127.0.0.1')).pipe(socket)
+    stops = false
+    socket.destroy()
+    process.kill(process.pid, 'SIGSTOP')
+  })
   server.listen(port, '127.0.0.1', () => onListening(server.address().port))
 }
 if (args[0] === 'config') console.log('current')
@@ -81,6 +87,11 @@ describe.skipIf(process.platform === 'win32')('a tunnel', () => {
       '--context=current --namespace=prod get secret mq-default-user --output=json',
       '--context=current --namespace=prod port-forward --address=127.0.0.1 service/mq :15672',
     ])
+  })
+
+  it('continues a program that was stopped with SIGSTOP', async () => {
+    const outcome = await rmqctl('--kubernetes prod/mq --timeout 30 list_users', {STOPS: '1', RMQCTL_RETRIES: '2'})
+    expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringContaining('alice')})
   })
 
   it('sends nothing to a port that another process has taken', async () => {
