@@ -1,8 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
+import {helpPages} from '../cli/help/groups.js'
 import {getHelpPages, printHelp} from '../cli/help/index.js'
-import {formatGlobalFlagsPage} from '../cli/help/rmqctl_pages.js'
+import {formatNamedPage} from '../cli/help/rmqctl_pages.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp} from '../cli/oclif/plugins.js'
 import {listCommands, lookUpCommand} from '../cli/parser/manifest.js'
 import {describeUnknownCommand} from '../cli/parser/usage_errors.js'
@@ -25,12 +26,6 @@ export default class Help extends BaseCommand<typeof Help> {
     return lookUpCommand(manifest, topic === tool.topic ? tool : {...tool, topic, subtopics: []}, args)
   }
 
-  /** `help options` names a page, not a command, and only rmqctl has it. */
-  get #isOptionsPage() {
-    const {tool, topic} = this.invocation
-    return !tool.isCompatibilityMode && topic === tool.topic && this.args.command?.join(' ') === 'options'
-  }
-
   get #pluginCommand() {
     const {isCompatibilityMode} = this.invocation.tool
     return isCompatibilityMode ? undefined : findPluginCommand(this.config, this.args.command ?? [])
@@ -43,7 +38,6 @@ export default class Help extends BaseCommand<typeof Help> {
   protected override async work() {
     const {manifest, tool} = this.invocation
     const {topic, name, command, rest} = this.#lookup
-    if (this.#isOptionsPage) return this.io.print(`${formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
     if (this.#pluginCommand) return printPluginHelp(this.config, this.#pluginCommand.id)
     const pages = getHelpPages(tool)
@@ -53,6 +47,8 @@ export default class Help extends BaseCommand<typeof Help> {
     }
     if (!tool.isCompatibilityMode) {
       if (isPluginTopic(this.config, name)) return printPluginHelp(this.config, name)
+      if (topic === '' && helpPages.includes(name))
+        return this.io.print(`${formatNamedPage(this.invocation, this.io.stdout, name)}\n`)
       const text = describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
       throw ToolError.bare(text, 'usage')
     }

@@ -1,12 +1,58 @@
+import {readFileSync} from 'node:fs'
 import {stripVTControlCharacters} from 'node:util'
 
 import {describe, expect, it} from 'vitest'
 
+import {commandGroups, helpPages} from '../../src/cli/help/groups.js'
+import {identifyTool} from '../../src/cli/parser/tools.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 describe('help', () => {
-  it('lists all commands, with rarely used ones last', async () => {
+  const {subtopics} = identifyTool('rmqctl')
+  const groups = commandGroups.map(([name]) => name)
+  const listTerms = async (...page: string[]): Promise<string[]> =>
+    (await run('help', ...page)).stdout.match(/(?<=^ {2})\w+(?= {2})/gm) ?? []
+  const manifest = readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8')
+  const commands: {id: string; aliases: string[]; hidden?: boolean}[] = Object.values(JSON.parse(manifest).commands)
+  const ids = commands.filter(({hidden}) => !hidden).flatMap(({id, aliases}) => [id, ...aliases])
+
+  it('fits two screens, and names every group, topic and page', async () => {
     const {exitCode, stdout, stderr} = await run('help')
+    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
+    const lines = stdout.trimEnd().split('\n')
+    expect(lines.length).toBeLessThanOrEqual(48)
+    expect(lines.filter((line) => line.length > 80 || line.endsWith(' '))).toEqual([])
+    expect(await listTerms()).toEqual(expect.arrayContaining([...groups, ...subtopics]))
+    for (const page of ['commands', 'options']) expect(stdout).toContain(`\n  rmqctl help ${page} `)
+  })
+
+  it('lists every command in exactly one group or topic', async () => {
+    const listed: string[] = []
+    for (const page of [...groups, ...subtopics]) {
+      const terms = await listTerms(page)
+      expect(terms, page).not.toEqual([])
+      listed.push(...terms.map((name) => (subtopics.includes(page) ? `${page}:${name}` : name)))
+    }
+    expect(listed.sort()).toEqual(ids.toSorted())
+    expect((await listTerms('commands')).sort()).toEqual(
+      [...ids.filter((id) => !id.includes(':')), ...subtopics].sort(),
+    )
+  })
+
+  it('has no page with the name of a command or a topic', () => {
+    expect(helpPages.filter((page) => [...ids, ...subtopics].includes(page))).toEqual([])
+  })
+
+  it('completes its pages, but not after a topic or in compatibility mode', async () => {
+    expect((await run('__complete', 'help', '')).stdout.split('\n')).toEqual(expect.arrayContaining(helpPages))
+    expect((await run('__complete', 'help', 'topo')).stdout).toBe('topology\n:4\n')
+    expect((await run('__complete', 'help', 'queues', 'topo')).stdout).toBe(':4\n')
+    expect((await runAs('rabbitmqctl', {}, '__complete', 'help', 'topo')).stdout).toBe(':4\n')
+    for (const page of helpPages) expect((await runAs('rabbitmqctl', {}, 'help', page)).exitCode).toBe(64)
+  })
+
+  it('lists all commands, with rarely used ones last', async () => {
+    const {exitCode, stdout, stderr} = await run('help', 'commands')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
     expect(stdout).toMatch(/^Usage: rmqctl <command> .*\n\nQueues\n {2}convert_queues +Convert classic queues /)
     const headings = stdout.match(/^[A-Z].*(?=\n {2}\w)/gm)
@@ -17,7 +63,7 @@ describe('help', () => {
     const {stdout} = await run('help', '--list-commands')
     expect(stdout).toMatch(/^Queues\n {2}convert_queues /)
     expect(stdout).not.toContain('help <command>')
-    expect((await run('help')).stdout).toContain(stdout.trimEnd())
+    expect((await run('help', 'commands')).stdout).toContain(stdout.trimEnd())
   })
 
   it('has a page for the global options', async () => {
@@ -69,6 +115,8 @@ describe('help', () => {
   for (const [input, text] of [
     ['diagnostics list_user', "Command 'list_user' not found. Did you mean 'rmqctl diagnostics list_users'?"],
     ['check_alarms', "Command 'check_alarms' not found here: it is 'rmqctl diagnostics check_alarms'."],
+    ['topolgy', "Command 'topolgy' not found. Did you mean 'rmqctl help topology'?"],
+    ['diagnostcs', "Command 'diagnostcs' not found. Did you mean 'rmqctl help diagnostics'?"],
     ['', "Command '' not found."],
   ] as const) {
     it(`prints a two-line suggestion for '${input}'`, async () => {

@@ -1,6 +1,7 @@
 import {isFlag} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
+import {helpPages} from '../help/groups.js'
 import {findCommand} from '../parser/find_command.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from '../parser/flags.js'
 import {type Invocation, type Program, parseCommandLine} from '../parser/invocation.js'
@@ -22,8 +23,12 @@ export async function findCandidates(context: Context, program: Program, tokens:
   const commandLine = await parseCommandLine(precedingTokens)
   const invocation = await findCommand(context, commandLine, program)
   const Class = invocation.command?.Class
-  if (Class?.wrapsCommand || invocation.command?.id === 'help')
-    return findCandidates(context, program, tokens.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
+  if (Class?.wrapsCommand || invocation.command?.id === 'help') {
+    const inner = await findCandidates(context, program, tokens.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
+    const hasPages = !tool.isCompatibilityMode && invocation.topic === '' && precedingTokens.at(-1) === 'help'
+    const pages = helpPages.filter((page) => hasPages && page.startsWith(prefix)).map((value) => ({value}))
+    return {...inner, candidates: [...inner.candidates, ...pages]}
+  }
   const flagDefinitions = !Class
     ? globalFlags
     : tool.isCompatibilityMode

@@ -15,11 +15,12 @@ import {bold, type Output} from '../../output/io.js'
 import {listPluginCommands} from '../oclif/plugins.js'
 import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
-import {type Command, listCommands} from '../parser/manifest.js'
+import type {Command} from '../parser/manifest.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {describeTopic, getToolName} from '../parser/tools.js'
 import {formatUsageLine} from '../parser/usage.js'
 import {parseGlobalFlags} from '../parser/values.js'
+import {commandGroups} from './groups.js'
 import {
   describeArgument,
   describeFlag,
@@ -33,63 +34,25 @@ import {
   settingsNote,
 } from './shared.js'
 
-/** The commands on the overview page. */
-const featuredCommands = [
-  'list_queues',
-  'cluster_status',
-  'add_vhost',
-  'add_user',
-  'set_permissions',
-  'set_policy',
-  'doctor',
-  'top',
-  'apply',
-  'move_messages',
+const mainExamples = [
+  'rmqctl config add prod url=https://mq:15671 username=alice --prompt password',
+  'rmqctl list_queues --vhost orders name messages consumers',
+  'rmqctl diagnostics check_alarms',
 ]
 
 /** The help pages under the name `rmqctl`: short, and wrapped to the terminal. */
 export const rmqctlPages: HelpPages = {
   async formatOverview(context, invocation) {
     const stream = context.io.stderr
-    const {manifest, tool, topic} = invocation
-    if (topic !== tool.topic) return rmqctlPages.formatIndex(invocation, stream)
-    const commands = featuredCommands.map((id) => [id, shortenSummary(manifest.commands.get(id)?.summary)] as const)
-    const width = getWrapWidth(stream)
-    return [
-      formatParagraph('rmqctl is a drop-in replacement for rabbitmqctl over the management HTTP API.', width),
-      formatDescriptionList(commands, width),
-      formatParagraph(await describeConnection(context, invocation), width),
-      formatDescriptionList(nextSteps, width),
-    ].join('\n\n')
+    const page = rmqctlPages.formatIndex(invocation, stream)
+    if (invocation.topic !== '') return page
+    return `${page}\n\n${formatParagraph(await describeConnection(context, invocation), getWrapWidth(stream))}`
   },
 
-  formatIndex(invocation, stream) {
-    const {manifest, tool, topic} = invocation
-    const listCommand = `list_${topic}`
-    const commandPrefix = [tool.name, topic].filter(Boolean).join(' ')
-    const helpCommand = [tool.name, 'help', topic].filter(Boolean).join(' ')
-    return [
-      `${bold(stream)('Usage:')} ${commandPrefix} <command> [<arguments>] [<options>]`,
-      rmqctlPages.formatCommandList(invocation, stream),
-      formatParagraph(
-        `Run '${helpCommand} <command>' to learn more about a command, and '${tool.name} help options' for global options.`,
-        getWrapWidth(stream),
-      ),
-      ...(topic !== '' && listCommands(manifest, '').has(listCommand)
-        ? [`For a list of ${topic}, run '${tool.name} ${listCommand}'.`]
-        : []),
-    ].join('\n\n')
-  },
+  formatIndex: (invocation, stream) =>
+    invocation.topic === '' ? formatMainPage(invocation, stream) : formatNamedPage(invocation, stream),
 
-  formatCommandList(invocation, stream) {
-    const groups = groupCommands(invocation)
-    const width = getWrapWidth(stream)
-    const allItems = groups.flatMap(([, items]) => items)
-    const column = findDescriptionColumn(allItems, width)
-    return groups
-      .map(([heading, items]) => `${bold(stream)(heading)}\n${formatDescriptionList(items, width, column)}`)
-      .join('\n\n')
-  },
+  formatCommandList: (invocation, stream) => formatSections(groupCommands(invocation), stream),
 
   formatCommand(tool, command, stream) {
     const {entry, topic} = command
@@ -129,8 +92,55 @@ export const rmqctlPages: HelpPages = {
   },
 }
 
+/** Fits two screens of 80×24, including the target that `formatOverview` adds. */
+function formatMainPage({manifest, tool}: HelpTopic, stream: Output): string {
+  const width = getWrapWidth(stream)
+  const toItem = (id: string) => [id, manifest.commands.get(id)?.summary?.split(':')[0] ?? ''] as const
+  const sections: Section[] = [
+    ['Inspect a broker', ['list_queues', 'describe_queue', 'cluster_status', 'doctor', 'top'].map(toItem)],
+    ['Make changes', ['add_user', 'set_permissions', 'set_policy', 'move_messages', 'apply'].map(toItem)],
+    ['More commands: rmqctl help <group>', commandGroups.map(([name, summary]) => [name, summary])],
+    ['Topics: rmqctl <topic> <command>', tool.subtopics.map(toTopicItem)],
+  ]
+  const intro = formatParagraph('rmqctl is a drop-in replacement for rabbitmqctl over the management HTTP API.', width)
+  return [
+    `${intro}\n${formatUsageHeading('', stream)}`,
+    formatSections(sections, stream),
+    [bold(stream)('Examples'), ...mainExamples].join('\n  '),
+    formatSections([['Learn more', nextSteps]], stream),
+  ].join('\n\n')
+}
+
+/** Formats one of `helpPages`. By default, it lists all commands of the topic. */
+export function formatNamedPage(invocation: HelpTopic, stream: Output, name = 'commands'): string {
+  if (name === 'options') return formatGlobalFlagsPage(stream)
+  const {topic} = invocation
+  const helpCommand = `rmqctl help ${topic}`.trimEnd()
+  const note = `Run '${helpCommand} <command>' to learn more about a command, and 'rmqctl help options' for global options.`
+  return [
+    formatUsageHeading(topic, stream),
+    formatSections(groupCommands(invocation, name === 'commands' ? undefined : name), stream),
+    formatParagraph(note, getWrapWidth(stream)),
+    ...(topic === 'queues' ? ["For list_queues, declare_queue and delete_queue, see 'rmqctl help topology'."] : []),
+  ].join('\n\n')
+}
+
+const formatUsageHeading = (topic: string, stream: Output) =>
+  `${bold(stream)('Usage:')} rmqctl ${topic && `${topic} `}<command> [<arguments>] [<options>]`
+
+type Section = [heading: string, list: DescriptionListItem[]]
+
+function formatSections(sections: Section[], stream: Output): string {
+  const width = getWrapWidth(stream)
+  const allItems = sections.flatMap(([, items]) => items)
+  const column = findDescriptionColumn(allItems, width)
+  return sections
+    .map(([heading, items]) => `${bold(stream)(heading)}\n${formatDescriptionList(items, width, column)}`)
+    .join('\n\n')
+}
+
 /** Formats the page `help options`, which lists the flags of all commands. */
-export function formatGlobalFlagsPage(stream: Output): string {
+function formatGlobalFlagsPage(stream: Output): string {
   const width = getWrapWidth(stream)
   const toItems = (flagDefinitions: FlagDefinitions) =>
     Object.entries(flagDefinitions).map(([name, flag]) => {
@@ -143,9 +153,6 @@ export function formatGlobalFlagsPage(stream: Output): string {
     formatParagraph(settingsNote, width),
   ].join('\n\n')
 }
-
-/** A summary such as `Show the status of a node: runtime, plugins …` is too long for a one-screen page. */
-const shortenSummary = (summary = '') => summary.split(':')[0] ?? ''
 
 /** Describes where commands would connect, without connecting. */
 async function describeConnection(context: Context, {options}: Invocation): Promise<string> {
@@ -178,20 +185,22 @@ const firstGroups = [
 const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
 
 /** Groups the commands of a topic by heading, with rarely needed groups last. */
-function groupCommands({manifest, tool, topic}: HelpTopic): [heading: string, list: DescriptionListItem[]][] {
+function groupCommands({manifest, tool, topic}: HelpTopic, group?: string): Section[] {
   const groups = new Map<string, DescriptionListItem[]>()
-  for (const [heading, commands] of groupBy(listSortedCommands(manifest, topic), groupOf))
-    groups.set(heading, commands.map(toCommandItem))
-  const topics = tool.subtopics.map((subtopic) => [subtopic, describeTopic(subtopic)] as const)
-  if (topic === tool.topic) groups.set('Topics', topics)
+  const findGroup = (section: string) => commandGroups.find(([, , headings]) => headings.test(section))?.[0]
+  const listed = listSortedCommands(manifest, topic).filter((each) => !group || findGroup(sectionOf(each)) === group)
+  for (const [heading, commands] of groupBy(listed, groupOf)) groups.set(heading, commands.map(toCommandItem))
+  if (topic === '' && !group) groups.set('Topics', tool.subtopics.map(toTopicItem))
   const pluginItems = listPluginCommands(manifest.config)
     .filter(({hidden}) => !hidden)
     .map(({id, summary, description = ''}) => [id.replaceAll(':', ' '), summary ?? description] as const)
-  if (topic === tool.topic && pluginItems.length > 0) groups.set('From oclif plugins', pluginItems)
+  if (topic === '' && (group ?? 'other') === 'other' && pluginItems.length > 0)
+    groups.set('From oclif plugins', pluginItems)
   return [...groups].sort(([a], [b]) => rank(a) - rank(b) || (a < b ? -1 : 1))
 }
 
 const toCommandItem = ({name, entry}: Command): DescriptionListItem => [name, entry.summary]
+const toTopicItem = (topic: string): DescriptionListItem => [topic, describeTopic(topic)]
 
 /** rabbitmqctl lists these commands with its health checks. */
 const groupOverrides: Record<string, string> = {
@@ -200,15 +209,16 @@ const groupOverrides: Record<string, string> = {
   list_bindings: 'Exchanges and bindings',
 }
 
-const groupOf = ({name, entry}: Command): string =>
-  entry.viaReason && entry.section !== 'Deprecated' ? viaOnlyGroup : (groupOverrides[name] ?? entry.section)
+const sectionOf = ({name, entry}: Command): string => groupOverrides[name] ?? entry.section
+
+const groupOf = (command: Command): string =>
+  command.entry.viaReason && command.entry.section !== 'Deprecated' ? viaOnlyGroup : sectionOf(command)
 
 const rank = (heading: string): number =>
   firstGroups.includes(heading) ? firstGroups.indexOf(heading) : firstGroups.length + 1 + lastGroups.indexOf(heading)
 
 const nextSteps: DescriptionListItem[] = [
-  ['rmqctl help', 'List all commands'],
-  ['rmqctl help <command>', 'Show help for a command'],
+  ['rmqctl help <command>', 'Show help for a command, a group or a topic'],
+  ['rmqctl help commands', 'List all commands'],
   ['rmqctl help options', 'List global and connection options'],
-  ['rmqctl config add', 'Save a broker as a profile'],
 ]

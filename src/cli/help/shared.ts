@@ -16,7 +16,7 @@ export type HelpTopic = Pick<Invocation, 'manifest' | 'tool' | 'topic'>
 export interface HelpPages {
   /** The page for an invocation without a command, formatted for stderr. */
   formatOverview(context: Context, invocation: Invocation): Promise<string> | string
-  /** The usage line, all commands of the invoked tool or topic, and where to find more help. */
+  /** The usage line, the commands of the invoked tool or topic, and where to find more help. */
   formatIndex(invocation: HelpTopic, stream: Output): string
   /** Only the list of commands. */
   formatCommandList(invocation: HelpTopic, stream: Output): string

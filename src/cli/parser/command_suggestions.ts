@@ -1,4 +1,5 @@
 import {findMisspelled, isMisspelling} from '../../lib/spelling.js'
+import {helpPages} from '../help/groups.js'
 import type {Invocation} from './invocation.js'
 import {type Command, listCommands} from './manifest.js'
 
@@ -58,16 +59,18 @@ type Guess = Pick<Invocation, 'manifest' | 'tool' | 'topic' | 'name' | 'args'>
  * @returns a command line without the name of the program, such as `diagnostics check_alarms`
  */
 export function suggestCommand(guess: Guess): string | undefined {
-  const {manifest, topic, name, args} = guess
+  const {manifest, tool, topic, name, args} = guess
   const candidates = [...listCommands(manifest, topic).values()].filter((command) => mayBeMisspelled(command, name))
   const names = candidates.map((command) => command.name)
   const inTopic = (match: string | undefined) => match && toCommandLine({topic, name: match})
   const phrase = [topic, name, ...args].filter(Boolean).join('_')
+  const page = topic === '' ? findMisspelled(name, [...tool.subtopics, ...helpPages]) : undefined
   return (
     inTopic(findMisspelled(name, names)) ??
     equivalents.find(([pattern]) => pattern.test(phrase))?.[1] ??
     findByKeywords(guess) ??
-    inTopic(findCompletion(name, names))
+    inTopic(findCompletion(name, names)) ??
+    (page && `help ${page}`)
   )
 }
 

@@ -49,7 +49,7 @@ export function describeUnknownCommand(
     otherTopic !== undefined
       ? `Command '${redactedName}' not found here: it is '${formatCall(otherTopic, name)}'.`
       : `Command '${redactedName}' not found.${suggestion ? ` Did you mean '${formatCall('', suggestion)}'?` : ''}`
-  return `${first}\nRun '${formatCall('help', topic)}' to see all commands.`
+  return `${first}\nRun '${formatCall('help', topic || 'commands')}' to see all commands.`
 }
 
 /** Formats a usage error: the message, advice if there is any, and the usage in one line. */

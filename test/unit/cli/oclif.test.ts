@@ -116,7 +116,8 @@ describe('the command of an ESM plugin', () => {
   })
 
   it('is listed in the help, and has its own page', () => {
-    expect(spawnRmqctl(['help']).stdout).toMatch(/From oclif plugins\n +acme greet +Greet a user\n/)
+    for (const page of ['commands', 'other'])
+      expect(spawnRmqctl(['help', page]).stdout).toMatch(/From oclif plugins\n +acme greet +Greet a user\n/)
     const page = spawnRmqctl(['acme', 'greet', '--help'])
     expect(page).toMatchObject({exitCode: 0, stdout: expect.stringContaining('$ rmqctl acme greet --name <value>')})
     expect(spawnRmqctl(['help', 'acme', 'greet'])).toEqual(page)

@@ -62,14 +62,14 @@ describe('without a command', () => {
 })
 
 describe('rmqctl without arguments', () => {
-  it('prints one screen with the basic commands and the target broker', async () => {
+  it('prints the main help page and the target broker', async () => {
     const {exitCode, stdout, stderr} = await run()
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     const lines = stderr.trimEnd().split('\n')
-    expect(lines.length).toBeLessThanOrEqual(24)
+    expect(lines.length).toBeLessThanOrEqual(48)
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80)
     expect(stderr).toContain('\n  list_queues      List queues and their properties\n')
-    expect(stderr).toContain('\nTarget: http://localhost:15672 as guest.\n')
+    expect(stderr).toBe(`${(await run('help')).stdout}\nTarget: http://localhost:15672 as guest.\n`)
   })
 
   it('names the settings of variables and options, without secrets', async () => {
@@ -174,19 +174,22 @@ describe('an unknown command', () => {
   })
 
   for (const [input, advice] of [
-    ['zzzzz', "Command 'zzzzz' not found.\nRun 'rmqctl help' to see all commands.\n"],
+    ['zzzzz', "Command 'zzzzz' not found.\nRun 'rmqctl help commands' to see all commands.\n"],
     [
       'describe_policy',
-      "Command 'describe_policy' not found. Did you mean 'rmqctl list_policies'?\nRun 'rmqctl help' to see all commands.\n",
+      "Command 'describe_policy' not found. Did you mean 'rmqctl list_policies'?\nRun 'rmqctl help commands' to see all commands.\n",
     ],
-    ['users', "Command 'users' not found. Did you mean 'rmqctl list_users'?\nRun 'rmqctl help' to see all commands.\n"],
+    [
+      'users',
+      "Command 'users' not found. Did you mean 'rmqctl list_users'?\nRun 'rmqctl help commands' to see all commands.\n",
+    ],
     [
       'list_queue',
-      "Command 'list_queue' not found. Did you mean 'rmqctl list_queues'?\nRun 'rmqctl help' to see all commands.\n",
+      "Command 'list_queue' not found. Did you mean 'rmqctl list_queues'?\nRun 'rmqctl help commands' to see all commands.\n",
     ],
     [
       'check_alarms',
-      "Command 'check_alarms' not found here: it is 'rmqctl diagnostics check_alarms'.\nRun 'rmqctl help' to see all commands.\n",
+      "Command 'check_alarms' not found here: it is 'rmqctl diagnostics check_alarms'.\nRun 'rmqctl help commands' to see all commands.\n",
     ],
   ] as const) {
     it(`causes two lines of advice under rmqctl's own name: ${input}`, async () => {
@@ -216,7 +219,7 @@ describe('the name of the program', () => {
 
   for (const program of ['rmqctl', '/usr/bin/rmqctl', '/srv/bin/run.cjs', 'constructor', '']) {
     it(`selects rmqctl if it is '${program}'`, async () => {
-      expect((await runAs(program, {})).stderr).toContain('\n  rmqctl help  ')
+      expect((await runAs(program, {})).stderr).toContain('\n  rmqctl help commands  ')
     })
   }
 
