@@ -151,6 +151,7 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   const {io} = context
   const {manifest, tool, topic, name, rawArgv} = invocation
   const redactedName = redactCommandName(name, rawArgv)
+  if (!tool.isCompatibilityMode) await (await import('./cli/parser/invalid_flags.js')).assertLeadingFlags(invocation)
   if (name !== '' && !tool.isCompatibilityMode) {
     if (isPluginTopic(manifest.config, name)) {
       if (invocation.options.has('help')) return printPluginHelp(manifest.config, name)

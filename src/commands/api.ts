@@ -26,7 +26,8 @@ export default class Api extends ApiCommand<typeof Api> {
     path: Args.string({required: true, description: 'Path below /api, with percent-encoded names and any query'}),
   }
   static override flags = {
-    method: Flags.option({options: ['GET', 'PUT', 'POST', 'DELETE'] as const})({
+    method: Flags.custom<'GET' | 'PUT' | 'POST' | 'DELETE'>()({
+      parse: async (text) => text.toUpperCase() as 'GET',
       char: 'X',
       helpValue: '<method>',
       summary: 'HTTP method: GET (default), PUT, POST or DELETE',
@@ -34,13 +35,14 @@ export default class Api extends ApiCommand<typeof Api> {
     input: Flags.string({helpValue: '<file>', summary: 'File with the JSON request body, or - for standard input'}),
   }
   static override effect = 'write' as const
-  static readsOnly = (options: Options) => (lastValue(options, 'method') ?? 'GET') === 'GET'
+  static readsOnly = (options: Options) => (lastValue(options, 'method') ?? 'GET').toUpperCase() === 'GET'
 
   #path = ''
   #json: string | undefined
 
   protected override validate() {
     const {method = 'GET', input, vhost, formatter} = this.flags
+    if (!/^(GET|PUT|POST|DELETE)$/.test(method)) throw new UsageError('--method must be GET, PUT, POST or DELETE')
     if (vhost !== undefined) throw new UsageError('--vhost does not apply: put the virtual host in the path')
     if (formatter !== undefined) throw new UsageError('--formatter does not apply: the response is printed unchanged')
     if (input !== undefined && method === 'GET') throw new UsageError('--input requires --method PUT, POST or DELETE')

@@ -16,6 +16,16 @@ function serve(status = 200, body = '{}', headers = {}, host = 'mq') {
   return {url: `--url=http://${host}:15672`, requests}
 }
 
+it.each([
+  [['-XDELETE', '/vhosts/a'], 'DELETE'],
+  [['/vhosts/a', '-Xpost'], 'POST'],
+  [['--method', 'put', '/vhosts/a'], 'PUT'],
+])('api %j sends a %s', async (argv, method) => {
+  const {url, requests} = serve()
+  expect(await run('api', url, ...argv)).toMatchObject({exitCode: 0, stderr: ''})
+  expect(requests).toEqual([`${method} /api/vhosts/a`])
+})
+
 describe('the path of api', () => {
   it.each([
     ['overview', '/api/overview'],
@@ -61,7 +71,7 @@ describe('api', () => {
     [['--input', '-'], '--input requires --method'],
     [['--input', '-', '--method', 'GET'], '--input requires --method'],
     [['--input', '', '--method', 'PUT'], '--input requires a file name'],
-    [['--method', 'PATCH'], '--method must be one of'],
+    [['--method', 'PATCH'], '--method must be GET, PUT, POST or DELETE'],
     [['--vhost', 'orders'], '--vhost does not apply'],
     [['--formatter', 'yaml'], '--formatter does not apply'],
     [['--profile', 'prod-*', '--method', 'DELETE'], 'one cluster at a time'],
@@ -128,6 +138,7 @@ describe('api', () => {
     [{}, ['--dry-run']],
     [{RMQCTL_DRY_RUN: '1'}, []],
     [{RMQCTL_DRY_RUN: '1'}, ['--method', 'GET']],
+    [{RMQCTL_DRY_RUN: '1'}, ['-Xget']],
   ])('only describes a write with %j %j', async (env, flags) => {
     const {url, requests} = serve()
     const argv = ['api', url, 'users/a?password=s3cret', ...flags, '-X', 'PUT', '--input', '-']

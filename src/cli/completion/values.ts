@@ -93,6 +93,7 @@ const staticValues: Record<string, readonly string[]> = {
   membership: ['promotable', 'voter'],
   'object-type': ['exchange', 'queue'],
   strategy: ['all', 'even'],
+  'api method': ['GET', 'PUT', 'POST', 'DELETE'],
   'check_upgrade version': knownSeries,
   'declare_exchange type': ['direct', 'fanout', 'headers', 'topic'],
   'declare_queue type': queueTypes,

@@ -91,7 +91,8 @@ function expandFlagAliases(tokens: readonly Token[], definitions: FlagDefinition
     const flag = flagAliases.get(token.name)
     // An error names the flag as it was typed.
     if (flag === undefined || !isDefined(flag)) return [token]
-    return tokenize([token.inlineValue === undefined ? flag : `${flag}=${token.inlineValue}`])
+    const text = token.inlineValue === undefined ? flag : `${flag}=${token.inlineValue}`
+    return tokenize([text]).map((each) => ({...each, index: token.index}))
   })
   return replaced.every((token, index) => token === tokens[index]) ? tokens : replaced
 }

@@ -1,9 +1,10 @@
-import {UsageError} from '../../lib/errors.js'
+import {ToolError, UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {findMisspelled} from '../../lib/spelling.js'
+import {globalFlags} from './flags.js'
 import type {Invocation} from './invocation.js'
 import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.js'
-import {type FlagDefinitions, type ParsedTokens, resolveFlagName} from './tokenize.js'
+import {type FlagDefinitions, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
 
 /** Our flags, with their names in rabbitmqadmin v1 and v2, kubectl and curl. */
 const foreignSpellings: Record<string, string[]> = {
@@ -42,10 +43,10 @@ export function suggestFlag(spelling: string, definitions: FlagDefinitions): str
 /** Names the invalid flags of a command line, but nothing that may be a secret. */
 export function createInvalidFlagsError(
   invocation: Invocation,
-  {invalid, args}: ParsedTokens,
+  {invalid, invalidIndexes, args}: ParsedTokens,
   definitions: FlagDefinitions,
 ): UsageError {
-  const {tool, command, nameIndexes} = invocation
+  const {tool, command, nameIndexes, argv} = invocation
   const redactedArgv = [...redactCommandLine(invocation, 'argv'), ...redactCommandLine(invocation, 'rawArgv')]
   if (tool.isCompatibilityMode) {
     const lines = invalid.map(([flag, value]) =>
@@ -55,16 +56,32 @@ export function createInvalidFlagsError(
   }
   const secretIndex = findSecretArg(command?.Class.args).index
   const isSecretGiven = args.length > nameIndexes.length + secretIndex
-  const problems = invalid.map(([flag, value]) => {
+  const problems = invalid.flatMap(([flag, value], position) => {
+    const [previousIndex = -2, index = 0] = [invalidIndexes[position - 1], invalidIndexes[position]]
+    const previous = definitions[resolveFlagName(argv[previousIndex] ?? '', definitions) ?? '']
+    // The rest of a group of letters, and a value that was taken for a flag, only repeat the previous problem.
+    if (index === previousIndex || (index === previousIndex + 1 && previous?.type === 'option')) return []
     const suggestion = suggestFlag(flag, definitions)
     const isCertainlyFlag = /^-(-[a-z]+)+$/.test(flag) && (isSecretGiven || suggestion || isKnown(flag, invocation))
     if (!isCertainlyFlag && !isFlagVisible(flag, redactedArgv))
       return 'an unknown option is not shown, because it may be a secret: put -- before a secret that starts with a dash'
     if (resolveFlagName(flag, definitions) === undefined)
       return `unknown option ${flag}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`
-    return value === '' ? `${flag} needs a value` : `invalid value for ${flag}: ${redactSecrets(value, flag)}`
+    if (value !== '') return `invalid value for ${flag}: ${redactSecrets(value, flag)}`
+    if (invalidIndexes.includes(index + 1)) return `${flag} needs a value: if it starts with a dash, attach it with =`
+    return `${flag} needs a value${/^-[^-=]{2}/.test(argv[index] ?? '') ? ' after a space' : ''}`
   })
   return new UsageError([...new Set(problems)].join('; '))
+}
+
+/** Before the name of the command, a group of letters or a flag without its value may have consumed that name. */
+export async function assertLeadingFlags(invocation: Invocation): Promise<void> {
+  const end = invocation.name === '' ? invocation.argv.length : (invocation.nameIndexes.at(-1) ?? 0)
+  const leadingTokens = invocation.tokens.filter(({index}) => index < end)
+  const parsed = await parseTokens(leadingTokens, globalFlags)
+  const hasGroup = leadingTokens.some((token) => token.type === 'flag' && token.isInGroup)
+  if (parsed.invalid.some(([flag]) => hasGroup || resolveFlagName(flag, globalFlags)))
+    throw new ToolError(createInvalidFlagsError(invocation, parsed, globalFlags).message, 'usage')
 }
 
 /** Whether any command has the flag. */

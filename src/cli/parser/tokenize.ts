@@ -25,6 +25,7 @@ interface FlagToken {
   name: string
   /** The text after `=`. */
   inlineValue: string | undefined
+  index: number
   isInGroup: boolean
 }
 
@@ -38,6 +39,8 @@ export interface ParsedTokens {
   options: Options
   /** The invalid flags in the order typed, each with its value. */
   invalid: Array<[option: string, value: string]>
+  /** The position of each of `invalid` in argv. */
+  invalidIndexes: number[]
 }
 
 /**
@@ -49,9 +52,10 @@ export function tokenize(argv: readonly string[]): Token[] {
   const toTokens = (text: string, index: number, isInGroup = false): Token[] => {
     if (index === end) return []
     if (index > end || !isFlag(text)) return [{type: 'value', text, index, isLiteral: index > end}]
-    const [name, inlineValue] = splitAtEquals(text)
+    // curl's `-XDELETE` is not a group. None of RabbitMQ's CLI tools has that letter.
+    const [name, inlineValue] = splitAtEquals(text.replace(/^-X(?=[A-Za-z]+$)/, '-X='))
     const isGroup = !name.startsWith('--') && lengthOf(name) > 2 && !/[-_]/.test(name.slice(1))
-    if (!isGroup) return [{type: 'flag', name, inlineValue, isInGroup}]
+    if (!isGroup) return [{type: 'flag', name, inlineValue, index, isInGroup}]
     return splitGroup(name.slice(1), inlineValue).flatMap((flag) => toTokens(flag, index, true))
   }
   return argv.flatMap((text, index) => toTokens(text, index))
@@ -66,6 +70,7 @@ export async function parseTokens(tokens: readonly Token[], definitions: FlagDef
   const values: ValueToken[] = []
   const options = new Map<string, boolean | string[]>()
   const invalid: ParsedTokens['invalid'] = []
+  const invalidIndexes: number[] = []
   const names = getNamesBySpelling(definitions)
 
   /** @returns whether the flag has consumed the value after it */
@@ -98,8 +103,10 @@ export async function parseTokens(tokens: readonly Token[], definitions: FlagDef
     const [token, next] = [tokens[position] as Token, tokens[position + 1]]
     if (token.type === 'value') values.push(token)
     else if (await parseFlag(token, next?.type === 'value' && !next.isLiteral ? next.text : undefined)) position++
+    if (invalid.length > invalidIndexes.length) invalidIndexes.push(token.index)
   }
-  return {args: values.map(({text}) => text), argIndexes: values.map(({index}) => index), options, invalid}
+  const args = values.map(({text}) => text)
+  return {args, argIndexes: values.map(({index}) => index), options, invalid, invalidIndexes}
 }
 
 /** Returns the name of a flag from its spelling, such as `--vhost` or `-p`. */
@@ -127,7 +134,7 @@ function splitAtEquals(text: string): [spelling: string, inlineValue: string | u
 
 /** A flag whose help shows `[<value>]` may be given without one. */
 const getImplicitValue = ({helpValue}: OptionFlag<unknown>): string | undefined =>
-  typeof helpValue === 'string' && helpValue.startsWith('[') ? '' : undefined
+  typeof helpValue === 'string' && /^\[[^\]]*\]$/.test(helpValue) ? '' : undefined
 
 /** In code points, not UTF-16 code units. */
 const lengthOf = (text: string) => [...text].length

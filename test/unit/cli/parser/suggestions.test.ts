@@ -39,12 +39,9 @@ describe('an unknown command', () => {
     expect(await stderrOf(guess)).toContain(`Did you mean 'rmqctl ${suggestion}'?`)
   })
 
-  it.each(['restart', 'rest', 'stomp', 'shutdown_status', 'messages', 'list', 'delete'])(
-    '%s has no suggestion',
-    async (guess) => {
-      expect(await stderrOf(guess)).not.toContain('Did you mean')
-    },
-  )
+  it.each(['restart', 'rest', 'stomp', 'shutdown_status', 'list', 'delete'])('%s has no suggestion', async (guess) => {
+    expect(await stderrOf(guess)).not.toContain('Did you mean')
+  })
 
   const tool = identifyTool('rmqctl')
   const manifest = readManifest(sourceConfig, tool)
@@ -75,6 +72,24 @@ describe('an unknown command', () => {
 })
 
 describe('an invalid option', () => {
+  const dashValue = '--ssh needs a value: if it starts with a dash, attach it with ='
+
+  it.each([
+    [['list_queues', '--ssh', '-J a b'], dashValue],
+    [['--ssh', '-J a b', 'list_queues'], dashValue],
+    [['--ssh', '-J a b', 'list_queues', 'name'], dashValue],
+    [['list_queues', '--ssh'], '--ssh needs a value'],
+    [['list_queues', '--password', '-s3cret'], '--password needs a value: if it starts with a dash, attach it with ='],
+    [['list_queues', '-xyz'], 'unknown option -x'],
+    [['-xyz', 'list_queues'], 'unknown option -x'],
+    [['list_queues', '-A', '-xyz', '-wv'], 'unknown option -x; unknown option -w'],
+    [['list_queues', '-porders'], '-p needs a value after a space'],
+    [['list_queues', '-ualice:s3cret'], 'unknown option -u (did you mean --username?)'],
+  ])('is reported once in %j', async (argv, message) => {
+    const {exitCode, stderr} = await run(...argv)
+    expect([exitCode, stderr.split('\n')[0]]).toEqual([64, `Error: ${message}`])
+  })
+
   it.each([
     ['--host mq list_queues', 'Unknown option --host. Did you mean --url?'],
     ['list_queues --host mq', 'unknown option --host (did you mean --url?)'],

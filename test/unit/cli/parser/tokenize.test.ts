@@ -128,8 +128,9 @@ const table: Array<[typed: string[], options: Options, args?: string[], invalid?
 describe('parseTokens', () => {
   for (const [typed, options, args = [], invalid = []] of table) {
     it(`reads ${JSON.stringify(typed)}`, async () => {
-      const {argIndexes, ...scanned} = await parseTokens(tokenize(typed), switches)
+      const {argIndexes, invalidIndexes, ...scanned} = await parseTokens(tokenize(typed), switches)
       expect({...scanned, options: Object.fromEntries(scanned.options)}).toEqual({options, args, invalid})
+      expect(invalidIndexes).toHaveLength(invalid.length)
       expect(argIndexes.map((index) => typed[index])).toEqual(args)
     })
   }
