@@ -58,6 +58,8 @@ export class ToolError extends Error implements Explanation {
   readonly layout: ErrorLayout
   readonly summary: string
   readonly detail: string | undefined
+  /** Whether the user lacks access to the virtual host `/`, which is the default. */
+  deniesDefaultVhost: boolean
 
   /** An error that is printed on the lines below `Error:`, as most errors of rabbitmqctl are. */
   static block = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'block'})
@@ -73,6 +75,7 @@ export class ToolError extends Error implements Explanation {
     this.exit = exit
     this.exitCode = options.exitCode ?? exitCodes[exit]
     this.layout = options.layout ?? 'inline'
+    this.deniesDefaultVhost = options.cause instanceof ToolError && options.cause.deniesDefaultVhost
   }
 
   /** The text to print on stderr, without a trailing newline. */

@@ -41,6 +41,17 @@ it('list_vhost_limits --all-vhosts prints what --global does', async () => {
   expect(await run('list_vhost_limits', '-q', '--all-vhosts')).toEqual(await run('list_vhost_limits', '-q', '--global'))
 })
 
+it.each(['list_queues', 'list_policies', 'describe_queue q', 'purge_queue q', 'delete_queue q', 'declare_queue q'])(
+  '%s suggests --vhost to a user without access to the default virtual host',
+  async (line) => {
+    const {exitCode, stderr} = await run(...line.split(' '))
+    expect({exitCode, stderr}).toEqual({
+      exitCode: 77,
+      stderr: expect.stringContaining("'/'. Select yours with --vhost"),
+    })
+  },
+)
+
 it('--all-vhosts still fails without the required tag', async () => {
   expect(await run('list_permissions', '--all-vhosts')).toMatchObject({exitCode: 77})
 })

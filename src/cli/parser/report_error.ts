@@ -41,6 +41,8 @@ export async function reportError(
   if (error instanceof ToolError) {
     // The broker echoes values that it rejects, such as a URI with its password.
     if (error.report !== '') for (const part of splitReport(io, error)) io.error(redactSecrets(part))
+    if (error.deniesDefaultVhost && 'options' in invocation && omitsVhost(invocation))
+      io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
     if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
       const advice = await (await import('./usage_errors.js')).findConnectionAdvice(error, context, options)
@@ -56,6 +58,9 @@ export async function reportError(
   else io.error('Add --print-stacktrace to see where it happened.')
   return exitCodes.software
 }
+
+const omitsVhost = ({command, options}: Invocation) =>
+  command?.entry.flags.vhost !== undefined && !options.has('vhost') && !options.has('all-vhosts')
 
 /** Separates the lines of an error if `io` would escape the newlines between them. */
 function splitReport(io: Io, error: ToolError): string[] {

@@ -356,7 +356,10 @@ export async function assertNotHidden(client: HttpClient, name: string): Promise
 
 /** Creates the error (77) for a virtual host that exists, but in which the user has no permissions. */
 export const noAccessError = (username: string, name: string) =>
-  new ToolError(`user '${username}' has no access to virtual host '${name}'.`, 'noPermission')
+  denyAccess(name, `user '${username}' has no access to virtual host '${name}'.`)
+
+const denyAccess = (name: string, message: string) =>
+  Object.assign(new ToolError(message, 'noPermission'), {deniesDefaultVhost: name === '/'})
 
 /**
  * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The
@@ -371,10 +374,7 @@ export async function explainNotFound(client: HttpClient, name: string): Promise
     if (!(await isListed(client, name))) return new VhostNotFound(name)
     return noAccessError(user.name, name)
   }
-  return new ToolError(
-    `virtual host '${name}' does not exist, or user '${user.name}' has no access to it.`,
-    'noPermission',
-  )
+  return denyAccess(name, `virtual host '${name}' does not exist, or user '${user.name}' has no access to it.`)
 }
 
 /** Returns the path that lists a resource in one virtual host, or in all. */

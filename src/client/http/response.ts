@@ -67,7 +67,9 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
   const reason = body ? formatReason(body.reason ?? body.error) : ''
   if (status === 400 && reason.startsWith('Stats in management UI are disabled'))
     return new StatisticsDisabled(describeResource(path))
-  return new HttpError(status, reason, describeError(request, response, reason), body, parseCause(reason))
+  const error = new HttpError(status, reason, describeError(request, response, reason), body, parseCause(reason))
+  const deniesDefaultVhost = status === 401 && /\/%2F([/?]|$)/.test(path) && /not authorised|refused/i.test(reason)
+  return Object.assign(error, {deniesDefaultVhost})
 }
 
 const unavailableError = (summary: string, detail: string) => new ToolError({summary, detail}, 'unavailable')
