@@ -72,7 +72,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /** Whether the list is long if there are many queues or exchanges, so that --all-vhosts may have to split it. */
   static growsWithTopology = false
 
-  /** The default columns on a terminal, if `defaultColumns` include some that the API lacks. */
+  /** The default columns on a terminal, if `defaultColumns` include some that the API lacks or that never vary. */
   static interactiveColumns?: string[]
 
   /** Receives the items instead of printing them, when the list spans several clusters. */
@@ -94,8 +94,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   protected override validate(): void {
-    if (this.query.isAllVhosts && this.explicitVhost !== undefined)
+    if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts are mutually exclusive')
+    if (this.flags['all-vhosts'] && !this.query.columns.vhost)
+      throw new UsageError('--all-vhosts does not apply: these objects do not belong to a virtual host')
     this.query.parseColumns((this.args as {column?: string[]}).column)
   }
 
@@ -143,7 +145,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const {query, printer, statics} = this
     const {columns, requestedColumns, isAllVhosts} = query
     const chosen = await this.chooseColumns(requestedColumns)
-    const names = isAllVhosts && !requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
+    const names = this.flags['all-vhosts'] && !requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
     const hasExplicitColumns = requestedColumns !== undefined
     this.#printedColumns = names
     Object.assign(printer.listOptions, {columns, keyFields: [statics.key].flat(), hasExplicitColumns})
