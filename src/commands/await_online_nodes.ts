@@ -3,6 +3,7 @@ import {WaitCommand} from '../cli/base/wait.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as nodes from '../client/api/nodes/index.js'
 import {ToolError, UsageError} from '../lib/errors.js'
+import {pluralize} from '../lib/text.js'
 
 export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNodes> {
   static override summary = 'Wait until a number of cluster nodes are running'
@@ -31,7 +32,7 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
 
   protected override async findBlocker() {
     const running = (await nodes.list(this.client, ['name', 'running'])).filter((node) => node.running).length
-    return running < this.#count ? `${running} of ${this.#count} nodes are running` : undefined
+    return running < this.#count ? `${running} of ${pluralize(this.#count, 'node')} running` : undefined
   }
 
   protected override get timeoutMessage() {

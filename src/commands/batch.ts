@@ -7,6 +7,7 @@ import {type BatchJob, prepareJobs, readBatch} from '../cli/runners/batch/jobs.j
 import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
 import {exitCodes, LoginRefused} from '../lib/errors.js'
+import {pluralize} from '../lib/text.js'
 
 export default class Batch extends ApiCommand<typeof Batch> {
   static override isExtension = true
@@ -47,13 +48,13 @@ export default class Batch extends ApiCommand<typeof Batch> {
   }
 
   protected override banner() {
-    return `Running ${this.#jobs.length} commands ...`
+    return `Running ${pluralize(this.#jobs.length, 'command')} ...`
   }
 
   protected override progress() {
     const codes = this.#jobs.flatMap(({exitCode}) => exitCode ?? [])
     const failed = codes.filter((code) => code !== exitCodes.success).length
-    return `${codes.length} of ${this.#jobs.length} commands done${failed > 0 ? `, ${failed} failed` : ''}`
+    return `${codes.length} of ${pluralize(this.#jobs.length, 'command')} done${failed > 0 ? `, ${failed} failed` : ''}`
   }
 
   protected override async work() {

@@ -5,7 +5,7 @@ import {vhostColumns} from '../cli/views/vhosts.js'
 import * as queues from '../client/api/queues/index.js'
 import * as vhosts from '../client/api/vhosts.js'
 import type {HttpClient} from '../client/http/client.js'
-import {formatCount} from '../lib/numbers.js'
+import {formatCount, formatQuantity} from '../lib/numbers.js'
 import {countOf, sumOf} from '../model/queue_counts.js'
 
 export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhosts.Vhost> {
@@ -31,8 +31,8 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
         ({vhost}) => names.has(vhost),
       )
       const total = sumOf(lost.map((queue) => countOf(queue)))
-      const messages = total === 'unknown' ? 'an unknown number of' : formatCount(total)
-      return lost.length > 0 ? `Affected queues: ${formatCount(lost.length)}, with ${messages} messages.` : undefined
+      const messages = total === 'unknown' ? 'an unknown number of messages' : formatQuantity(total, 'message')
+      return lost.length > 0 ? `Affected queues: ${formatCount(lost.length)}, with ${messages}.` : undefined
     },
     remove: ({name}: vhosts.Vhost, client: HttpClient) => vhosts.remove(client, name),
   }

@@ -84,8 +84,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   protected override progress() {
-    if (this.#file) return `${this.#file.count} of ${this.flags.count} messages written`
-    return this.#printedCount > 0 ? `${this.#printedCount} of ${this.flags.count} messages printed` : ''
+    if (this.#file) return `${this.#file.count} of ${pluralize(this.flags.count, 'message')} written`
+    return this.#printedCount > 0 ? `${this.#printedCount} of ${pluralize(this.flags.count, 'message')} printed` : ''
   }
 
   protected override async work() {
@@ -147,7 +147,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       )
     else if (remainingRequeues < 6)
       this.io.warn(
-        `Warning: each get counts toward the delivery limit. After ${Math.max(0, remainingRequeues)} more requeues, the broker may drop or dead-letter a message from '${name}'.`,
+        `Warning: each get counts toward the delivery limit. After ${pluralize(Math.max(0, remainingRequeues), 'more requeue')}, the broker may drop or dead-letter a message from '${name}'.`,
       )
   }
 

@@ -14,6 +14,7 @@ import {nodeSupports} from '../client/api/versions.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
 import type {JsonObject} from '../lib/json.js'
+import {pluralize} from '../lib/text.js'
 
 export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {
   static override summary = 'Import definitions from a file'
@@ -61,7 +62,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
 
   /** The broker does not report its progress. */
   protected override progress() {
-    return this.#size > 0 ? `Importing ${this.#size} definitions` : ''
+    return this.#size > 0 ? `Importing ${pluralize(this.#size, 'definition')}` : ''
   }
 
   protected override async work() {

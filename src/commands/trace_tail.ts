@@ -7,6 +7,7 @@ import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
+import {pluralize, selectPlural} from '../lib/text.js'
 import {assertTraceTargetsExist, resolveExchangeSource, toFirehoseSource} from '../operations/messages/trace/sources.js'
 import {
   autoDisableTapPrefix,
@@ -137,7 +138,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       if (messages.length === 0 && clock.now() > deadline) {
         if (remaining === Number.POSITIVE_INFINITY) return
         throw new ToolError(
-          `only ${count - remaining} of ${count} messages were received in ${timeout} seconds.`,
+          `only ${count - remaining} of ${pluralize(count, 'message')} ${selectPlural(count - remaining, 'was', 'were')} received in ${pluralize(timeout, 'second')}.`,
           'temporary',
         )
       }

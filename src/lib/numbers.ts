@@ -1,4 +1,5 @@
 import type {Float} from './float.js'
+import {pluralize, selectPlural} from './text.js'
 
 /** V8 creates the formatter on first use, which takes 15 ms, and then reuses it. */
 const formatWithSeparators = (value: number | bigint): string => value.toLocaleString('en-US')
@@ -7,9 +8,9 @@ const formatWithSeparators = (value: number | bigint): string => value.toLocaleS
 export const formatCount = (value: number | bigint | undefined): string =>
   value === undefined ? '' : formatWithSeparators(value)
 
-/** Formats a count with a noun, such as `1 message` or `12,408 messages`. */
-export const formatQuantity = (value: number, noun: string): string =>
-  `${formatCount(value)} ${noun}${value === 1 ? '' : 's'}`
+/** Formats a count with a noun, such as `1 message`, `12,408 messages` or, if it is unknown, `? messages`. */
+export const formatQuantity = (value: number | undefined, noun: string, plural?: string): string =>
+  `${formatCount(value) || '?'} ${selectPlural(value ?? 0, noun, plural)}`
 
 /** Formats a number with at most three decimals, such as `0.875`. */
 export const formatNumber = (value: number | bigint | Float): string => formatWithSeparators(Number(value))
@@ -48,7 +49,7 @@ const durationUnits = [
 export function formatDuration(ms: number): string {
   const [unit, unitMs] = durationUnits.find(([, unitMs]) => ms >= unitMs && ms % unitMs === 0) ?? ['ms', 1]
   const count = ms / unitMs
-  return unit === 'ms' || count === 1 ? `${count} ${unit}` : `${count} ${unit}s`
+  return unit === 'ms' ? `${count} ms` : pluralize(count, unit)
 }
 
 /** Formats a duration rounded down to a convenient unit, such as `14 minutes`. The minimum is `1 second`. */

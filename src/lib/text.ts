@@ -1,11 +1,14 @@
 /** Returns the singular form for exactly one item and otherwise the plural form, such as `is` or `are`. */
-export const selectPlural = (items: readonly unknown[], singular: string, plural: string): string =>
-  items.length === 1 ? singular : plural
+export const selectPlural = (items: number | readonly unknown[], singular: string, plural = `${singular}s`): string =>
+  (typeof items === 'number' ? items : items.length) === 1 ? singular : plural
 
 /**
  * Formats a count with a noun, such as `1 message` or `1200 messages`. For thousands separators, use `formatQuantity`.
+ *
+ * @param plural for an irregular noun or a verb, such as `queues are`
  */
-export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+export const pluralize = (count: number, noun: string, plural?: string): string =>
+  `${count} ${selectPlural(count, noun, plural)}`
 
 /** Formats a list such as `a, b and c`, or `a, b and 7 more` if it exceeds `maxItems`. */
 export function formatList(items: readonly string[], maxItems = Number.POSITIVE_INFINITY): string {

@@ -11,6 +11,7 @@ import * as versions from '../client/api/versions.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
+import {pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
 import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities.js'
 
@@ -95,7 +96,7 @@ const minTokenValidity = {default: 30, long: 120}
 const checkToken: Check = async (client, {purpose, publishes, blockedUsers = []}) => {
   const required = minTokenValidity[publishes || blockedUsers.length > 0 ? 'long' : 'default']
   return (await client.login.getRemainingMs()) < required * 1000
-    ? `the token is valid for less than ${required} seconds, which is too short to ${purpose}: ${tokenAdvice}`
+    ? `the token is valid for less than ${pluralize(required, 'second')}, which is too short to ${purpose}: ${tokenAdvice}`
     : undefined
 }
 
@@ -199,7 +200,7 @@ const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raise
     if (limit < 0 || additionalCount === undefined) continue
     const neededCount = (await queues.list(client, vhost, ['name'])).length + additionalCount
     if (neededCount > limit)
-      return `vhost '${vhost}' is limited to ${limit} queues, but needs ${neededCount} to ${purpose}: raise max-queues with set_vhost_limits`
+      return `vhost '${vhost}' is limited to ${pluralize(limit, 'queue')}, but needs ${neededCount} to ${purpose}: raise max-queues with set_vhost_limits`
   }
   return undefined
 }

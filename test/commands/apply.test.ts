@@ -104,7 +104,7 @@ describe('apply', () => {
 
   it.each([
     [239, 0, ''],
-    [241, 3, '1 of 2 changes were not made. The token is about to expire'],
+    [241, 3, '1 of 2 changes was not made. The token is about to expire'],
   ])('after %i of the 300 seconds of a fixed token exits with %i', async (seconds, exitCode, message) => {
     useFakeClock()
     const broker = new FakeBroker()

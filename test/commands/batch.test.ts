@@ -190,7 +190,7 @@ describe('batch', () => {
   it('checks the lines and runs nothing in a dry run', async () => {
     expect(await batch([grantLine('alice')], '--dry-run')).toEqual({
       exitCode: 0,
-      stdout: 'Running 1 commands ...\n',
+      stdout: 'Running 1 command ...\n',
       stderr: 'Dry run: nothing was changed.\n',
     })
   })

@@ -53,7 +53,7 @@ describe('trace_tail on a broker', () => {
 
   it('exits with 75 and deletes its queue if too few messages arrive in time', async () => {
     const outcome = await run('trace_tail', '--exchange', 'events', '--count', '1', '--timeout', '2')
-    expect(outcome).toMatchObject({exitCode: 75, stderr: 'Error: only 0 of 1 messages were received in 2 seconds.\n'})
+    expect(outcome).toMatchObject({exitCode: 75, stderr: 'Error: only 0 of 1 message were received in 2 seconds.\n'})
     expect(broker.leftovers).toEqual([])
   })
 

@@ -330,7 +330,7 @@ export function testSelection({
         `^1 .* ${pastParticiple}\\.\nNot ${pastParticiple} \\(no majority\\):\n  tmp ä/b\nExcluded: 2 protected .*\n$`,
       ),
     )
-    const message = `Error: 1 of 2 ${pluralNoun} were not ${pastParticiple}: no majority.\n`
+    const message = `Error: 1 of 2 ${pluralNoun} could not be ${pastParticiple}: no majority.\n`
     expect({exitCode, stderr}).toEqual({exitCode: 3, stderr: message})
   })
 

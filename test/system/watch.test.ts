@@ -44,7 +44,7 @@ describe('--watch', () => {
 
     it('writes in place, reports how many rows are hidden, and leaves the last state', async () => {
       await start(broker.url, 20)
-      await terminal.waitFor(/^\d+ more lines do not fit$/m)
+      await terminal.waitFor(/^\d+ more lines not shown$/m)
       await terminal.resize(120, 50)
       await callApi(broker, 'PUT', '/users/watch_new', {password_hash: '', tags: 'monitoring'})
       await terminal.waitFor(/^watch_new +\[monitoring\]$/m)

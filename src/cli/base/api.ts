@@ -4,6 +4,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import type {ConnectionLimits} from '../../client/http/options.js'
 import {resolveSettings, type Settings, type TargetNode} from '../../config/resolve.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
+import {pluralize} from '../../lib/text.js'
 import type {Requirements} from '../../operations/preflight.js'
 import {CommandNode} from '../connection/command_node.js'
 import {Connection} from '../connection/connection.js'
@@ -188,7 +189,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   protected override progress(): string {
     const {completedCount, expectedCount} = this.client.changes
-    return expectedCount === undefined ? '' : `${completedCount} of ${expectedCount} changes done`
+    return expectedCount === undefined ? '' : `${completedCount} of ${pluralize(expectedCount, 'change')} done`
   }
 
   override async catch(error: Error): Promise<void> {

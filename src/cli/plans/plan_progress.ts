@@ -1,6 +1,7 @@
 import {clock} from '../../lib/clock.js'
 import {formatApproximateDuration} from '../../lib/numbers.js'
 import {concurrency} from '../../lib/parallel.js'
+import {pluralize} from '../../lib/text.js'
 import {describeItem} from '../../operations/definitions/load/naming.js'
 import type {Outcomes} from '../../operations/definitions/plan/outcomes.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
@@ -17,7 +18,7 @@ export class PlanProgress {
   describe(changes: readonly Change[], outcomes: Outcomes): string {
     if (changes.length === 0) return ''
     const doneCount = changes.filter((change) => !outcomes.isPending(change)).length
-    const parts = [`${doneCount} of ${changes.length} changes done`]
+    const parts = [`${doneCount} of ${pluralize(changes.length, 'change')} done`]
     const replacements = changes.filter(({action}) => action === 'replace')
     const remainingMs = this.#estimateRemainingMs(replacements, outcomes)
     if (remainingMs !== undefined) parts.push(`about ${formatApproximateDuration(remainingMs)} left`)

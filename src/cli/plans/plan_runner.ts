@@ -5,7 +5,7 @@ import * as session from '../../client/api/session/index.js'
 import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {formatList} from '../../lib/text.js'
+import {formatList, pluralize, selectPlural} from '../../lib/text.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
@@ -267,15 +267,13 @@ export class PlanRunner {
     if (pending.length === 0) return
     const {completedCount, effectiveCount} = this.#command.client.changes
     const rollback = completedCount > 0 ? ' and were rolled back' : ''
+    const summary = `${pending.length} of ${pluralize(changes.length, 'change')} ${selectPlural(pending, 'was', 'were')} not made.`
     if (isTokenExpiring)
       throw new ToolError(
-        `${pending.length} of ${changes.length} changes were not made. The token is about to expire: ${tokenAdvice}, then run ${this.#command.id} again.`,
+        `${summary} The token is about to expire: ${tokenAdvice}, then run ${this.#command.id} again.`,
         effectiveCount === 0 ? 'noPermission' : 'partial',
       )
     if (effectiveCount === 0) throw new NothingChanged(`the first changes failed${rollback}, for the reasons above.`)
-    throw new ToolError(
-      `${pending.length} of ${changes.length} changes were not made. Fix the errors above, then run ${this.#command.id} again.`,
-      'partial',
-    )
+    throw new ToolError(`${summary} Fix the errors above, then run ${this.#command.id} again.`, 'partial')
   }
 }

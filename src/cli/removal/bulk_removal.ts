@@ -3,7 +3,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {type Row, TermMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
-import {formatCount} from '../../lib/numbers.js'
+import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {type Columns, readCell, toRow} from '../../output/columns.js'
 import {formatRows} from '../../output/formatters/aligned.js'
 import type {Printer} from '../../output/printer.js'
@@ -150,12 +150,12 @@ const formatExclusionNote = (count: number) =>
   count > 0 ? `Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).\n` : ''
 
 /** The exit code is that of the failures if all objects failed with the same one. */
-function createFailureError(failed: readonly RemovalOutcome[], total: number, {many, done}: RemovalWording): ToolError {
+function createFailureError(failed: readonly RemovalOutcome[], total: number, {one, many, done}: RemovalWording) {
   const [exit, ...others] = new Set(failed.map(({error}) => error?.exit))
   const [reason, ...otherReasons] = new Set(failed.map((outcome) => outcome.reason))
   const explanation = otherReasons.length === 0 ? `: ${reason}` : ', for the reasons above'
   return new ToolError(
-    `${formatCount(failed.length)} of ${formatCount(total)} ${many} were not ${done}${explanation}.`,
+    `${formatCount(failed.length)} of ${formatQuantity(total, one, many)} could not be ${done}${explanation}.`,
     exit && others.length === 0 && failed.length === total ? exit : 'partial',
   )
 }

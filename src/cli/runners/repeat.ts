@@ -50,7 +50,7 @@ export async function repeatUntilPassed(
       const stableSeconds = command instanceof CheckCommand ? command.stableSeconds : 0
       if (start - passedAt >= stableSeconds * 1000) return capture
       waitMs = Math.min(retryIntervalMs, passedAt + stableSeconds * 1000 - clock.now())
-      onRetry(`it passes now, and must still pass after ${stableSeconds} seconds`)
+      onRetry(`it passes now, and must still pass after ${pluralize(stableSeconds, 'second')}`)
     } else {
       // A missing object may yet appear, but repeating a wrong password could lock the account.
       const isMissing = isDataError(error) && invocation.command.id !== 'authenticate_user'

@@ -4,6 +4,7 @@ import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Row} from '../../lib/erlang/term.js'
 import {maxOf} from '../../lib/numbers.js'
+import {pluralize} from '../../lib/text.js'
 import {supports} from '../../model/capabilities.js'
 import type {Queue} from '../../model/queue.js'
 import {fetchPossibleDeliveryLimits} from '../../operations/messages/move/delivery_limit.js'
@@ -27,7 +28,10 @@ export function formatMessage(message: ReceivedMessage): string {
     ...(redelivered ? [['redelivered', 'yes']] : []),
     ...Object.entries(otherProperties).map(([name, value]) => [name, formatPropertyValue(value)]),
     ...Object.entries(headers).map(([name, value]) => [`header ${name}`, formatPropertyValue(value)]),
-    ['payload', `${message.payload_bytes} bytes${message.payload_encoding === 'base64' ? ', in Base64' : ''}`],
+    [
+      'payload',
+      pluralize(message.payload_bytes, 'byte') + (message.payload_encoding === 'base64' ? ', in Base64' : ''),
+    ],
   ]
   return `${alignColumns(lines).join('\n')}\n${message.payload}\n`
 }

@@ -1,5 +1,5 @@
 import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
-import {toClause} from '../../lib/text.js'
+import {pluralize, toClause} from '../../lib/text.js'
 import type {ConnectionLimits, ForwardProxy, Tunnel} from './options.js'
 import {describeUnreadableStore} from './secure_context.js'
 
@@ -98,7 +98,7 @@ function translateProxyError(
   if (code === 'PRX_TLS' || (code === 'ERR_TLS_CERT_ALTNAME_INVALID' && url.protocol === 'http:'))
     return configError(cause, `The certificate of the ${proxyLabel} is for another host`)
   if (/^(CONNECT_TIMEOUT|HEADERS_TIMEOUT|ETIMEDOUT)$/.test(code)) {
-    const message = `The ${proxyLabel} did not connect to ${url.host} within ${limits.connectMs / 1000} seconds.`
+    const message = `The ${proxyLabel} did not connect to ${url.host} within ${pluralize(limits.connectMs / 1000, 'second')}.`
     return new TimedOut('connect', message, {cause})
   }
   if (!/^(PRX_CONN$|ENOTFOUND|EAI_|ECONNREFUSED|E[A-Z]+UNREACH|ECONNRESET|EPIPE|HPE_)/.test(code)) return undefined
@@ -129,11 +129,11 @@ function translateNetworkError(cause: SocketError, code: string, context: Connec
     return unavailableError(cause, summary, 'check the host, the network and any firewall.')
   }
   if (/^(CONNECT_TIMEOUT|ETIMEDOUT)$/.test(code)) {
-    const summary = `${label} did not accept a connection within ${limits.connectMs / 1000} seconds`
+    const summary = `${label} did not accept a connection within ${pluralize(limits.connectMs / 1000, 'second')}`
     return new TimedOut('connect', {summary, detail: 'check the host, the port and any firewall.'}, {cause})
   }
   if (/^(HEADERS|BODY)_TIMEOUT$/.test(code))
-    return new TimedOut('idle', `${label} sent nothing for ${limits.idleMs / 1000} seconds.`, {cause})
+    return new TimedOut('idle', `${label} sent nothing for ${pluralize(limits.idleMs / 1000, 'second')}.`, {cause})
   if (tooLargeCodes.test(code)) {
     const summary = `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in response to ${context.requestLine ?? 'a request'}`
     return new TooLarge({summary}, {cause})

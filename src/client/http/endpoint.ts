@@ -282,7 +282,7 @@ export class Endpoint {
 
   #toOverdueAttempt(request: HttpRequest, sentAtMs: number): RequestAttempt {
     const seconds = Math.round((clock.now() - sentAtMs) / 1000)
-    const summary = `${this.#label} did not respond to ${formatRequest(request)} within ${seconds} seconds`
+    const summary = `${this.#label} did not respond to ${formatRequest(request)} within ${pluralize(seconds, 'second')}`
     const detail =
       'RabbitMQ and many reverse proxies allow 60 seconds for a response, whatever --timeout is. The broker may be overloaded, or a queue or node unresponsive: run doctor.'
     return {error: new ResponseOverdue({summary, detail}), wasSent: true}

@@ -6,6 +6,7 @@ import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
+import {pluralize} from '../../lib/text.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {keyOf} from '../../model/topology.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
@@ -121,7 +122,7 @@ export default class Start extends MigrationCommand<typeof Start> {
         'unavailable',
       )
     this.printConclusion(
-      `${queues.length === 1 ? '1 queue is' : `${queues.length} queues are`} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
+      `${pluralize(queues.length, 'queue is', 'queues are')} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
     )
     if (blockers.length > 0) throw new ProblemList(blockers, 'partial')
   }

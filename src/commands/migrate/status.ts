@@ -1,5 +1,5 @@
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
-import {formatCount} from '../../lib/numbers.js'
+import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {formatApplication} from '../../model/application.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
@@ -32,7 +32,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     )
     if (rows.length > 0 || !isInteractive) await this.printer.printRows(rows)
     const moved = all.filter(({active}) => active === 'new').length
-    this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues are active on the new cluster.`)
+    this.io.warn(`${formatCount(moved)} of ${formatQuantity(all.length, 'queue')} active on the new cluster.`)
     for (const {link, reason} of await findFailingLinks(this.clients, pending))
       this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' are not being forwarded: ${reason}.`)
     const missingBindings = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
@@ -43,6 +43,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     const applications = await listConnectedApplications(old.client, explicitVhost)
     for (const client of applications.slice(0, maxRows))
       this.io.warn(`Still on ${old.name}: ${formatApplication(client)}`)
-    if (applications.length > maxRows) this.io.warn(`… and ${applications.length - maxRows} more applications`)
+    if (applications.length > maxRows)
+      this.io.warn(`… and ${pluralize(applications.length - maxRows, 'more application')}`)
   }
 }

@@ -71,7 +71,7 @@ export function formatFindingsBySeverity(findings: readonly Finding[], style: Fi
 const truncateClientList = (texts: readonly string[], isVerbose: boolean) =>
   isVerbose || texts.length <= maxListed
     ? texts
-    : [...texts.slice(0, maxListed), `… and ${texts.length - maxListed} more applications`]
+    : [...texts.slice(0, maxListed), `… and ${pluralize(texts.length - maxListed, 'more application')}`]
 
 /** Formats a finding as a sentence, such as `queue "invoices" in vhost "orders" has 5 messages and no consumer`. */
 export const formatFindingSentence = ({objects, message}: Finding) =>

@@ -132,7 +132,8 @@ export class ReplicaMonitor {
       if (!nodeNames.includes(node) || !this.#isRelevant(node)) continue
       const member = `the member of ${describeQueue(queue)} on ${node}`
       if (state !== 'leader' && state !== 'follower') return `${member} is in state ${state}`
-      if (!(Number(written) >= target)) return `${member} has written ${written} of ${target} log entries`
+      if (!(Number(written) >= target))
+        return `${member} has written ${written} of ${pluralize(target, 'log entry', 'log entries')}`
       if (membership === 'promotable') return `${member} is not a voter yet`
     }
     return undefined

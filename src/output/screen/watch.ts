@@ -1,6 +1,7 @@
 import {clock} from '../../lib/clock.js'
 import {LoginRefused, ToolError} from '../../lib/errors.js'
 import {formatTime} from '../../lib/numbers.js'
+import {pluralize} from '../../lib/text.js'
 import {Capture} from '../capture.js'
 import type {Context} from '../context.js'
 import type {Io, LiveView} from '../io.js'
@@ -66,7 +67,7 @@ class LiveRegion implements LiveView {
       .slice(0, maxLines)
       .map((line, row) => highlightChanges(line, this.#previousLines[row]))
     if (outputLines.length > maxLines)
-      lines.push([{text: `${outputLines.length - maxLines} more lines do not fit`, style: 'dim'}])
+      lines.push([{text: `${pluralize(outputLines.length - maxLines, 'more line')} not shown`, style: 'dim'}])
     if (this.#failingSince)
       lines.push([{text: `no response since ${formatTime(this.#failingSince)}: ${errorMessage}`, style: 'red'}])
     this.#io.flushDeferredLine()

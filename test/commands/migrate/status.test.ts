@@ -29,7 +29,7 @@ describe('migrate status', () => {
     expect(await runMigrate('status')).toEqual({
       exitCode: 0,
       stdout: 'vhost\tname\tactive\told\tnew\n/\ta\tnew\t3\t\n/\tb\told\t\t7\n',
-      stderr: '1 of 2 queues are active on the new cluster.\nStill on http://blue:15672: shop (user web, 10.0.0.1:5)\n',
+      stderr: '1 of 2 queues active on the new cluster.\nStill on http://blue:15672: shop (user web, 10.0.0.1:5)\n',
     })
   })
 

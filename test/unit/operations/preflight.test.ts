@@ -136,7 +136,7 @@ describe('a failed apply', () => {
     exitCode: 2,
     stderr: 'Error: nothing was changed: the first changes failed, for the reasons above.\n',
   }
-  const partial = {exitCode: 3, stderr: expect.stringMatching(/^Error: 1 of \d changes were not made/)}
+  const partial = {exitCode: 3, stderr: expect.stringMatching(/^Error: 1 of \d changes? was not made/)}
   const policy = 'policies: [{name: p, pattern: ^none$, definition: {max-length: 1}}]'
 
   it.each([

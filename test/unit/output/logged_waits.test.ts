@@ -51,7 +51,7 @@ it.each<[string, Activity, number, object]>([
 
 // `run` removes these lines from its result.
 it.each([
-  ['rmqctl', [], ['Waiting: 1 of 2 nodes are running (5 s)\n']],
+  ['rmqctl', [], ['Waiting: 1 of 2 nodes running (5 s)\n']],
   ['rmqctl', ['-q'], []],
   ['rabbitmqctl', [], []],
 ])('logs the wait of %s %j as %j', async (program, args, lines) => {

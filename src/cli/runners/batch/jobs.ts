@@ -1,5 +1,5 @@
 import {ToolError} from '../../../lib/errors.js'
-import {toClause} from '../../../lib/text.js'
+import {pluralize, toClause} from '../../../lib/text.js'
 import {Capture} from '../../../output/capture.js'
 import {readStdinText, readTextFileSync} from '../../../output/input.js'
 import type {Io} from '../../../output/io.js'
@@ -132,6 +132,6 @@ function formatInvalidLines(invalid: readonly InvalidLine[]): string {
   const sorted = invalid.toSorted((a, b) => a.number - b.number)
   const toOneLine = (text: string) => text.trim().replace(/\s*\n\s*/g, ' ')
   const messages = sorted.slice(0, 20).map(({number, message}) => `line ${number}: ${toClause(toOneLine(message))}`)
-  if (sorted.length > messages.length) messages.push(`and ${sorted.length - messages.length} more lines`)
+  if (sorted.length > messages.length) messages.push(`and ${pluralize(sorted.length - messages.length, 'more line')}`)
   return `${messages.join('; ')}.`
 }

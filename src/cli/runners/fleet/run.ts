@@ -6,6 +6,7 @@ import {readProfiles} from '../../../config/profiles.js'
 import {ConfigError, exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
 import {type Json, parse, stringify} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
+import {pluralize} from '../../../lib/text.js'
 import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
@@ -130,7 +131,7 @@ export async function runFleet({invocation, context}: Scope): Promise<void> {
 async function runAll({io, shutdown}: Context, runs: readonly ClusterRun[]): Promise<void> {
   const listFinished = () => runs.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
   const removeHook = shutdown.addHook(() => io.error(`Interrupted. Done: ${listFinished().join(', ') || 'none'}.`))
-  const describe = () => `${listFinished().length} of ${runs.length} clusters have responded`
+  const describe = () => `${listFinished().length} of ${pluralize(runs.length, 'cluster')} responded`
   await io.withProgress({kind: 'work', describe}, () => consumeConcurrently([...runs], (run) => run.run()))
   removeHook()
 }
@@ -176,7 +177,7 @@ function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
     isUnchanged || failed.every(({exitCode, capture}) => exitCode === exitCodes.differs && capture.stderr === '')
   const exitCode = codes.size === 1 ? first : isDiffering ? exitCodes.differs : exitCodes.partial
   if (isDiffering) return new ToolError('', toExitName(exitCode), {exitCode, layout: 'bare'})
-  const text = `${failed.length} of ${runs.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
+  const text = `${failed.length} of ${pluralize(runs.length, 'cluster')} failed: ${failed.map(({profile}) => profile).join(', ')}.`
   return new ToolError(text, toExitName(exitCode), {exitCode})
 }
 

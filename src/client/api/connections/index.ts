@@ -4,6 +4,7 @@ import {HttpError, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
+import {pluralize} from '../../../lib/text.js'
 import {supports} from '../../../model/capabilities.js'
 import {ConnectionNotFound, ignoreNotFound} from '../../broker_errors.js'
 import {collectionDelayMs, selectFields} from '../../data_sources.js'
@@ -280,7 +281,7 @@ export async function closeAll(
   const isResponding = () => failures.every((error) => error instanceof HttpError)
   await consumeConcurrently([...names], closeOne, isResponding, delayMs > 0 ? 1 : undefined)
   if (failures.length > 0)
-    throw toPartialFailure(`closed ${closedCount} of ${names.length} connections.`, closedCount, failures)
+    throw toPartialFailure(`closed ${closedCount} of ${pluralize(names.length, 'connection')}.`, closedCount, failures)
 }
 
 /**

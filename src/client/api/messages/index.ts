@@ -150,7 +150,7 @@ export async function get(
       throw queues.notFoundError(vhost, name)
     }
     if (error instanceof TooLarge)
-      throw new TooLarge(`${count} messages of '${name}' are too large for one response: use a lower --count.`)
+      throw new TooLarge(`one response cannot hold ${pluralize(count, 'message')} of '${name}': use a lower --count.`)
     throw HttpError.is(error, 400)
       ? new ToolError(`'${name}' does not allow basic.get: ${error.reason}`, 'unavailable', {cause: error})
       : UnreadableMessages.from(error, name, count, ackMode)

@@ -1,4 +1,4 @@
-import {formatCount, formatQuantity} from '../../../lib/numbers.js'
+import {formatQuantity} from '../../../lib/numbers.js'
 import {selectPlural} from '../../../lib/text.js'
 import {countsFromStatistics} from '../../../model/queue.js'
 import {countSpareMembers, describeState, isAvailable} from '../../../model/queue_counts.js'
@@ -80,7 +80,7 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
     const firstDelivered = sumRecentIncreases(stats?.deliver_get_details) - redelivered
     const intervals = listRecentIncreases(stats?.redeliver_details).filter((increase) => increase > 0).length
     if (intervals < minRedeliveryIntervals || redelivered <= 2 * Math.max(firstDelivered, acknowledged)) return []
-    const counts = `${formatCount(redelivered)} redeliveries and ${formatQuantity(acknowledged, 'acknowledgement')}`
+    const counts = `${formatQuantity(redelivered, 'redelivery', 'redeliveries')} and ${formatQuantity(acknowledged, 'acknowledgement')}`
     return {
       ...queueFinding(
         queue,

@@ -184,8 +184,8 @@ export class Drain {
 
   #addProgressToError(error: unknown): unknown {
     if (this.removed === 0 || !(error instanceof ToolError)) return error
-    const {message, exit} = error
-    return new ToolError(`${this.removed} messages were removed, then: ${message}`, exit, {cause: error})
+    const removed = pluralize(this.removed, 'message was', 'messages were')
+    return new ToolError(`${removed} removed, then: ${error.message}`, error.exit, {cause: error})
   }
 }
 

@@ -92,10 +92,10 @@ export class Publications {
   describeProgress(total: number | undefined): string {
     const {count} = this
     if (count === 0) return ''
-    if (total === undefined) return `${count} messages published`
+    if (total === undefined) return `${pluralize(count, 'message')} published`
     const elapsedMs = clock.now() - (this.#startedAt ?? 0)
     const timeLeft = `, about ${formatApproximateDuration((elapsedMs * (total - count)) / count)} left`
-    return `${count} of ${total} messages published${elapsedMs < minSampleMs ? '' : timeLeft}`
+    return `${count} of ${pluralize(total, 'message')} published${elapsedMs < minSampleMs ? '' : timeLeft}`
   }
 }
 

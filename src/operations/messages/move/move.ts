@@ -78,7 +78,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   const shovelName = generateMoveName(source)
   let progressCount = 0
   let capacity = 0
-  const describeProgress = () => `${progressCount} of ${total} messages moved`
+  const describeProgress = () => `${progressCount} of ${pluralize(total, 'message')} moved`
   const checkAgain = async () => {
     const reason = await options.findLoss(total - result.moved)
     if (reason !== undefined) throw result.moved === 0 ? dataLossError(reason) : new ToolError(`${reason}.`, 'differs')
@@ -138,7 +138,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   await io.withProgress({kind: 'work', describe: describeProgress}, move).catch((error) => {
     if (result.moved === 0 || !(error instanceof ToolError) || ['partial', 'dataError'].includes(error.exit))
       throw error
-    const message = `the move stopped after about ${result.moved} of ${total} messages: ${error.message}`
+    const message = `the move stopped after about ${result.moved} of ${pluralize(total, 'message')}: ${error.message}`
     throw new ToolError(message, 'partial', {cause: error})
   })
   return result
@@ -162,7 +162,7 @@ async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, exp
 async function assertReceiversAvailable(client: HttpClient, {source, route, receivers}: MoveOptions, moved: number) {
   await assertAvailable(client, route.vhost, receivers).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
-    const summary = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
+    const summary = moved > 0 ? `the move stopped after at least ${pluralize(moved, 'message')}` : 'the move stopped'
     const remainderText = source.risk
       ? `'${source.name}' has dropped or dead-lettered any messages that reached its delivery limit, and still holds the rest.`
       : `The remaining messages are still in '${source.name}'.`

@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {pluralize} from '../../../lib/text.js'
+import {pluralize, selectPlural} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
 import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
 import type {Cancellation} from './cancellation.js'
@@ -35,7 +35,7 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
     const destinationText =
       destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
     throw new ToolError(
-      `the broker or its shovel failed during the move. There are ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. In-flight messages may be in both.`,
+      `the broker or its shovel failed during the move. There ${sourceCount === 1 ? 'is' : 'are'} ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. In-flight messages may be in both.`,
       'partial',
     )
   }
@@ -52,7 +52,7 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   }
   const remaining = total - moved
   const isInterrupted = cancellation.report(
-    `${moved} of ${pluralize(total, 'message')} were moved${target}${remaining > 0 ? `, and ${remaining} are still in '${source.name}'` : ''}.`,
+    `${moved} of ${pluralize(total, 'message')} ${selectPlural(moved, 'was', 'were')} moved${target}${remaining > 0 ? `, and ${pluralize(remaining, 'is', 'are')} still in '${source.name}'` : ''}.`,
     remaining <= 0,
   )
   if (isInterrupted) return undefined

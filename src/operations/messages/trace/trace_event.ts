@@ -1,6 +1,7 @@
 import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
+import {pluralize} from '../../../lib/text.js'
 
 /** A publish or a delivery, as `trace_tail` prints it. */
 export interface TraceEvent {
@@ -57,7 +58,7 @@ export function formatTraceEvent(traceEvent: TraceEvent): string {
   const names = queues?.join(', ')
   const route = names === undefined ? [] : [`${event === 'published' ? '->' : '<-'} ${names || 'no queue'}`]
   const payloadText =
-    encoding === 'base64' ? `${Buffer.from(payload, 'base64').length} bytes` : escapeControlChars(payload)
+    encoding === 'base64' ? pluralize(Buffer.from(payload, 'base64').length, 'byte') : escapeControlChars(payload)
   return [event, exchange || '(default)', ...[key, ...route].map(escapeControlChars), payloadText].join('  ')
 }
 

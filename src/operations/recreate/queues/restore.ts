@@ -5,6 +5,7 @@ import type {Guard} from '../../../client/http/guards.js'
 import {runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
+import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Retention} from '../../../model/retention.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
@@ -90,7 +91,7 @@ async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement
 function createLeftoverError({item, tempQueue}: QueueReplacement, reason: string, remainingCount: number) {
   const command = ['move_messages', '--vhost', shellQuote(item.vhost), tempQueue.name, shellQuote(item.name)].join(' ')
   return new LeftoverMessagesError(
-    `${reason}: ${remainingCount} are still in '${tempQueue.name}'. Move them later with ${command}`,
+    `${reason}: ${pluralize(remainingCount, 'is', 'are')} still in '${tempQueue.name}'. Move them later with ${command}`,
     'partial',
   )
 }
