@@ -26,6 +26,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
     routing_key: column<Binding>(['routing_key'], (binding) => binding.routing_key),
     arguments: column<Binding>(['arguments'], (binding) => amqpTable(binding.arguments)),
   } satisfies Columns<Binding>
+  static override interactiveColumns = 'source_name destination_name destination_kind routing_key arguments'.split(' ')
   static override key = ['source', 'destination', 'destination_type', 'routing_key', 'properties_key']
 
   protected get listing() {

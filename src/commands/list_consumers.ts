@@ -4,7 +4,7 @@ import {withClientNames} from '../client/api/connections/index.js'
 import type {Consumer} from '../client/api/consumers.js'
 import * as consumers from '../client/api/consumers.js'
 import {amqpTable} from '../lib/erlang/term.js'
-import {type Columns, column, displayAs, extension, fields, fromAtoms, paths, pidColumn} from '../output/columns.js'
+import {type Columns, column, extension, fields, fromAtoms, paths, pidColumn} from '../output/columns.js'
 
 /** In the same order as in rabbitmqctl. */
 const consumerColumns = {
@@ -16,14 +16,12 @@ const consumerColumns = {
   ...extension(fields<Consumer>()('exclusive')),
   ...extension(paths('channel_details.name', 'channel_details.connection_name', 'channel_details.user')),
   // The client side of the connection name, such as `10.0.0.5:50123`.
-  ...extension(
-    displayAs('exact', {
-      client_address: column<Consumer>(
-        ['channel_details.connection_name'],
-        ({channel_details: {connection_name: name}}) => name?.split(' -> ', 1)[0] ?? null,
-      ),
-    }),
-  ),
+  ...extension({
+    client_address: column<Consumer>(
+      ['channel_details.connection_name'],
+      ({channel_details: {connection_name: name}}) => name?.split(' -> ', 1)[0] ?? null,
+    ),
+  }),
   ...extension(fields<Consumer>()('user_provided_name')),
 } satisfies Columns<Consumer>
 

@@ -6,17 +6,19 @@ import {
   formatNumber,
   formatPerSecond,
   formatSize,
+  maxOf,
 } from '../lib/numbers.js'
 import {formatCell} from './cell.js'
 import type {DisplayFormat} from './columns.js'
 import type {FormatOptions} from './formatters/formatter.js'
+import {truncateCells} from './layout.js'
 import {escapeLineForTerminal} from './terminal.js'
-import {measureWidth, truncateMiddle} from './width.js'
+import {measureWidth} from './width.js'
 
 /** A column with human-readable values. */
 export interface DisplayColumn {
   name: string
-  /** Empty if no headings are printed. */
+  /** Empty if no headings are printed. A newline marks where it may break. */
   heading: string
   /** The formatted cells, one per row. Some may be empty. */
   texts: string[]
@@ -53,8 +55,14 @@ function formatForDisplay(term: Term, displayFormat: DisplayFormat | undefined):
   return isInteger(term) ? formatCount(term) : formatNumber(term)
 }
 
+/** Lets a long heading break after a `_` or `.` near its middle. */
+export function foldHeading(column: DisplayColumn): DisplayColumn {
+  const firstLine = new RegExp(`^(?=.{13}).{0,${Math.floor(column.heading.length * 0.7)}}[_.]`)
+  return {...column, heading: column.heading.replace(firstLine, '$&\n')}
+}
+
 /** Columns are not truncated below this width. */
-const minTruncatedWidth = 12
+const minTruncatedWidth = 10
 
 /**
  * Chooses column widths so that a line fits the terminal. The widest column is truncated first, and key columns last.
@@ -64,7 +72,7 @@ const minTruncatedWidth = 12
  */
 export function fitColumns(columns: readonly DisplayColumn[], maxLineWidth: number): number[] | undefined {
   const layouts = columns.map(({heading, texts, isTruncatable, isKey}) => {
-    const minWidth = measureWidth(heading)
+    const minWidth = maxOf(heading.split('\n').map(measureWidth))
     // An empty cell shows a placeholder.
     const widths = texts.map((text) => Math.max(1, measureWidth(text)))
     const width = widths.reduce((a, b) => Math.max(a, b), minWidth)
@@ -90,7 +98,11 @@ export function fitColumns(columns: readonly DisplayColumn[], maxLineWidth: numb
 
 /** Whether distinct values of a key column remain distinct after truncation. */
 const keepsKeysDistinct = ({isKey, texts}: DisplayColumn, width: number) =>
-  !isKey || new Set(texts.map((text) => truncateMiddle(text, width, '~'))).size === new Set(texts).size
+  !isKey || new Set(truncateCells(texts, width, '~', true)).size === new Set(texts).size
+
+/** Whether the columns fit without truncation. */
+export const fitsEntirely = (columns: readonly DisplayColumn[], maxLineWidth: number): boolean =>
+  lineWidth(columns.map(({heading, texts}) => maxOf([heading, ...texts].map(measureWidth)))) <= maxLineWidth
 
 /** Includes the two spaces between columns. */
 const lineWidth = (widths: readonly number[]) => widths.reduce((sum, width) => sum + width + 2, -2)

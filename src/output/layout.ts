@@ -3,8 +3,9 @@
  * for 10,000 rows it needs 6 s, or 1.4 s in chunks, and this takes about 0.02 s.
  */
 
+import {groupValues} from '../lib/collections.js'
 import {maxOf} from '../lib/numbers.js'
-import {measureWidth} from './width.js'
+import {measureWidth, splitGraphemes} from './width.js'
 
 export type CellGrid = readonly (readonly string[])[]
 
@@ -35,4 +36,47 @@ export function alignColumns(rows: CellGrid, options: LayoutOptions = {}): strin
     return padCell(text, width, isRight, style?.(text, row, column))
   }
   return rows.map((cells, row) => cells.map((text, column) => formatCell(text, row, column)).join('  '))
+}
+
+/**
+ * Truncates the cells of a column. Texts that would look alike keep the parts in which they differ, as far as they fit.
+ *
+ * @param keepsEnd whether to truncate the middle, because names often differ only in their last characters
+ */
+export function truncateCells(texts: readonly string[], width: number, ellipsis: string, keepsEnd: boolean): string[] {
+  const truncated = new Map<string, string>()
+  const truncate = (characters: string[], forks: number[]) =>
+    truncateAround(characters, [...forks, 0, keepsEnd ? characters.length - 1 : 0], width, ellipsis)
+  /** @param forks the positions at which these texts have parted from the others */
+  const separate = (group: string[][], forks: number[]) => {
+    const [first = []] = group
+    if (group.length === 1) return void truncated.set(first.join(''), truncate(first, forks))
+    let fork = forks.at(-1) ?? 0
+    while (group.every((characters) => characters[fork] === first[fork])) fork++
+    for (const part of groupValues(group, (characters) => characters[fork] ?? '')) separate(part, [...forks, fork])
+  }
+  const longTexts = [...new Set(texts)].filter((text) => measureWidth(text) > width).map(splitGraphemes)
+  // A fork takes space from both ends, so it may also hide the difference from a text that only begins and ends alike.
+  for (const group of groupValues(longTexts, (characters) => [characters[0], keepsEnd && characters.at(-1)].join())) {
+    for (const characters of group) separate([characters], [])
+    if (new Set(group.map((characters) => truncated.get(characters.join('')))).size < group.length) separate(group, [])
+  }
+  return texts.map((text) => truncated.get(text) ?? text)
+}
+
+/** Keeps the characters around some positions, from the start of each word, and puts an ellipsis in each gap. */
+function truncateAround(characters: readonly string[], anchors: number[], width: number, ellipsis: string): string {
+  const last = characters.length - 1
+  const findStart = (anchor: number) => characters.findLastIndex((each, index) => index < anchor && /\W/.test(each)) + 1
+  const ranges = anchors.map((anchor) => [Math.min(anchor, last), anchor >= last ? 0 : findStart(anchor)] as const)
+  const nearest = new Set<number>()
+  for (let distance = 0; distance < width && nearest.size < width; distance++)
+    for (const [at, start] of ranges) nearest.add(Math.min(last, at + distance)).add(Math.max(start, at - distance))
+  for (const kept = [...nearest].slice(0, width - 1); kept.length > 0; kept.pop()) {
+    const indexes = [...kept, characters.length].sort((a, b) => a - b)
+    const hasGapBefore = (position: number) => indexes[position] !== (indexes[position - 1] ?? -1) + 1
+    const text = indexes.map((index, position) => (hasGapBefore(position) ? ellipsis : '') + (characters[index] ?? ''))
+    if (measureWidth(text.join('')) <= width) return text.join('')
+  }
+  return ellipsis.slice(0, width)
 }

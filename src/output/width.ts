@@ -10,20 +10,8 @@ export function measureWidth(text: string): number {
 }
 
 /** Truncates text to a display width. Wide characters count as two, and grapheme clusters are not split. */
-export function truncateEnd(text: string, width: number, ellipsis = ''): string {
-  return measureWidth(text) <= width
-    ? text
-    : [...takeFitting(splitGraphemes(text), width - ellipsis.length), ellipsis.slice(0, width)].join('')
-}
-
-/** Truncates the middle of a string, because names often differ only in their last characters. */
-export function truncateMiddle(text: string, width: number, ellipsis: string): string {
-  if (measureWidth(text) <= width) return text
-  const characters = splitGraphemes(text)
-  const availableWidth = width - ellipsis.length
-  const tail = takeFitting(characters.toReversed(), Math.floor(availableWidth / 2)).reverse()
-  return [...takeFitting(characters, availableWidth - measureWidth(tail.join(''))), ellipsis, ...tail].join('')
-}
+export const truncateEnd = (text: string, width: number): string =>
+  measureWidth(text) <= width ? text : takeFitting(splitGraphemes(text), width).join('')
 
 interface WrapOptions {
   /** The indentation of all lines but the first. */
@@ -55,7 +43,7 @@ function findBreak(characters: readonly string[], fittingCount: number, keepsWor
   return keepsWords ? characters.indexOf(' ', fittingCount) + 1 || characters.length : fittingCount
 }
 
-const splitGraphemes = (text: string): string[] =>
+export const splitGraphemes = (text: string): string[] =>
   isAscii(text) ? text.split('') : Array.from(new Intl.Segmenter().segment(text), ({segment}) => segment)
 
 /** Returns the leading characters that fit the width. */

@@ -41,6 +41,12 @@ describe('on a narrow terminal', () => {
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(60)
   })
 
+  it('bindings have one line each in 80 columns', async () => {
+    const lines = await show(80, `list_bindings -p ${vhost}`)
+    expect(lines.filter((line) => / queue /.test(line))).toHaveLength(names.length)
+    expect(lines.length).toBeLessThanOrEqual(names.length + 2)
+  })
+
   it('a list that does not fit has a block for each row, with the full values', async () => {
     const lines = await show(40, `list_queues -p ${vhost} name messages arguments auto_delete policy`)
     expect(lines.filter((line) => line === '')).toHaveLength(names.length - 1)

@@ -4,7 +4,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {NamedPolicy, Policy} from '../../model/policy.js'
-import {type Columns, fields} from '../../output/columns.js'
+import {type Columns, displayAs, fields} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'
 import type {JsonSource} from '../parser/json_source.js'
@@ -45,7 +45,8 @@ export async function parsePolicy(
 /** The definition is printed as a JSON string. */
 export type ListedPolicy = Stringified<NamedPolicy, 'definition'>
 
-export const policyColumns = fields<ListedPolicy>()('vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority')
+const policyFields = ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'] as const
+export const policyColumns = displayAs('exact', fields<ListedPolicy>()(...policyFields))
 
 /** For lists that print the definition as an Erlang term instead of a JSON string. */
 export const mirroringPolicyColumns = {

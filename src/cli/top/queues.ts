@@ -34,7 +34,7 @@ function formatReadyCount(queue: MonitoredQueue): string {
 }
 
 const createQueueColumns = ({isAscii}: Viewport): (ScreenColumn<MonitoredQueue> & {sort?: TopViewState['sort']})[] => [
-  {heading: 'VHOST', width: 10, minScreenWidth: 80, text: ({vhost}) => vhost, sort: 'vhost'},
+  {heading: 'VHOST', width: 10, minScreenWidth: 80, isQualifier: true, text: ({vhost}) => vhost, sort: 'vhost'},
   {heading: 'QUEUE', width: 14, expands: true, text: ({name}) => name, sort: 'name'},
   {heading: 'TYPE', width: 8, minScreenWidth: 90, text: ({type}) => type},
   {

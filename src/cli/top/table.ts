@@ -1,5 +1,7 @@
 import type {TextStyle} from '../../output/colors.js'
-import {fitToWidth, type ScreenLine, type TextSpan} from '../../output/screen/lines.js'
+import {padCell, truncateCells} from '../../output/layout.js'
+import type {ScreenLine, TextSpan} from '../../output/screen/lines.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 
 /** A column of a table on the screen. */
 export interface ScreenColumn<T> {
@@ -10,6 +12,8 @@ export interface ScreenColumn<T> {
   expands?: boolean
   /** The column is hidden on narrower screens. */
   minScreenWidth?: number
+  /** Whether it tells rows of the same name apart. While it is hidden, its text follows such a name. */
+  isQualifier?: boolean
   text(item: T): string
   style?(item: T): TextStyle | undefined
 }
@@ -35,14 +39,20 @@ export function drawTable<T>(
   const visibleColumns = allColumns.filter(({minScreenWidth = 0}) => columns >= minScreenWidth)
   const usedWidth = visibleColumns.reduce((sum, {width}) => sum + width + 1, 1)
   const widths = visibleColumns.map(({width, expands}) => (expands ? width + Math.max(0, columns - usedWidth) : width))
-  const formatCell = (column: ScreenColumn<T>, index: number, text: string) =>
-    `${fitToWidth(text, widths[index] as number, column.isRightAligned ? 'right' : 'left', isAscii ? '~' : '…')} `
-  const headings = visibleColumns.map((column, index) => formatCell(column, index, column.heading))
+  const qualifier = allColumns.find((column) => column.isQualifier && !visibleColumns.includes(column))
+  const texts = visibleColumns.map(({text, expands = false}, index) => {
+    const isAmbiguous = (item: T) => expands && items.some((other) => other !== item && text(other) === text(item))
+    const cells = items.map((item) => text(item) + (qualifier && isAmbiguous(item) ? ` (${qualifier.text(item)})` : ''))
+    return truncateCells(cells.map(escapeLineForTerminal), widths[index] as number, isAscii ? '~' : '…', expands)
+  })
+  const formatCell = (index: number, text = '') =>
+    `${padCell(text, widths[index] as number, visibleColumns[index]?.isRightAligned)} `
+  const headings = visibleColumns.map(({heading}, index) => formatCell(index, heading))
   const rows = items.map((item, row): ScreenLine => {
     const isSelected = row === cursor
     const cells = visibleColumns.map(
       (column, index): TextSpan => ({
-        text: formatCell(column, index, column.text(item)),
+        text: formatCell(index, texts[index]?.[row]),
         style: isSelected ? 'inverse' : column.style?.(item),
       }),
     )

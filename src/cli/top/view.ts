@@ -1,6 +1,7 @@
 import type {MonitoredConnection} from '../../client/api/connections/index.js'
 import type {MonitoredNode} from '../../client/api/nodes/index.js'
 import {formatCount, formatPerSecond, formatQuantity, formatSize, formatTime} from '../../lib/numbers.js'
+import {pluralize} from '../../lib/text.js'
 import type {ScreenLine, TextSpan} from '../../output/screen/lines.js'
 import {drawSparkline} from '../../output/screen/sparkline.js'
 import {measureWidth} from '../../output/width.js'
@@ -59,7 +60,7 @@ function drawHeader(
   const running = nodes.filter(({running}) => running).length
   const nodeSummary =
     nodes.length > 0
-      ? ` ${separator} ${running} of ${nodes.length} nodes${running < nodes.length ? ' (totals incomplete)' : ''}`
+      ? ` ${separator} ${running} of ${pluralize(nodes.length, 'node')}${running < nodes.length ? ' (totals incomplete)' : ''}`
       : ''
   const title = ` ${totals.cluster_name} ${separator} RabbitMQ ${totals.rabbitmq_version}${nodeSummary}`
   const refreshText = `every ${refreshStatus.seconds} s (takes ${(tookMs / 1000).toFixed(1)} s) ${separator} ${formatTime(fetchedAt)} `
@@ -93,7 +94,7 @@ function drawHeader(
       : [' no rates: message statistics are unavailable'],
     ...(nodes.length > 0 ? [drawNodeSummary(nodes, viewport)] : []),
     [
-      ` ${formatCount(objects.queues ?? queueCount)} queues ${separator} ${formatCount(objects.connections)} connections ${separator} ${formatCount(objects.channels)} channels ${separator} ${formatCount(objects.consumers)} consumers`,
+      ` ${formatQuantity(objects.queues ?? queueCount, 'queue')} ${separator} ${formatQuantity(objects.connections, 'connection')} ${separator} ${formatQuantity(objects.channels, 'channel')} ${separator} ${formatQuantity(objects.consumers, 'consumer')}`,
     ],
     vhost === viewState.vhost ? drawFilter(queueCount, viewState) : [],
   ]
@@ -140,7 +141,9 @@ const measureSpans = (spans: readonly TextSpan[]): number =>
   spans.reduce((sum, span) => sum + measureWidth(typeof span === 'string' ? span : span.text), 0)
 
 function drawNodeSummary(nodes: readonly MonitoredNode[], {isAscii}: Viewport): ScreenLine {
-  return nodes.flatMap((node, index): TextSpan[] => {
+  // The line is cut off at the edge of the screen, so nodes with a problem come first.
+  const sorted = nodes.toSorted((a, b) => Number(!formatAlarms(a)) - Number(!formatAlarms(b)))
+  return sorted.flatMap((node, index): TextSpan[] => {
     const alarms = formatAlarms(node)
     return [
       index > 0 ? (isAscii ? ' | ' : ' │ ') : ' nodes    ',
@@ -207,7 +210,7 @@ const nodeColumns: ScreenColumn<MonitoredNode>[] = [
 
 const connectionColumns: ScreenColumn<MonitoredConnection>[] = [
   {heading: 'CLIENT', width: 12, expands: true, text: (item) => item.user_provided_name || getClientAddress(item.name)},
-  {heading: 'ADDRESS', width: 21, minScreenWidth: 80, text: ({name}) => getClientAddress(name)},
+  {heading: 'ADDRESS', width: 21, minScreenWidth: 80, isQualifier: true, text: ({name}) => getClientAddress(name)},
   {heading: 'USER', width: 10, text: ({user = ''}) => user},
   {heading: 'VHOST', width: 10, minScreenWidth: 90, text: ({vhost = ''}) => vhost},
   {

@@ -1,10 +1,10 @@
 import {getPairs, type Row, type Term} from '../../lib/erlang/term.js'
 import {formatCell} from '../cell.js'
 import {bold, colorizeCell} from '../colors.js'
-import {type DisplayColumn, fitColumns, toDisplayColumns} from '../display_columns.js'
-import {alignColumns} from '../layout.js'
+import {type DisplayColumn, fitColumns, fitsEntirely, foldHeading, toDisplayColumns} from '../display_columns.js'
+import {alignColumns, truncateCells} from '../layout.js'
 import {escapeLineForTerminal} from '../terminal.js'
-import {measureWidth, truncateEnd, truncateMiddle, wrapText} from '../width.js'
+import {measureWidth, wrapText} from '../width.js'
 import type {FormatOptions} from './formatter.js'
 import {formatValue as tableValue} from './table.js'
 
@@ -19,19 +19,21 @@ export function formatValue(term: Term, options: FormatOptions): string {
 
 /**
  * Formats rows as aligned columns. If the terminal is too narrow, empty columns are omitted unless the user selected
- * them. If the table still does not fit, each row becomes a block of `name: value` lines.
+ * them, and long headings take two lines. If the table still does not fit, each row becomes a block of `name: value`
+ * lines.
  */
 export function formatRows(source: Iterable<Row>, options: FormatOptions): string {
   const tableRows = [...source]
   if (tableRows.length === 0) return formatEmptyList(options)
   const allColumns = toDisplayColumns(tableRows, options)
-  const nonEmptyColumns = options.list?.hasExplicitColumns
-    ? allColumns
-    : allColumns.filter(({texts}) => texts.some((text) => text !== ''))
-  for (const columns of [allColumns, nonEmptyColumns]) {
-    const widths = fitColumns(columns, options.list?.width || Number.POSITIVE_INFINITY)
-    if (widths && columns.length > 0) return formatTable(columns, widths, tableRows.length, options)
-  }
+  const maxWidth = options.list?.width || Number.POSITIVE_INFINITY
+  const isEmpty = (text: string) => ['', '[]', '{}', '#{}'].includes(text)
+  const isShown = ({texts}: DisplayColumn) => options.list?.hasExplicitColumns || !texts.every(isEmpty)
+  const shownColumns = allColumns.some(isShown) ? allColumns.filter(isShown) : allColumns
+  const untruncated = [allColumns, shownColumns].find((each) => fitsEntirely(each, maxWidth))
+  const columns = untruncated ?? shownColumns.map(foldHeading)
+  const widths = fitColumns(columns, maxWidth)
+  if (widths) return formatTable(columns, widths, tableRows.length, options)
   return formatBlocks(allColumns, tableRows.length, options)
 }
 
@@ -43,16 +45,20 @@ function formatEmptyList({list, terminal}: FormatOptions): string {
 
 /** Separates columns by two spaces and trims the end of each line. */
 function formatTable(columns: DisplayColumn[], widths: number[], rowCount: number, options: FormatOptions): string {
-  const {headers, color, list} = options
+  const {color, list} = options
   const ellipsis = list?.isAscii ? '~' : '…'
-  const truncate = (text: string, index: number) =>
-    (columns[index]?.isKey ? truncateMiddle : truncateEnd)(text, widths[index] ?? 0, ellipsis)
-  const body = Array.from({length: rowCount}, (_, row) => columns.map(({texts}) => texts[row] || emptyCell))
-  const grid = (headers ? [columns.map(({heading}) => heading), ...body] : body).map((cells) => cells.map(truncate))
+  const keepsEnd = ({isKey, texts}: DisplayColumn) => isKey || !texts.some((text) => /^(\[|#?\{)/.test(text))
+  const cells = columns.map((each, index) => truncateCells(each.texts, widths[index] ?? 0, ellipsis, keepsEnd(each)))
+  const body = Array.from({length: rowCount}, (_, row) => cells.map((texts) => texts[row] || emptyCell))
+  const toLines = (heading: string, width = 0) =>
+    heading.length > width + 1 ? heading.split('\n') : [heading.replace('\n', '')]
+  const headingRows = [-2, -1]
+    .map((line) => columns.map(({heading}, index) => toLines(heading, widths[index]).at(line) ?? ''))
+    .filter((headings) => headings.some(Boolean))
   const style = (text: string, row: number, index: number) =>
-    headers && row === 0 ? bold(text) : colorizeCell(text, columns[index]?.name ?? '')
+    row < headingRows.length ? text && bold(text) : colorizeCell(text, columns[index]?.name ?? '')
   const isRightAligned = (index: number) => columns[index]?.isNumeric === true
-  const lines = alignColumns(grid, {widths, isRightAligned, ...(color && {style})})
+  const lines = alignColumns([...headingRows, ...body], {widths, isRightAligned, ...(color && {style})})
   return lines.map((line) => `${line.trimEnd()}\n`).join('')
 }
 

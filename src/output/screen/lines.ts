@@ -1,6 +1,5 @@
 import type {TextStyle} from '../colors.js'
 import {applyStyle} from '../colors.js'
-import {padCell} from '../layout.js'
 import {escapeLineForTerminal} from '../terminal.js'
 import {measureWidth, truncateEnd} from '../width.js'
 
@@ -21,9 +20,4 @@ export function renderLine(line: ScreenLine, columns: number, hasColor: boolean)
     text += style && hasColor && visibleText !== '' ? applyStyle(style, visibleText) : visibleText
   }
   return text
-}
-
-/** Truncates or pads text to exactly the given width. */
-export function fitToWidth(text: string, width: number, alignment: 'left' | 'right' = 'left', ellipsis = '~'): string {
-  return padCell(truncateEnd(escapeLineForTerminal(text), width, ellipsis), width, alignment === 'right')
 }

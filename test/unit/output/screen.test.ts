@@ -10,9 +10,8 @@ import {
 import {drawScreen} from '../../../src/cli/top/view.js'
 import {formatCount, formatPerSecond, formatSize} from '../../../src/lib/numbers.js'
 import {Frame} from '../../../src/output/screen/frame.js'
-import {fitToWidth, renderLine} from '../../../src/output/screen/lines.js'
+import {renderLine} from '../../../src/output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../../src/output/screen/sparkline.js'
-import {truncateEnd} from '../../../src/output/width.js'
 
 const esc = '\u001b'
 
@@ -20,8 +19,6 @@ describe('a line', () => {
   it('is truncated at the edge of the screen, where wide characters count twice', () => {
     expect(renderLine(['ab', {text: 'cd', style: 'red'}], 3, false)).toBe('abc')
     expect(renderLine(['漢字'], 3, false)).toBe('漢')
-    expect(truncateEnd('orders', 4, '~')).toBe('ord~')
-    expect(fitToWidth('7', 3, 'right')).toBe('  7')
   })
 
   it('shows control characters of the broker as text', () => {
@@ -140,6 +137,35 @@ describe('the screen of top', () => {
     expect(lines).toContain('no rates: message statistics are unavailable')
   })
 
+  const draw = (changes: Partial<TopSnapshot>, columns: number, ...keys: string[]) =>
+    drawScreen({...snapshot, ...changes}, pressAll(...keys), {seconds: 5}, {columns, rows: 20, isAscii: false}).map(
+      (line) => renderLine(line, columns, false),
+    )
+
+  it.each([60, 80])('tells similar queues apart in %d columns', (columns) => {
+    const names = ['eu.invoices.retry.1', 'eu.invoices.retry.2', 'us.invoices.retry.1']
+    const queues = ['production-orders-eu', 'production-orders-us'].flatMap((vhost) =>
+      names.map((name) => ({...queue(`orders.fulfilment.${name}`, 777), vhost})),
+    )
+    const rows = draw({queues}, columns).filter((line) => line.includes('777'))
+    expect(new Set(rows.map((row) => row.slice(1))).size).toBe(6)
+  })
+
+  it('tells similar nodes apart, and names one with an alarm first', () => {
+    const name = (index: number) => `rabbit@rabbitmq-production-server-${index}.rabbitmq-production-nodes.messaging`
+    const nodes = [0, 1, 2].map((index) => ({name: name(index), running: true, mem_alarm: index === 2}))
+    const lines = draw({nodes}, 80, 'n')
+    expect(new Set(lines.filter((line) => line.startsWith(' rabbit@')).map((line) => line.slice(0, 38))).size).toBe(3)
+    expect(lines.find((line) => line.startsWith(' nodes'))).toContain('server-2')
+  })
+
+  it('uses the singular, and marks an unknown count', () => {
+    const totals = {...snapshot.totals, object_totals: {queues: 1, connections: 1, channels: 2}}
+    const screen = draw({totals}, 80).join('\n')
+    expect(screen).toContain(' 1 of 1 node ')
+    expect(screen).toContain(' 1 queue · 1 connection · 2 channels · ? consumers')
+  })
+
   it('shows the limit of a disk alarm, and queues without consumers', () => {
     const nodes = [{name: 'mq1', running: true, disk_free_alarm: true, disk_free: 12e9, disk_free_limit: 50e9}]
     const queues = [
@@ -181,7 +207,7 @@ describe('the screen of top', () => {
   })
 
   it('keeps the time of the last refresh on a narrow screen', () => {
-    expect(text(createViewState(), 60)[0]).toMatch(/1 of 1 nodes +\d\d:\d\d:\d\d *$/)
+    expect(text(createViewState(), 60)[0]).toMatch(/1 of 1 node +\d\d:\d\d:\d\d *$/)
   })
 
   it('marks the totals as incomplete while a node is down', () => {

@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
-import {measureWidth, truncateEnd, truncateMiddle, wrapText} from '../../../src/output/width.js'
+import {truncateCells} from '../../../src/output/layout.js'
+import {measureWidth, truncateEnd, wrapText} from '../../../src/output/width.js'
 
 /** Parts of emojis, accents, Hangul and flags, which join to characters of any width. */
 const parts = fc.constantFrom(...'👩\u200d👧🇩🇪é\u0301ᄀ각1\ufe0f\u20e3a漢🏽 ,'.split(/(?:)/u))
@@ -12,11 +13,40 @@ const texts = fc.oneof(
 
 it('truncated text is never wider than its column', () => {
   fc.assert(
-    fc.property(texts, fc.integer({min: 1, max: 20}), (text, width) => {
-      expect(measureWidth(truncateEnd(text, width, '…'))).toBeLessThanOrEqual(width)
-      expect(measureWidth(truncateMiddle(text, width, '…'))).toBeLessThanOrEqual(width)
+    fc.property(fc.array(texts), fc.integer({min: 1, max: 20}), fc.boolean(), (ends, width, keepsEnd) => {
+      const cells = ends.flatMap((end) => [end, `a common beginning ${end} and a common end`])
+      const truncated = [
+        ...truncateCells(cells, width, '…', keepsEnd),
+        ...cells.map((cell) => truncateEnd(cell, width)),
+      ]
+      for (const text of truncated) expect(measureWidth(text)).toBeLessThanOrEqual(width)
     }),
   )
+})
+
+describe('truncated cells', () => {
+  it('lose their middle or their end', () => {
+    expect(truncateCells(['billing.invoices', 'short'], 10, '…', true)).toEqual(['billi…ices', 'short'])
+    expect(truncateCells(['billing.invoices', 'short'], 10, '~', false)).toEqual(['billing.i~', 'short'])
+  })
+
+  it('keep the words in which they differ', () => {
+    const names = ['eu', 'us'].map((region) => `orders.fulfilment.${region}.invoices.retry-queue`)
+    expect(truncateCells(names, 20, '…', true)).toEqual(['orders…eu.inv…-queue', 'orders…us.inv…-queue'])
+  })
+
+  it('stay distinct wherever they differ', () => {
+    const words = 'orders fulfilment europe invoices high priority retry queue'.split(' ')
+    const toName = (changed: number[]) =>
+      words.map((word, index) => word + (changed.includes(index) ? '2' : '1')).join('.')
+    const position = fc.nat(words.length - 1)
+    fc.assert(
+      fc.property(position, position, fc.integer({min: 14, max: 50}), fc.boolean(), (one, other, width, keepsEnd) => {
+        const names = [[], [one], [other], [one, other]].map(toName)
+        expect(new Set(truncateCells(names, width, '…', keepsEnd)).size).toBe(new Set(names).size)
+      }),
+    )
+  })
 })
 
 it('wrapped text loses nothing but whitespace', () => {

@@ -107,7 +107,26 @@ describe('a list on a terminal', () => {
     const list = async (...columns: string[]) => {
       return (await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', ...columns)).stdout
     }
-    expect(await list('name', 'policy', 'head_message_timestamp')).toMatch(/^head_message_timestamp:? +-$/m)
+    expect(await list('name', 'policy', 'head_message_timestamp')).toMatch(/ head_message_\n.* timestamp\n.* -\n$/)
+  })
+
+  it('breaks a long heading and omits empty arguments, so that each binding has one line', async () => {
+    const bindings = ['eu', 'us'].map((region) => ({
+      source: 'orders.domain-events',
+      destination: `orders.fulfilment.${region}.invoices.retry-queue`,
+      destination_type: 'queue',
+      routing_key: `order.${region}.#`,
+      arguments: {},
+    }))
+    management().get('/api/bindings/orders').query(true).reply(200, bindings)
+    const {runAs} = withStreams({stdout: {isTTY: true, columns: 80}})
+    expect((await runAs('rmqctl', plain, '-q', 'list_bindings', '-p', 'orders')).stdout).toMatchInlineSnapshot(`
+      "                                                       destination_
+      source_name           destination_name                 kind          routing_key
+      orders.domain-events  orders.ful~eu.invoice~try-queue  queue         order.eu.#
+      orders.domain-events  orders.ful~us.invoice~try-queue  queue         order.us.#
+      "
+    `)
   })
 
   it('names the profile that was chosen', async () => {

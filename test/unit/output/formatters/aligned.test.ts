@@ -84,16 +84,16 @@ describe('a terminal that is too narrow', () => {
     expect(formatRows(queues, wide(60))).toBe(
       [
         'name                       messages  arguments',
-        `billing.invoices.europe.1     1,000  ${'x'.repeat(22)}…`,
-        `billing.invoices.europe.2         0  ${'漢'.repeat(11)}…`,
+        `billing.invoices.europe.1     1,000  ${'x'.repeat(11)}…${'x'.repeat(11)}`,
+        `billing.invoices.europe.2         0  ${'漢'.repeat(6)}…${'漢'.repeat(5)}`,
         '',
       ].join('\n'),
     )
     expect(formatRows(queues, wide(42))).toBe(
       [
-        'name                messages  arguments',
-        `billing.i…europe.1     1,000  ${'x'.repeat(11)}…`,
-        `billing.i…europe.2         0  ${'漢'.repeat(5)}…`,
+        'name                  messages  arguments',
+        'billing.in….europe.1     1,000  xxxxx…xxxx',
+        'billing.in….europe.2         0  漢漢…漢漢',
         '',
       ].join('\n'),
     )
@@ -101,7 +101,9 @@ describe('a terminal that is too narrow', () => {
 
   it('keeps names distinct, or prints blocks', () => {
     const regions = ['eu', 'us'].map((region) => row({name: `billing.invoices.${region}.retries.v1`, messages: 0}))
-    expect(formatRows(regions, wide(34))).toContain('name:     billing.invoices.eu')
+    expect(formatRows(regions, wide(34))).toMatch(/…eu\.retries.*\n.*…us\.retries/)
+    const repeated = [40, 41, 42, 43, 44].map((length) => row({name: 'a'.repeat(length), messages: 0}))
+    expect(formatRows(repeated, wide(34))).toContain('name:     aaaa')
   })
 
   it('omits empty columns before it prints blocks', () => {
