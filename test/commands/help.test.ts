@@ -3,7 +3,7 @@ import {stripVTControlCharacters} from 'node:util'
 
 import {describe, expect, it} from 'vitest'
 
-import {commandGroups, helpPages} from '../../src/cli/help/groups.js'
+import {commandGroups, helpPages} from '../../src/cli/parser/help_groups.js'
 import {identifyTool} from '../../src/cli/parser/tools.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 

@@ -14,13 +14,13 @@ import {
 import {bold, type Output} from '../../output/io.js'
 import {listPluginCommands} from '../oclif/plugins.js'
 import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.js'
+import {commandGroups} from '../parser/help_groups.js'
 import type {Invocation} from '../parser/invocation.js'
 import type {Command} from '../parser/manifest.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {describeTopic, getToolName} from '../parser/tools.js'
 import {formatUsageLine} from '../parser/usage.js'
 import {parseGlobalFlags} from '../parser/values.js'
-import {commandGroups} from './groups.js'
 import {
   describeArgument,
   describeFlag,

@@ -1,5 +1,5 @@
 import {findMisspelled, isMisspelling} from '../../lib/spelling.js'
-import {helpPages} from '../help/groups.js'
+import {helpPages} from './help_groups.js'
 import type {Invocation} from './invocation.js'
 import {type Command, listCommands} from './manifest.js'
 
