@@ -18,6 +18,17 @@ describe('purge_queue', () => {
       "Even an administrator needs permissions in the virtual host for this: set keep_creator_permissions before you create one, or run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'",
   })
 
+  it.each([
+    ['^billing', 'check them with list_permissions'],
+    ['.*', 'The user has permissions'],
+  ])('names the likely cause of a refusal if the read pattern is %s', async (read, hint) => {
+    purge('orders').reply(401, {error: 'not_authorised', reason: 'Access refused.'})
+    management().get('/api/permissions/orders/guest').reply(200, {configure: '.*', write: '.*', read})
+    mockWhoami(['administrator'])
+    const outcome = await run('purge_queue', '-p', 'orders', 'q')
+    expect(outcome).toMatchObject({exitCode: 77, stderr: expect.stringContaining(hint)})
+  })
+
   it('quotes names for the shell in its advice', async () => {
     purge("it's%20%24").reply(401, {error: 'not_authorised', reason: 'Access refused.'})
     management().get("/api/permissions/it's%20%24/guest").reply(404, {error: 'Object Not Found'})

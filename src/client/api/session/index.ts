@@ -75,13 +75,15 @@ export function parseTags(tags: string[] | string): string[] {
 export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
   const {name} = await whoami(client)
-  // The reason is the same for every refusal of the connection, as opposed to that of a resource.
-  if (error.reason === 'Access refused.' && (await findGrant(client, vhost, name).catch(ignoreError(ToolError))))
-    return new ToolError(
-      `${error.message} The user has permissions, but each such request opens a connection: check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.`,
-      'noPermission',
-      {cause: error},
-    )
+  // The reason is the same whether a pattern does not match or the connection is refused.
+  const grant =
+    error.reason === 'Access refused.' && (await findGrant(client, vhost, name).catch(ignoreError(ToolError)))
+  if (grant) {
+    const hint = [grant.configure, grant.write, grant.read].every((pattern) => pattern === '.*')
+      ? 'The user has permissions, but each such request opens a connection: check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.'
+      : "The user's permissions may not match the name: check them with list_permissions. If they do, check max-connections with list_vhost_limits and list_user_limits."
+    return new ToolError(`${error.message} ${hint}`, 'noPermission', {cause: error})
+  }
   return new ToolError(
     `${error.message} Even an administrator needs permissions in the virtual host for this: ${formatPermissionAdvice(vhost, name)}`,
     'noPermission',
