@@ -13,6 +13,9 @@ interface ScriptOutcome {
   output: string
 }
 
+/** A slow command logs its progress between the lines that a page shows. */
+const progressLines = /^.* \(\d+ s\)\n/gm
+
 /** Runs the commands of a documentation page in order, as one user in a temporary directory. */
 export class GuideRunner {
   readonly directory = mkdtempSync(join(tmpdir(), 'guide-'))
@@ -55,7 +58,7 @@ export class GuideRunner {
     }
     return new Promise((resolve) =>
       execFile('bash', ['-e', '-o', 'pipefail', '-c', lines], {cwd: directory, env}, (error, stdout) =>
-        resolve({exitCode: Number(error?.code ?? 0), output: stdout}),
+        resolve({exitCode: Number(error?.code ?? 0), output: stdout.replaceAll(progressLines, '')}),
       ),
     )
   }
