@@ -7,6 +7,7 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
 import {createSimulatedHosts, type SimulatedHosts} from '../helpers/broker/simulated_hosts.js'
+import {toOutputPattern} from '../helpers/live/guide_runner.js'
 import {readGuideLines} from './guide.js'
 import {ClusterModel, type ClusterView} from './model.js'
 
@@ -103,7 +104,7 @@ describe(`the guide for ${version}`, () => {
 
   it('has command lines', () => expect(lines.length).toBeGreaterThan(30))
 
-  for (const {text, exitCode} of lines) {
+  for (const {text, exitCode, output} of lines) {
     it(text, {timeout: 2 * limitMs}, async () => {
       const [, name, value] = /^export (\w+)='?([^']*)'?$/.exec(translated(text)) ?? []
       if (name) {
@@ -113,7 +114,7 @@ describe(`the guide for ${version}`, () => {
       const line = translated(text)
       const times = met.get(text) ?? 0
       met.set(text, times + 1)
-      const expected = prints[text]?.[times]
+      const expected = output ? toOutputPattern(translated(output)) : prints[text]?.[times]
       const run = async () => {
         const outcome = await shell(line)
         expect(outcome, outcome.stderr).toMatchObject({
@@ -122,7 +123,7 @@ describe(`the guide for ${version}`, () => {
         })
       }
       // Commands that only read can be repeated, because statistics are some seconds old.
-      await (/list_queues|cluster_status|quorum_status/.test(line) ? eventually(run) : run())
+      await (/list_queues|list_nodes|cluster_status|quorum_status/.test(line) ? eventually(run) : run())
       model.apply(line)
       const view = model.getExpectedView()
       if (view) await eventually(async () => expect(await fetchClusterView(view[0])).toEqual(view[1]))

@@ -4,6 +4,8 @@ import {pages, parseCodeBlocks} from '../helpers/pages.js'
 export interface GuideLine {
   text: string
   exitCode: number
+  /** The output shown after its block, if it is the last line. */
+  output?: string
 }
 
 /** Reads the command lines for a RabbitMQ version from docs/guides/clustering.md. */
@@ -11,9 +13,13 @@ export function readGuideLines(version: string): GuideLine[] {
   const sections = (pages['docs/guides/clustering.md'] ?? '').split(/^## /m)
   const section = sections.find((text) => version.startsWith(/: (\d+\.\d+)\n/.exec(text)?.[1] ?? '-')) ?? ''
   return parseCodeBlocks(section)
-    .flatMap(({language, text}) => (language === 'sh' ? text.trimEnd().split('\n') : []))
-    .map((line) => {
-      const [text = '', comment = ''] = line.split(/ # (.*)/)
-      return {text, exitCode: Number(/exits with (\d+)/.exec(comment)?.[1] ?? 0)}
+    .filter(({language}) => language === 'sh')
+    .flatMap(({text: script, output}) => {
+      const lines = script.trimEnd().split('\n')
+      return lines.map((line, index) => {
+        const [text = '', comment = ''] = line.split(/ # (.*)/)
+        const exitCode = Number(/exits with (\d+)/.exec(comment)?.[1] ?? 0)
+        return {text, exitCode, ...(output && index === lines.length - 1 && {output})}
+      })
     })
 }

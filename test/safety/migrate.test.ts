@@ -9,7 +9,7 @@ import {describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {findFreePorts} from '../helpers/broker/ports.js'
-import {GuideRunner} from '../helpers/live/guide_runner.js'
+import {GuideRunner, toOutputPattern} from '../helpers/live/guide_runner.js'
 import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
@@ -86,6 +86,7 @@ describe('migrate', {timeout: 600_000}, () => {
     for (const step of guide.steps) {
       const {exitCode, output} = await guide.runStep(step)
       expect([step.script, exitCode, exitCode === step.exitCode || output]).toEqual([step.script, step.exitCode, true])
+      if (step.isTested && step.output) expect(output).toMatch(toOutputPattern(step.output))
     }
     guide.remove()
   })

@@ -18,6 +18,9 @@ const queues = `
   rmqctl declare_queue --vhost orders invoices
   rmqctl declare_queue --vhost orders failed`
 
+const threeInvoices = `${queues}
+  seq 3 | rmqctl publish_message --vhost orders --routing-key invoices --each-line -`
+
 const endpoints = '"src-uri": "amqp:///orders", "dest-uri": "amqp:///orders"'
 
 const isNew = 'rmqctl config remove default'
@@ -30,14 +33,31 @@ const prepared: Record<string, string> = {
     ${isNew}
     export RMQCTL_URL=https://mq.example`,
   'docs/getting-started.md': isNew,
+  'docs/guides/bulk-operations.md': `${threeInvoices}
+    for number in 1 2 3; do rmqctl declare_queue --vhost orders tmp.$number; done
+    rmqctl publish_message --vhost orders --routing-key tmp.3 hello`,
+  'docs/guides/configuration-drift.md': `
+    rmqctl declare_queue --vhost orders invoices
+    rmqctl set_policy --vhost orders limit '^invoices$' '{"max-length":1000}'`,
   'docs/guides/definitions.md': `
     rmqctl add_vhost reports
     rmqctl set_permissions --vhost reports guest '.*' '.*' '.*'
     rmqctl declare_queue --vhost reports daily
+    rmqctl declare_queue --vhost reports weekly
+    rmqctl publish_message --vhost reports --routing-key weekly hello
     rmqctl set_parameter --vhost reports shovel export '{"src-uri": "amqp:///reports", "src-queue": "daily", "dest-uri": "amqp:///reports", "dest-exchange": "amq.fanout"}'`,
-  'docs/guides/replace-rabbitmqctl.md': queues,
-  'docs/guides/troubleshooting.md': queues,
-  'docs/guides/upgrade.md': queues,
+  'docs/guides/managed-brokers.md': queues,
+  'docs/guides/policies.md': threeInvoices,
+  'docs/guides/replace-rabbitmqctl.md': threeInvoices,
+  'docs/guides/shovels-and-federation.md': `
+    rmqctl declare_queue --vhost orders paid
+    rmqctl declare_queue --vhost orders archive`,
+  'docs/guides/terminal.md': threeInvoices,
+  'docs/guides/troubleshooting.md': `${threeInvoices}
+    rmqctl set_policy --vhost orders retry '^invoices$' '{"dead-letter-exchange":"","dead-letter-routing-key":"failed"}'
+    rmqctl await check_queue --vhost orders invoices consumers=0`,
+  'docs/guides/upgrade.md': `${queues}
+    rmqctl declare_queue --vhost orders --transient tmp`,
   // The shovel is a consumer.
   'docs/guides/scripting.md': `
     rmqctl declare_queue --vhost orders --type quorum invoices
@@ -59,6 +79,9 @@ for (const [page, text] of Object.entries(pages)) {
       expect(await guide.run(prepared[page] ?? '')).toMatchObject({exitCode: 0})
     })
     afterEach(async () => {
+      // On 3.10.8, a shovel can outlive its virtual host, and would declare its queues for the next page.
+      for (const shovel of ['orders/s', 'orders/archiver', 'reports/export'])
+        await callApi(broker, 'DELETE', `/parameters/shovel/${shovel}`)
       for (const path of ['/vhosts/orders', '/vhosts/reports', '/queues/%2F/invoices', '/users/billing'])
         await callApi(broker, 'DELETE', path)
       guide.remove()
@@ -68,7 +91,7 @@ for (const [page, text] of Object.entries(pages)) {
       for (const step of guide.steps) {
         const {exitCode, output} = await guide.runStep(step)
         expect(exitCode, `${step.script}\n${output}`).toBe(step.exitCode)
-        if (step.output) expect(output).toMatch(toOutputPattern(step.output))
+        if (step.isTested && step.output) expect(output).toMatch(toOutputPattern(step.output))
       }
     })
   })

@@ -15,7 +15,7 @@ function listSubcommands(...args: string[]): string[] {
   return section.match(/(?<=^ {2})(?!help\b)\w+/gm) ?? []
 }
 
-const [, section = ''] = `${pages['docs/guides/replace-rabbitmqadmin.md']}`.split('## Version 2 commands')
+const [, section = ''] = `${pages['docs/reference/rabbitmqadmin.md']}`.split('## Version 2 commands')
 
 /** The code spans in the first column of the tables. */
 const terms = (section.match(/^\|[^|]+/gm) ?? []).flatMap((cell) =>
@@ -36,7 +36,7 @@ function listDocumentedCommands(): string[] {
 
 const verbFirstDuplicates = /^(close|declare|delete|export|import|list|purge|rebalance) (?!consumers)/
 
-it('docs/guides/replace-rabbitmqadmin.md has each command of rabbitmqadmin v2 once', () => {
+it('docs/reference/rabbitmqadmin.md has each command of rabbitmqadmin v2 once', () => {
   const commands = listSubcommands().flatMap((group) => listSubcommands(group).map((name) => `${group} ${name}`))
   expect(commands).toContain('queues list')
   expect(listDocumentedCommands().sort()).toEqual(
@@ -44,7 +44,7 @@ it('docs/guides/replace-rabbitmqadmin.md has each command of rabbitmqadmin v2 on
   )
 })
 
-it('docs/guides/replace-rabbitmqadmin.md has each global option of rabbitmqadmin v2', () => {
+it('docs/reference/rabbitmqadmin.md has each global option of rabbitmqadmin v2', () => {
   const options = readHelp().match(/--(?!help)[a-z-]+/g)
   expect(options?.filter((option) => !terms.includes(option))).toEqual([])
 })

@@ -87,8 +87,8 @@ it('examples that cannot be tested have valid command lines', async () => {
   }
 })
 
-it('docs/guides/replace-rabbitmqadmin.md has command lines of rmqctl that are complete', async () => {
-  const rows = (pages['docs/guides/replace-rabbitmqadmin.md'] ?? '').matchAll(/^\| .* \| (.*) \|$/gm)
+it('docs/reference/rabbitmqadmin.md has command lines of rmqctl that are complete', async () => {
+  const rows = (pages['docs/reference/rabbitmqadmin.md'] ?? '').matchAll(/^\| .* \| (.*) \|$/gm)
   const codes = [...rows].flatMap(([, cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code))
   const all = codes.filter((code) => commands.some((id) => code.startsWith(`${id} `)) && !/…| [<>] | F$/.test(code))
   // A batch refuses these.
