@@ -82,15 +82,17 @@ Register-ArgumentCompleter -Native -CommandName '${name}' -ScriptBlock {
         Where-Object { $_.Extent.EndOffset -lt $cursorPosition } |
         ForEach-Object { if ($_ -is [System.Management.Automation.Language.StringConstantExpressionAst]) { $_.Value } else { $_.Extent.Text } })
     $current = $wordToComplete.Trim([char]39, [char]34)
-    # Before 7.3, PowerShell drops an empty argument.
+    # PowerShell drops an empty argument before 7.3, and later if it is set to Legacy.
     if ($current -eq '' -and $PSVersionTable.PSVersion -lt [version]'7.3') { $current = '""' }
+    $PSNativeCommandArgumentPassing = 'Standard'
     $env:COMP_LINE = $null
     $program = $commandAst.CommandElements[0].Extent.Text
     $lines = @(& $program __complete @words $current 2>$null)
     $lines | Select-Object -SkipLast 1 | ForEach-Object {
         $value, $summary = $_ -split [char]9, 2
         $text = $value
-        if ($value -notmatch '^[\\w%+=:./-]+$') {
+        # PowerShell splits a word such as -a.b in two.
+        if ($value -notmatch '^(-[\\w-]*|[\\w%+=:./][\\w%+=:./-]*)$') {
             $text = "'" + [System.Management.Automation.Language.CodeGeneration]::EscapeSingleQuotedStringContent($value) + "'"
         }
         if (-not $summary) { $summary = $value }
