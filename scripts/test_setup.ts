@@ -15,8 +15,27 @@ import {type BrokerVersion, debianSuites} from '../test/helpers/broker/versions.
 import {installWindowsNodejs} from '../test/helpers/wine.js'
 
 /** The systemd unit of each package that has one. */
-const services = {nginx: 'nginx', apache2: 'apache2', haproxy: 'haproxy', slapd: 'slapd', 'openssh-server': 'ssh'}
-const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'openssl', 'python3', 'tmux', 'zsh']
+const services = {
+  'icinga2-common': 'icinga2',
+  nginx: 'nginx',
+  apache2: 'apache2',
+  haproxy: 'haproxy',
+  slapd: 'slapd',
+  'openssh-server': 'ssh',
+}
+const programs = [
+  'ansible',
+  'bash',
+  'curl',
+  'debootstrap',
+  'fish',
+  'hyperfine',
+  'icinga2-bin',
+  'openssl',
+  'python3',
+  'tmux',
+  'zsh',
+]
 const clients = ['ldap-utils', 'openssh-client', 'python3-celery', 'python3-kombu', 'python3-pika']
 const commonPackages = [...Object.keys(services), ...programs, ...clients]
 /** The preloader reserves the addresses that Wine needs, which Linux may otherwise assign at random. */

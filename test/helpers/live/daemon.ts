@@ -22,8 +22,9 @@ export async function startDaemon(
   const exited = new Promise((resolve) => child.on('error', resolve).on('exit', resolve))
   const readLog = () => readFileSync(logFile, 'utf8')
 
-  async function stop(): Promise<void> {
-    child.kill('SIGKILL')
+  /** @param signal SIGTERM for a server that must end its child processes */
+  async function stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    child.kill(signal)
     await exited
   }
 
