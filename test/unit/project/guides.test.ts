@@ -8,9 +8,7 @@ const maxCaveats = 5
 
 const listPages = (directory: string) => Object.entries(pages).filter(([page]) => page.startsWith(directory))
 
-const notYetRecipes = ['docs/guides/monitoring.md', 'docs/guides/windows-and-macos.md']
-
-describe.each(listPages('docs/guides/').filter(([page]) => !notYetRecipes.includes(page)))('%s', (_, text) => {
+describe.each(listPages('docs/guides/'))('%s', (_, text) => {
   it('has an example on the first screen', () => {
     expect(text.split('\n').slice(0, maxLinesBeforeExample)).toContainEqual(expect.stringMatching(/^```/))
   })
