@@ -29,7 +29,6 @@ const isNew = 'rmqctl config remove default'
 const prepared: Record<string, string> = {
   'README.md': `
     rmqctl declare_queue invoices
-    rmqctl set_cluster_name production
     ${isNew}
     export RMQCTL_URL=https://mq.example`,
   'docs/getting-started.md': isNew,
