@@ -14,7 +14,6 @@ const common = {
 /** The options of the projects that need only Node.js. */
 const withoutBroker = {
   ...common,
-  setupFiles: ['test/helpers/with_resolvers.ts'],
   // There are many small files, so they share a process and the modules that they import.
   isolate: false,
   hookTimeout: 60_000,
@@ -57,7 +56,7 @@ export default defineConfig({
           ...withoutBroker,
           name: 'commands',
           include: ['test/commands/**/*.test.ts'],
-          setupFiles: [...withoutBroker.setupFiles, 'test/helpers/setup_mock_network.ts'],
+          setupFiles: ['test/helpers/setup_mock_network.ts'],
         },
       },
       {

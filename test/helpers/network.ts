@@ -1,7 +1,7 @@
-import {syncBuiltinESMExports} from 'node:module'
-
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
+
+import {activateNock, restoreNock} from './nock_sockets.js'
 
 // nock responds to an unmatched request with 501, which a test might not notice, so these requests are collected.
 const unmatchedRequests: string[] = []
@@ -26,16 +26,14 @@ const hosts = ['localhost', 'mq', 'two', 'blue', 'green']
 export function blockNetwork(): void {
   beforeAll(() => {
     isBlocked = true
-    nock.activate()
-    syncBuiltinESMExports()
+    activateNock()
     nock.disableNetConnect()
     nock.emitter.on('no match', recordUnmatched)
   })
   afterAll(() => {
     isBlocked = false
     nock.emitter.off('no match', recordUnmatched)
-    nock.restore()
-    syncBuiltinESMExports()
+    restoreNock()
   })
   afterEach(() => {
     const pendingMocks = nock.pendingMocks()

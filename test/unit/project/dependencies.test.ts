@@ -2,6 +2,7 @@ import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
+import {minVersion, satisfies} from 'semver'
 import {describe, expect, it, onTestFinished} from 'vitest'
 import {collectLicenses} from '../../../scripts/licenses.js'
 import {root} from '../../helpers/paths.js'
@@ -9,6 +10,28 @@ import {root} from '../../helpers/paths.js'
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 const licenses = read('dist/THIRD_PARTY_LICENSES.txt')
 const bundled = [...licenses.matchAll(/^(\S+) (\d+\.\d+\.\d+) \(/gm)].map(([, name, version]) => `${name}@${version}`)
+
+describe.each(['package-lock.json'])('the packages in %s', (file) => {
+  const locked = Object.entries<{engines?: {node?: string}; deprecated?: string}>(JSON.parse(read(file)).packages)
+
+  it('support the oldest Node.js that rmqctl supports', () => {
+    const oldest = String(minVersion(JSON.parse(read('package.json')).engines.node))
+    const unsupported = locked.filter(([, {engines}]) => !satisfies(oldest, engines?.node ?? '*'))
+    expect(unsupported.map(([path]) => path)).toEqual([])
+  })
+
+  it('are not deprecated', () => {
+    expect(locked.filter(([, {deprecated}]) => deprecated).map(([path]) => path)).toEqual([])
+  })
+})
+
+it('allowScripts names every package with an install script, because npm warns about the others', () => {
+  const locked = Object.entries<{hasInstallScript?: true}>(JSON.parse(read('package-lock.json')).packages)
+  const names = locked.flatMap(([path, {hasInstallScript}]) =>
+    hasInstallScript ? path.split('node_modules/').at(-1) : [],
+  )
+  expect(Object.keys(JSON.parse(read('package.json')).allowScripts)).toEqual(names)
+})
 
 describe('the packages in the bundle', () => {
   it('include all dependencies, in exactly their versions', () => {

@@ -2,11 +2,11 @@ import {once} from 'node:events'
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 
-import nock from 'nock'
 import {describe, expect, it, vi} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {management, mockOverview} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
+import {activateNock, restoreNock} from '../../../helpers/nock_sockets.js'
 import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -31,7 +31,7 @@ describe('a timeout', () => {
   it('limits the wait for a response, and is shared by all requests of a command', async () => {
     useFakeClock()
     // nock leaves a socket open when a request is aborted, so this uses a real server.
-    nock.restore()
+    restoreNock()
     const server = createServer((request, response) => {
       // Each request alone would complete in time.
       vi.advanceTimersByTime(700)
@@ -53,7 +53,7 @@ describe('a timeout', () => {
     } finally {
       server.closeAllConnections()
       server.close()
-      nock.activate()
+      activateNock()
     }
   })
 
