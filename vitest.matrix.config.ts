@@ -91,6 +91,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/narrow_terminal': ['3.10.8'],
   'system/nodejs_versions': ['3.10.8'],
   'system/persistent_process': ['3.10.8'],
+  'system/packages': ['4.2.5'],
   'system/pages': ['3.10.8'],
   'system/plugins': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
   'system/powershell': ['4.2.5'],

@@ -1,4 +1,4 @@
-import {existsSync, rmSync} from 'node:fs'
+import {existsSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
@@ -21,6 +21,9 @@ exec chroot "$0" "$@"`
 
 /** Wraps a command line in a new mount namespace, so that its mounts are released when it exits. */
 const inMountNamespace = (...argv: string[]): Argv => ['unshare', '--mount', ...argv]
+
+/** Returns the start of a command line that runs in a chroot. */
+export const inChroot = (chroot: string): Argv => inMountNamespace('sh', '-c', chrootScript, chroot, tmpdir())
 
 export const chrootPath = (suite: string, machine: Machine) => join(machine.cacheDirectory, `debian-${suite}`)
 
@@ -51,6 +54,27 @@ export function createDebianChroot(suite: string, log: Logger, machine: Machine)
 }
 
 /**
+ * Copies a minimal Debian system with man, three shells and the user `alice`, which is cached on first use. apt can
+ * install `rabbitmq-server` in it without a download, and starts no service.
+ *
+ * @throws SourceUnavailable if the user is not root, or a required program is missing or fails
+ */
+export function copyFreshDebianRoot(destination: string, machine: Machine) {
+  const entry = chrootPath('bookworm-fresh', machine)
+  installOnce(entry, (directory) => {
+    assertCanChroot(machine)
+    assertPrograms(machine, 'debootstrap')
+    const options = ['--variant=minbase', '--include=bash-completion,fish,man-db,zsh']
+    runProgram(machine, inMountNamespace('debootstrap', ...options, 'bookworm', directory), {name: 'debootstrap'})
+    writeFileSync(join(directory, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', {mode: 0o755})
+    const script = `useradd --create-home alice; apt-get clean; apt-get update
+      apt-get install --yes --download-only --no-install-recommends rabbitmq-server`
+    runProgram(machine, [...inChroot(directory), 'sh', '-ec', script], {name: 'apt-get'})
+  })
+  runProgram(machine, ['cp', '--archive', `${entry}/.`, destination])
+}
+
+/**
  * Finds the RabbitMQ installation in a chroot created by `createDebianChroot`.
  *
  * @throws SourceUnavailable if the chroot does not exist or cannot be entered
@@ -61,7 +85,7 @@ export function findInDebianChroot(suite: string, machine: Machine): Installatio
   assertCanChroot(machine)
   const {version, bin, env} = readDebianLayout(chroot)
   return {
-    ...createNativeInstallation(bin, machine.path, inMountNamespace('sh', '-c', chrootScript, chroot, tmpdir()), env),
+    ...createNativeInstallation(bin, machine.path, inChroot(chroot), env),
     version,
   }
 }

@@ -11,7 +11,7 @@ const read = (file: string) => readFileSync(join(root, file), 'utf8')
 const licenses = read('dist/THIRD_PARTY_LICENSES.txt')
 const bundled = [...licenses.matchAll(/^(\S+) (\d+\.\d+\.\d+) \(/gm)].map(([, name, version]) => `${name}@${version}`)
 
-describe.each(['package-lock.json'])('the packages in %s', (file) => {
+describe.each(['package-lock.json', 'packaging/package-lock.json'])('the packages in %s', (file) => {
   const locked = Object.entries<{engines?: {node?: string}; deprecated?: string}>(JSON.parse(read(file)).packages)
 
   it('support the oldest Node.js that rmqctl supports', () => {
