@@ -16,14 +16,16 @@ defaults:
 jobs:
   package:
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
+          # The packages include this version of Node.js.
           node-version: 24
+          check-latest: true
       - name: Check that the tag matches the package version
         run: |
           version=$(jq -r .version package.json)
@@ -43,25 +45,7 @@ jobs:
           fi
       - run: npm ci
       - run: npm test
-      - run: npm pack --pack-destination release
-      - name: Generate the SBOM
-        run: |
-          # `npm sbom --omit=dev` drops dependencies that development tools also use, such as yaml. Prune a copy instead.
-          mkdir "$RUNNER_TEMP/rmqctl"
-          jq 'del(.devDependencies)' package.json > "$RUNNER_TEMP/rmqctl/package.json"
-          cp package-lock.json "$RUNNER_TEMP/rmqctl"
-          cd "$RUNNER_TEMP/rmqctl"
-          npm prune --package-lock-only --ignore-scripts --no-audit --no-fund
-          npm sbom --package-lock-only --sbom-format cyclonedx --sbom-type application \
-            > "$GITHUB_WORKSPACE/release/rmqctl-${GITHUB_REF_NAME#v}.cdx.json"
-      - name: Check that the SBOM lists every bundled package
-        run: |
-          grep -E '^[^ ]+ [0-9][^ ]* \(' dist/THIRD_PARTY_LICENSES.txt | cut -d ' ' -f 1,2 > "$RUNNER_TEMP/bundled"
-          jq -r '.components[] | "\(.name) \(.version)"' "release/rmqctl-${GITHUB_REF_NAME#v}.cdx.json" > "$RUNNER_TEMP/listed"
-          if grep -vxFf "$RUNNER_TEMP/listed" "$RUNNER_TEMP/bundled"; then
-            echo '::error::The packages above are bundled but missing from the SBOM.'
-            exit 1
-          fi
+      - run: npm run package
       - uses: actions/upload-artifact@v4
         with:
           name: package
@@ -89,27 +73,63 @@ jobs:
           npm install --global --engine-strict "./release/rmqctl-${GITHUB_REF_NAME#v}.tgz"
           rmqctl list_users --dry-run
 
-  # The only job with write access. It runs no code from the repository or its dependencies.
-  draft:
-    needs: install
-    runs-on: ubuntu-latest
+  install-with-nodejs:
+    needs: package
+    strategy:
+      matrix:
+        include:
+          - {runner: ubuntu-24.04, arch: x64}
+          - {runner: ubuntu-24.04-arm, arch: arm64}
+    runs-on: ${{ matrix.runner }}
+    # The image has no Node.js.
+    container: debian:bookworm-slim
     timeout-minutes: 10
-    permissions:
-      contents: write
+    permissions: {}
     steps:
       - uses: actions/download-artifact@v4
         with:
+          name: package
           path: release
-          merge-multiple: true
-      - name: Write the checksums
+      - name: Install and run the Debian package
+        run: |
+          apt-get install --yes "./release/rmqctl_${GITHUB_REF_NAME#v}_$(dpkg --print-architecture).deb"
+          rmqctl list_users --dry-run
+          ln -s /usr/bin/rmqctl rabbitmqctl
+          ./rabbitmqctl help list_users | grep '^rabbitmqctl '
+      - name: Unpack and run the tarball
+        run: |
+          tar -xzf "release/rmqctl-${GITHUB_REF_NAME#v}-linux-${{ matrix.arch }}.tar.gz"
+          rmqctl/bin/rmqctl list_users --dry-run
+
+  # The only job with write access. It runs no code from the repository or its dependencies.
+  draft:
+    needs: [install, install-with-nodejs]
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    permissions:
+      attestations: write
+      contents: write
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: package
+          path: release
+      - name: Verify the checksums
         working-directory: release
-        run: sha256sum rmqctl-* > SHA256SUMS
+        run: sha256sum --check --strict SHA256SUMS
+      - uses: actions/attest-build-provenance@v3
+        id: attest
+        with:
+          subject-checksums: release/SHA256SUMS
       - name: Create the draft release
         working-directory: release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
+          ATTESTATION: ${{ steps.attest.outputs.bundle-path }}
         run: |
+          cp "$ATTESTATION" "rmqctl-${GITHUB_REF_NAME#v}.sigstore.json"
           options=(--draft --verify-tag --title "rmqctl ${GITHUB_REF_NAME#v}" --notes-file notes.md)
           if [[ $GITHUB_REF_NAME == *-* ]]; then options+=(--prerelease); fi
-          gh release create "$GITHUB_REF_NAME" "${options[@]}" rmqctl-* SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" "${options[@]}" rmqctl[-_]* SHA256SUMS
