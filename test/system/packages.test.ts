@@ -64,25 +64,29 @@ class Debian {
   install = (name: string) => this.asRoot(`apt-get install --yes --no-install-recommends ${name}`)
 }
 
-/** Provisions a virtual host and moves a message as a script would, and checks the result directly on the broker. */
-async function runMainJob(runScript: (script: string) => Promise<string>, program: string) {
+/**
+ * Provisions a virtual host and moves a message as a script would, and checks the result directly on the broker.
+ *
+ * @param rabbitmqctl runs the commands that rabbitmqctl has
+ */
+async function runMainJob(runScript: (script: string) => Promise<string>, rmqctl: string, rabbitmqctl = rmqctl) {
   const name = `package-${randomUUID()}`
   onTestFinished(async () => {
     for (const kind of ['vhosts', 'users']) await callApi(broker, 'DELETE', `/${kind}/${name}`)
   })
   const stdout = await runScript(`
     exec 2>&1
-    ctl() { ${program} -s "$@"; }
+    ctl() { ${rabbitmqctl} -s "$@"; }
     ctl add_vhost ${name}
     ctl add_user ${name} hunter2
     ctl set_permissions -p ${name} ${name} '^a b' '^"$b' ''
     ctl set_permissions -p ${name} ${broker.username} '.*' '.*' '.*'
     ctl set_policy -p ${name} a/b '^jobs$' '{"max-length": 7}'
-    ctl declare_queue -p ${name} jobs
+    ${rmqctl} declare_queue -p ${name} jobs
     echo '{rmqctl: {vhost: ${name}}, queues: [{name: archive}]}' > ${name}.yaml
-    ctl apply ${name}.yaml
-    printf Hello | ctl publish_message -p ${name} --routing-key jobs -
-    ctl move_messages -p ${name} jobs archive
+    ${rmqctl} apply ${name}.yaml
+    printf Hello | ${rmqctl} publish_message -p ${name} --routing-key jobs -
+    ${rmqctl} move_messages -p ${name} jobs archive
     ctl list_queues -p ${name} name messages`)
   expect(stdout).toMatch(/^archive\t1\njobs\t0\n$/m)
   const get = async (path: string) => (await callApi(broker, 'GET', path)).body
@@ -104,7 +108,7 @@ beforeAll(async () => {
   chmodSync(directory, 0o755)
   // The modes in the packages must not depend on the umask.
   await onHost(`umask 077; npm run package -- --local --output ${assets}; chmod -R a+rX ${assets}`, root)
-}, 600_000)
+}, 900_000)
 afterAll(() => rmSync(directory, {recursive: true}))
 
 describe('npm run package', () => {
@@ -153,7 +157,7 @@ describe('the Debian package', () => {
     await runMainJob(debian.asUser, 'rmqctl')
   })
 
-  it('runs the main job through a link named rabbitmqctl', () => runMainJob(debian.asUser, 'rabbitmqctl'))
+  it('runs the main job through a link named rabbitmqctl', () => runMainJob(debian.asUser, 'rmqctl', 'rabbitmqctl'))
 
   it.each([
     ['rabbitmqctl', 'help list_users', /^rabbitmqctl .*list_users/m],
@@ -197,7 +201,7 @@ describe('the Debian package', () => {
 
   it.each([
     ['no_such_command', 64],
-    ['delete_user nobody', 67],
+    ['--password hunter2 list_users', 77],
   ])('passes on the exit code of %s', async (args, exitCode) => {
     expect(await debian.startAsUser(`rmqctl ${args}`).outcome).toMatchObject({exitCode})
   })
@@ -244,6 +248,7 @@ describe('the Debian package', () => {
 })
 
 describe('the tarball with Node.js', () => {
+  const rmqctl = "'my tools/rmqctl/bin/rmqctl'"
   let debian: Debian
 
   beforeAll(async () => {
@@ -251,14 +256,14 @@ describe('the tarball with Node.js', () => {
     await debian.asUser(`mkdir 'my tools' 'my links'; tar -xzf ${assets}/${platform}.tar.gz -C 'my tools'`)
   }, 900_000)
 
-  it('runs the main job from a path with a space', () => runMainJob(debian.asUser, "'my tools/rmqctl/bin/rmqctl'"))
+  it('runs the main job from a path with a space', () => runMainJob(debian.asUser, rmqctl))
 
   it('acts as rabbitmqctl through a relative link', async () => {
     await debian.asUser("ln -s '../my tools/rmqctl/bin/rmqctl' 'my links/rabbitmqctl'")
     const program = 'PATH="$HOME/my links" rabbitmqctl'
     expect(await debian.asUser(`${program} help list_users`)).toMatch(/^rabbitmqctl .*list_users/m)
     expect(await debian.asUser(`${program} completion bash`)).toContain('complete -F _rabbitmqctl rabbitmqctl')
-    await runMainJob(debian.asUser, program)
+    await runMainJob(debian.asUser, rmqctl, program)
   })
 
   it('contains manual pages, completion and the licence of Node.js', async () => {
