@@ -39,6 +39,11 @@ describe('login', () => {
     expect(listFiles()).toEqual([])
   })
 
+  it('reports an expired code if the issuer notices it first', async () => {
+    mockDeviceCode().post('/token').reply(400, {error: 'expired_token'})
+    expect(await run('login')).toMatchObject({exitCode: 75, stderr: expect.stringContaining('The code has expired')})
+  })
+
   it.each([
     [400, {error: 'access_denied', error_description: 5}, 77],
     [200, {...toTokenResponse('a'), access_token: 's3cret\n'}, 78],

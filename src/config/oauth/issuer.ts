@@ -53,7 +53,8 @@ export class Issuer {
       onCode(response.verification_uri_complete ?? response.verification_uri, response.user_code)
       const signal = AbortSignal.timeout(Math.ceil(Math.min(response.expires_in, maxCodeLifetime) * 1000))
       return openid.pollDeviceAuthorizationGrant(configuration, response, {}, {signal}).catch((error) => {
-        throw signal.aborted ? new TimedOut('idle', 'The code has expired before the login was approved.') : error
+        const isExpired = signal.aborted || error.error === 'expired_token'
+        throw isExpired ? new TimedOut('idle', 'The code has expired before the login was approved.') : error
       })
     })
   }
