@@ -88,7 +88,8 @@ describe('config add', () => {
   it('reads a secret from a pipe', () => {
     const env = {...process.env, RMQCTL_CONFIG: config.file}
     const argv = [program, 'config', 'add', 'prod', 'username=alice', '--prompt', 'password', '--formatter', 'json']
-    const stdout = execFileSync(process.execPath, argv, {input: 'hunter2\nnot this\n', env, encoding: 'utf8'})
+    const input = 'hunter2\nnot this\n'
+    const stdout = execFileSync(process.execPath, argv, {input, env, encoding: 'utf8', stdio: 'pipe'})
     expect(JSON.parse(stdout)).toEqual({result: 'ok', profile: 'prod', file: config.file})
     expect(config.read()).toBe('[prod]\nusername = "alice"\npassword = "hunter2"\n')
   })

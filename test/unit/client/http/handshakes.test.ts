@@ -2,7 +2,7 @@ import {rmSync} from 'node:fs'
 import type {ServerOptions} from 'node:https'
 import {join} from 'node:path'
 
-import {afterAll, describe, expect, it} from 'vitest'
+import {afterAll, describe, expect, it, vi} from 'vitest'
 
 import {loadTls} from '../../../../src/config/tls.js'
 import {CertificateAuthority, encryptKey, readPair} from '../../../helpers/certificates.js'
@@ -42,9 +42,12 @@ describe('TLS', () => {
     expect(await request(port, {}, true)).toEqual({})
     const before = process.env.NODE_TLS_REJECT_UNAUTHORIZED
     process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
+    // Node.js warns about the variable.
+    const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     try {
       expect((await expectToolError(request(port, {}))).exit).toBe('config')
     } finally {
+      emitWarning.mockRestore()
       if (before === undefined) delete process.env.NODE_TLS_REJECT_UNAUTHORIZED
       else process.env.NODE_TLS_REJECT_UNAUTHORIZED = before
     }
