@@ -148,6 +148,8 @@ fs.cpSync(inRoot('packaging'), tools, {recursive: true})
 run(tools, 'npm', 'ci', '--ignore-scripts', '--no-audit')
 const targets = architectures.map((arch) => `linux-${arch}`).join(',')
 const oclif = join(tools, 'node_modules/.bin/oclif')
+// Otherwise oclif asks the registry for its latest version, in a process that outlives this script.
+process.env.OCLIF_SKIP_NEW_VERSION_CHECK = 'true'
 run(project, oclif, 'pack', 'tarballs', '--targets', targets, '--sha=0', '--no-xz', '--prune-lockfiles')
 
 for (const arch of architectures) {
