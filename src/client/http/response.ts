@@ -68,7 +68,7 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
   if (status === 400 && reason.startsWith('Stats in management UI are disabled'))
     return new StatisticsDisabled(describeResource(path))
   const error = new HttpError(status, reason, describeError(request, response, reason), body, parseCause(reason))
-  const deniesDefaultVhost = status === 401 && /\/%2F([/?]|$)/.test(path) && /not authorised|refused/i.test(reason)
+  const deniesDefaultVhost = status === 401 && /\/%2F([/?]|$)/.test(path) && /not authorised/i.test(reason)
   return Object.assign(error, {deniesDefaultVhost})
 }
 
