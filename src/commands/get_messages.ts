@@ -56,7 +56,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       helpValue: '<file>',
       summary: 'Write the messages to a new file for publish_message --from, instead of printing them',
     }),
-    raw: Flags.boolean({summary: 'Print only the payloads, byte for byte'}),
+    raw: Flags.boolean({summary: 'Print only the payloads, byte for byte. If --count is above 1, a newline ends each'}),
     truncate: Flags.integer({
       // It would discard part of each removed message.
       exclusive: ['remove', 'reject'],
@@ -158,7 +158,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if (!this.flags.raw) this.#warnOfNulls(received)
     if (this.#file) return this.#file.append(received)
     const separator = this.#printedCount === 0 ? '' : '\n'
-    if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(received)]))
+    // The `read` of a shell discards a last line that has no newline.
+    if (this.flags.raw) this.io.printBytes(concatPayloads(received, this.flags.count > 1 ? '\n' : ''))
     else if (this.#isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
     else if (this.#isText) this.io.print(separator + received.map(formatMessage).join('\n'))
     else if (this.printer.isObjectFormat) await this.printer.printValue(fromJson(received))

@@ -25,7 +25,7 @@ describe('get_messages', () => {
   it('prints messages and leaves them in the queue', async () => {
     expect(await run('-q', 'get_messages', 'orders', '--count', '2', '--raw')).toEqual({
       exitCode: 0,
-      stdout: 'm1\nm2',
+      stdout: 'm1\nm2\n',
       stderr: '',
     })
     expect(broker.getPayloads('orders')).toEqual(['m1', 'm2', 'm3'])

@@ -398,7 +398,7 @@ const topology: Record<string, Test> = {
     await run(...inVhost, '--routing-key', 'new', 'hello')
     expect(await drainQueue(broker, vhost, 'new')).toEqual(['hello'])
   },
-  get_messages: prints(/^0\n1\n2$/, ...inVhost, 'classic', '--raw', '--count', '9'),
+  get_messages: prints(/^0\n1\n2\n$/, ...inVhost, 'classic', '--raw', '--count', '9'),
 }
 
 const replicas: Record<string, Test> = {

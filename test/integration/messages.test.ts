@@ -88,9 +88,9 @@ describe('publish_message and get_messages', () => {
     expect(await rmqctl(['publish_message', '--each-line', '-', '--routing-key', 'kept'], 'a\nb ä\n')).toMatchObject({
       stdout: '2 messages published\n',
     })
-    expect((await rmqctl(['get_messages', '--raw', '--count', '9', 'kept'])).stdout).toBe('a\nb ä')
+    expect((await rmqctl(['get_messages', '--raw', '--count', '9', 'kept'])).stdout).toBe('a\nb ä\n')
     expect((await rmqctl(['get_messages', '--raw', '--remove', 'kept'])).stdout).toBe('a')
-    expect((await rmqctl(['get_messages', '--raw', '--count', '9', 'kept'])).stdout).toBe('b ä')
+    expect((await rmqctl(['get_messages', '--raw', '--count', '9', 'kept'])).stdout).toBe('b ä\n')
   })
 
   it('exit with 69 if the message is unroutable, and with 65 if the exchange does not exist', async () => {

@@ -501,7 +501,7 @@ it('publish_message --each-line keeps all bytes of a line', async () => {
     '--raw',
     'lines',
   ])
-  expect(stdout).toBe('caf351\\nc\\rd\\n\\nlast\\n\\0')
+  expect(stdout).toBe('caf351\\nc\\rd\\n\\nlast\\n\\0\\n')
 })
 
 it('get_messages removes nothing in a batch, or with --truncate', async () => {

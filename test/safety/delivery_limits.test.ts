@@ -162,7 +162,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
   it('are reported as dropped by a large peek with --allow-data-loss', async ({isolatedVhost: {vhost, rmqctl}}) => {
     await fillToLimit(vhost, {'x-delivery-limit': 1})
     const {stdout, stderr} = await rmqctl('get_messages', '--raw', '--count', '100', '--allow-data-loss', source)
-    expect(stdout.split('\n').sort()).toEqual(ids(100))
+    expect(stdout.trimEnd().split('\n').sort()).toEqual(ids(100))
     expect(stderr).toContain('their only copy')
   })
 

@@ -38,12 +38,12 @@ export function formatMessage(message: ReceivedMessage): string {
 
 const formatPropertyValue = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
 
-/** Joins the raw payloads, separated by newlines. */
-export const concatPayloads = (messages: readonly ReceivedMessage[]): Buffer =>
+/** Joins the raw payloads, each followed by the terminator. */
+export const concatPayloads = (messages: readonly ReceivedMessage[], terminator: string): Buffer =>
   Buffer.concat(
-    messages.flatMap(({payload, payload_encoding: encoding}, index) => [
-      Buffer.from(index === 0 ? '' : '\n'),
+    messages.flatMap(({payload, payload_encoding: encoding}) => [
       Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8'),
+      Buffer.from(terminator),
     ]),
   )
 
