@@ -103,7 +103,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     await this.printer.printResult({
       text:
         describeChecks(this.io.stdout, checks, this.flags.verbose) +
-        this.#describe(findings, failures.length === 0) +
+        this.#describe(findings, checks) +
         (ignored > 0 ? `${describeIgnored(ignored)}\n` : ''),
       object: fromJson({checks: results, findings: findings.map(findingToJson), hidden, ignored}),
       rows: [...results.map(toCheckRow), ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
@@ -175,8 +175,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     }
   }
 
-  #describe(findings: readonly Finding[], hasPassedChecks: boolean): string {
-    if (findings.length === 0) return hasPassedChecks ? 'No problems found.\n' : ''
+  #describe(findings: readonly Finding[], checks: readonly CheckResult[]): string {
+    const has = (status: CheckResult['status']) => checks.some((check) => check.status === status)
+    if (findings.length === 0) return has('failed') ? '' : `No ${has('warning') ? 'other ' : ''}problems found.\n`
     return formatFindingsBySeverity(findings, {
       ...createFindingStyle(this.io.stdout, this.flags.verbose),
       showsRule: true,

@@ -289,6 +289,12 @@ describe('doctor', () => {
     const [check = ''] = status.split(' ')
     expect(detail(outcome.rows, check)).toMatch(expectedText)
   })
+
+  it('does not deny the warning of a check in its verdict', async () => {
+    const args = ['doctor', '--url', await serve({permissions: []})]
+    const {stdout} = await persistent.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
+    expect(stdout).toMatch(/no permissions in "\/".*\nNo other problems found\.\n$/s)
+  })
 })
 
 describe('doctor: TLS', () => {
