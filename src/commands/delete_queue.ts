@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
-import {createQueueTargets} from '../cli/removal/queue_targets.js'
+import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
 import {RemovalSkipped} from '../cli/removal/revalidate_removal.js'
 import {requiresZero} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
@@ -88,6 +88,8 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
         this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
+      if (error instanceof QueueNotFound && !this.flags['if-exists'])
+        await suggestQueue(this.client, this.io, vhost, this.args.queue_name)
       throw await this.#toRabbitmqctlError(error)
     }
   }

@@ -2,9 +2,10 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
-import {createQueueTargets} from '../cli/removal/queue_targets.js'
+import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
+import {QueueNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 import {ToolError} from '../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../model/queue_counts.js'
@@ -52,6 +53,11 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   }
 
   protected override async perform() {
-    await queues.purge(this.client, this.flags.vhost, this.args.queue).catch(queues.translateNotFound(this.client))
+    const {client, flags, args} = this
+    await queues.purge(client, flags.vhost, args.queue).catch(async (error) => {
+      if (error instanceof QueueNotFound && !flags['if-exists'])
+        await suggestQueue(client, this.io, flags.vhost, args.queue)
+      return queues.translateNotFound(client)(error)
+    })
   }
 }

@@ -1,16 +1,25 @@
 import * as consumers from '../../client/api/consumers.js'
 import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
 import {countsFromStatistics} from '../../model/queue.js'
 import {countOf, describeMessages, describeUnknownCounts} from '../../model/queue_counts.js'
+import type {Io} from '../../output/io.js'
 import type {Condition, Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 
 type Queue = queues.Queue
 
 const countColumns = /^(?:message(?:s|_bytes)|consumers)/
+
+/** Tells a user at a terminal which queue they may have meant, since the error of rabbitmqctl names none. */
+export async function suggestQueue(client: HttpClient, io: Io, vhost: string, name: string): Promise<void> {
+  const error =
+    io.stderr.isTTY && (await queues.notFoundErrorWithHint(client, vhost, name).catch(ignoreError(ToolError)))
+  if (error) io.warn(`Note: ${error.message}`)
+}
 
 /** Whether a condition excludes queues that are in use, such as messages=0 or consumers<2. */
 const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
