@@ -59,7 +59,16 @@ export function writeManPages(directory: string, {commands, version, options, do
       [...settings.flatMap(formatVariable), ...otherVariables.flatMap(([name, use]) => formatItem(name, use))],
     ],
     ['EXIT STATUS', exitCodes],
-    ['SEE ALSO', ['.BR rmqctl.toml (5)']],
+    [
+      'SEE ALSO',
+      [
+        '.BR rmqctl.toml (5)',
+        '.PP',
+        escapeRoff(
+          'The guides and the reference are in the directory docs of the package, beginning with README.md. The Debian package installs it as /usr/share/doc/rmqctl/docs.',
+        ),
+      ],
+    ],
   ])
   for (const {id, summary, description, usage, examples, args, flags, access, limitation, viaReason} of withAliases(
     entries,

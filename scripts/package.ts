@@ -112,7 +112,8 @@ function buildDeb(tarball: string, architecture: string, tree: string, deb: stri
   run(tree, 'ln', '-s', '../lib/rmqctl/bin/rmqctl', 'usr/bin')
   const licenses = ['LICENSE', 'dist/THIRD_PARTY_LICENSES.txt', 'LICENSE.nodejs'].map((file) => `${lib}/${file}`)
   write(join(tree, doc, 'copyright'), licenses.map((file) => fs.readFileSync(join(tree, file), 'utf8')).join('\n\n'))
-  run(tree, 'ln', '-sr', `${lib}/README.md`, `${lib}/docs`, doc)
+  const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'LICENSE', 'docs']
+  run(tree, 'ln', '-sr', ...pages.map((page) => `${lib}/${page}`), doc)
   write(join(tree, doc, 'changelog'), fs.readFileSync(inRoot('CHANGELOG.md')))
   run(tree, 'gzip', '-9n', `${doc}/changelog`)
   write(join(tree, 'DEBIAN/md5sums'), run(tree, 'find', 'usr', '-type', 'f', '-exec', 'md5sum', '{}', '+'))

@@ -176,6 +176,12 @@ describe('the Debian package', () => {
       expect(copyright).toContain(part)
   })
 
+  it('installs the guides where the manual page says, with the files that README links to', async () => {
+    expect(await debian.asUser('MANWIDTH=500 man rmqctl')).toContain('/usr/share/doc/rmqctl/docs')
+    const listTargets = String.raw`grep -oP '\]\(\K[^):#]+(?=[)#])' README.md`
+    expect(await debian.asUser(`cd /usr/share/doc/rmqctl && ls -L $(${listTargets})`)).toContain('SECURITY.md')
+  })
+
   it.each([
     [
       'bash',

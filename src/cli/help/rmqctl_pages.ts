@@ -37,7 +37,6 @@ import {
 const mainExamples = [
   'rmqctl config add prod url=https://mq:15671 username=alice --prompt password',
   'rmqctl list_queues --vhost orders name messages consumers',
-  'rmqctl diagnostics check_alarms',
 ]
 
 /** The help pages under the name `rmqctl`: short, and wrapped to the terminal. */
@@ -221,4 +220,5 @@ const nextSteps: DescriptionListItem[] = [
   ['rmqctl help <command>', 'Show help for a command, a group or a topic'],
   ['rmqctl help commands', 'List all commands'],
   ['rmqctl help options', 'List global and connection options'],
+  ['man rmqctl', 'Read the manual, which also tells where the guides are'],
 ]
