@@ -16,11 +16,13 @@ export interface CodeBlock {
   text: string
   /** The contents of a `text` block that immediately follows. */
   output?: string
+  /** False after the comment `<!-- Not tested: … -->`, because it needs something that tests cannot provide. */
+  isTested: boolean
 }
 
 export const parseCodeBlocks = (page: string): CodeBlock[] =>
-  [...page.matchAll(/^```(\w*)\n(.*?)^```$(?:\n\n```text\n(.*?)^```$)?/gms)].map(
-    ([, language = '', text = '', output]) => ({language, text, ...(output && {output})}),
+  [...page.matchAll(/^(<!-- Not tested: [^\n]* -->\n)?```(\w*)\n(.*?)^```$(?:\n\n```text\n(.*?)^```$)?/gms)].map(
+    ([, comment, language = '', text = '', output]) => ({language, text, isTested: !comment, ...(output && {output})}),
   )
 
 /** A script that a page tells the reader to run. */
@@ -30,17 +32,14 @@ export interface GuideStep {
   output?: string
   /** From a comment such as `# exits with 69`. Default: 0. */
   exitCode: number
-  /**
-   * False if the block starts with the comment `# Not tested: …`, because it needs something that tests cannot provide.
-   */
   isTested: boolean
 }
 
-const createStep = (script: string, output?: string): GuideStep => ({
+const createStep = (script: string, isTested: boolean, output?: string): GuideStep => ({
   script,
   ...(output && {output}),
   exitCode: Number(/# exits with (\d+)/.exec(script)?.[1] ?? 0),
-  isTested: !script.startsWith('# Not tested: '),
+  isTested,
 })
 
 /**
@@ -48,9 +47,9 @@ const createStep = (script: string, output?: string): GuideStep => ({
  * its output. A `console` block has commands after `$ `, each followed by its output.
  */
 export const parseSteps = (page: string): GuideStep[] =>
-  parseCodeBlocks(page).flatMap(({language, text, output}) => {
-    if (language === 'sh') return [createStep(text, output)]
+  parseCodeBlocks(page).flatMap(({language, text, isTested, output}) => {
+    if (language === 'sh') return [createStep(text, isTested, output)]
     if (language !== 'console') return []
     const commands = text.matchAll(/^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)/gm)
-    return [...commands].map(([, script = '', output]) => createStep(script, output))
+    return [...commands].map(([, script = '', output]) => createStep(script, isTested, output))
   })
