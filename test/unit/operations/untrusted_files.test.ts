@@ -262,12 +262,10 @@ describe('the output', () => {
       ]
       return run(
         'apply',
-        '-p',
-        '/',
         '--prune',
         '--formatter',
         formatter,
-        define({queues: [], global_parameters: parameters}),
+        define({rmqctl: {vhost: '/'}, queues: [], global_parameters: parameters}),
       )
     }
     const expected = await apply('s3cret')

@@ -6,6 +6,7 @@ import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js
 import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
 import {supports} from '../../../model/capabilities.js'
 import type {Context} from '../../../output/context.js'
+import {describeForeignUri} from '../../state/link_uris.js'
 import {globalParameter, kindOf, parameter, user} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
@@ -36,6 +37,8 @@ export interface LoadOptions {
   context: Pick<Context, 'io' | 'env'>
   /** The value of `--vhost`, which takes precedence over the virtual host of a file. */
   vhost?: string | undefined
+  /** The only virtual host that the objects may belong to or connect to. Default: any. `loadDesiredState` uses `vhost`. */
+  onlyVhost?: string | undefined
   /** The virtual host to use if neither the flag nor the file names one. */
   defaultVhost: string
   /** Files that override fields of the objects in the other files. Later files take precedence. */
@@ -54,7 +57,8 @@ export interface LoadOptions {
  */
 export async function loadDesiredState(paths: readonly string[], options: LoadOptions): Promise<DesiredState> {
   const access = new Access([...paths, ...(options.overrides ?? [])], options.access)
-  return buildDesiredState(await readDocuments(options.context.io, paths, access), options, access)
+  const documents = await readDocuments(options.context.io, paths, access)
+  return buildDesiredState(documents, {...options, onlyVhost: options.vhost}, access)
 }
 
 /**
@@ -277,6 +281,7 @@ class DesiredStateBuilder {
   /** Records that a file lists all objects of a category, per virtual host unless the category is cluster-wide. */
   #addScope(category: Category, vhost: string | undefined, owns: NamePredicate | undefined): void {
     const isClusterWide = clusterWideCategories.includes(category)
+    if (isClusterWide && this.#options.onlyVhost !== undefined) return
     const key = JSON.stringify([category, isClusterWide ? null : vhost, this.#settings.owns?.name ?? null])
     if (this.#scopeKeys.has(key)) return
     this.#scopeKeys.add(key)
@@ -333,7 +338,7 @@ class DesiredStateBuilder {
     const isReserved = isInternalItem(item) || (items === desired.present && kind.isLeftover?.(item))
     if (isReserved && !desiredItem.isExported)
       return addProblem(`${describeItem(desiredItem)} uses a name that is reserved for rmqctl`)
-    const vhostName = isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
+    const vhostName = vhostOf(kind, item)
     if (vhostName !== undefined) desired.vhosts.add(String(vhostName))
     // Marking an object as absent does not make the file authoritative for its category.
     if (items === desired.present) this.#addScope(category, isInVhost(kind) ? String(item.vhost) : undefined, owns)
@@ -370,9 +375,22 @@ class DesiredStateBuilder {
     if (fields.length > 0) this.#desired.overrides.push({file: desiredItem.file, target: desiredItem, fields})
   }
 
+  /** Returns how an object reaches beyond `onlyVhost`, as a clause, or else `undefined`. */
+  #describeOverreach({kind, item}: DesiredItem): string | undefined {
+    const {onlyVhost, isValidationOnly} = this.#options
+    if (onlyVhost === undefined) return undefined
+    if (vhostOf(kind, item) !== onlyVhost) return `it does not belong to vhost ${quote(onlyVhost)}`
+    const mayBeUnresolved = isValidationOnly || !this.#filter.matches(kind, item)
+    return mayBeUnresolved && toCanonicalJson(item).includes('${') ? undefined : describeForeignUri(item, onlyVhost)
+  }
+
   /** @throws ToolError (65) if any document had a problem */
   async build(): Promise<DesiredState> {
     const {absent, present} = this.#desired
+    for (const each of [...present.values(), ...absent.values()]) {
+      const reason = this.#describeOverreach(each)
+      if (reason) this.#problems.push(`${await each.where()}: --vhost does not allow ${describeItem(each)}: ${reason}.`)
+    }
     for (const [key, absentItem] of absent) {
       const presentItem = present.get(key)
       if (presentItem)
@@ -446,6 +464,10 @@ const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSett
 
 /** Only the names of queues, exchanges and bindings must match `rmqctl.owns`. */
 const isTopology = ({category}: Kind) => ['queues', 'exchanges', 'bindings'].includes(category)
+
+/** Returns `undefined` for users and global parameters. */
+const vhostOf = (kind: Kind, item: JsonObject) =>
+  isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
 
 const lacksVhost = (category: Category, items: unknown) =>
   !clusterWideCategories.includes(category) &&

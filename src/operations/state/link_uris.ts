@@ -1,0 +1,31 @@
+import {parseUri} from '../../client/api/shovels.js'
+import {isObject, type Json, type JsonObject} from '../../lib/json.js'
+
+/** Lists the URIs in the value of a runtime parameter. Each member of an upstream set may have its own. */
+function listUris(value: Json | undefined, field = ''): {field: string; uri: string}[] {
+  if (Array.isArray(value)) return value.flatMap((each) => listUris(each, field))
+  if (isObject(value)) return Object.entries(value).flatMap(([name, each]) => listUris(each, name))
+  return /^(?:src-|dest-)?uri$/.test(field) ? [{field, uri: String(value)}] : []
+}
+
+const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
+
+/**
+ * Returns how a shovel or an upstream may reach another virtual host without credentials, as a clause that does not quote
+ * the URI, or else `undefined`. The broker checks such a URI against the user who sets it at most, not against its author.
+ */
+export function describeForeignUri(parameter: JsonObject, vhost: string): string | undefined {
+  if (!isLink(parameter)) return undefined
+  const {component, value} = parameter
+  for (const {field, uri} of listUris(value)) {
+    const location = parseUri(uri)
+    if (!location) return `its ${field} is not a valid AMQP URI`
+    const protocol = (isObject(value) ? value[field.replace('uri', 'protocol')] : undefined) ?? 'amqp091'
+    // The protocol `local` stays within the cluster, whatever the host.
+    const isLocal = location.address === '' || (protocol !== 'amqp091' && protocol !== 'amqp10')
+    // Without a path, an upstream is in the virtual host of the federated object.
+    const isOwn = location.vhost === vhost || (component !== 'shovel' && /^amqps?:\/\/[^/]*$/.test(uri))
+    if (isLocal && !isOwn) return `its ${field} leads to another virtual host of this cluster`
+  }
+  return undefined
+}

@@ -1,0 +1,74 @@
+import {describe, expect, it} from 'vitest'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
+import {FakeBroker} from '../../helpers/fake_broker.js'
+import {mockNetwork} from '../../helpers/network.js'
+import {run} from '../../helpers/run.js'
+
+mockNetwork()
+
+const write = (definitions: object) => writeDefinitionsFile(JSON.stringify(definitions))
+const link = (component: string, value: unknown) => ({parameters: [{component, name: 'link', value}]})
+const shovel = (fields: object) =>
+  link('shovel', {'src-uri': 'amqp://', 'src-queue': 'a', 'dest-uri': 'amqp://', 'dest-queue': 'b', ...fields})
+const refusal = (text: string) => ({exitCode: 65, stderr: expect.stringContaining(text)})
+
+describe.each(['validate', 'diff', 'apply'])('%s --vhost', (command) => {
+  it.each([
+    {users: [{name: 'tenant', tags: ['administrator']}]},
+    {permissions: [{user: 'tenant', vhost: 'victim', configure: '', write: '', read: '.*'}]},
+    {global_parameters: [{name: 'a', value: 1}]},
+    {vhosts: [{name: 'victim'}]},
+    {rabbitmq_version: '4.2.5', queues: [{name: 'a', vhost: 'victim'}]},
+    {rmqctl: {absent: {queues: [{name: 'a', vhost: 'victim'}]}}},
+  ])('refuses %j', async (definitions) => {
+    new FakeBroker()
+    expect(await run(command, '-p', '/', write(definitions))).toMatchObject(refusal('does not belong to vhost "/"'))
+  })
+})
+
+describe.each(['validate', 'diff', 'apply', 'import_definitions'])('%s --vhost', (command) => {
+  it.each([
+    shovel({'src-uri': 'amqp:///victim'}),
+    shovel({'dest-uri': ['amqp://', 'amqp://a:s3cret@/victim']}),
+    shovel({'src-uri': 'amqp://mq/victim', 'src-protocol': 'local'}),
+    shovel({'src-uri': 'amqp://mq/victim', 'src-protocol': [...Buffer.from('local')]}),
+    shovel({'src-uri': 'amqp:///victim#/'}),
+    link('federation-upstream', {uri: 'amqp:///victim'}),
+    link('federation-upstream-set', [{upstream: 'a', uri: 'amqp:///victim'}]),
+  ])('refuses the link %j', async (definitions) => {
+    new FakeBroker()
+    expect(await run(command, '-p', '/', write(definitions))).toMatchObject(refusal('--vhost does not allow parameter'))
+  })
+})
+
+it('takes a shovel URI without a path for the default virtual host', async () => {
+  expect(await run('validate', '-p', 'mine', write(shovel({})))).toMatchObject(refusal('leads to another virtual host'))
+})
+
+it('checks a shovel after its overrides', async () => {
+  const [base, override] = [write(shovel({'src-uri': 'amqp://mq/a'})), write(link('shovel', {'src-protocol': 'local'}))]
+  expect(await run('validate', '-p', '/', base, '--override', override)).toMatchObject(refusal('its src-uri leads'))
+})
+
+it('does not take an escaped reference for an unresolved one', async () => {
+  new FakeBroker()
+  const file = write(shovel({'src-uri': 'amqp:///victim?$${'}))
+  expect(await run('apply', '-p', '/', file)).toMatchObject(refusal('its src-uri leads'))
+})
+
+it.each([
+  shovel({'src-uri': 'amqp:///mine', 'dest-uri': 'amqps://a:s3cret@mq/other'}),
+  shovel({'src-uri': 'amqp:///mine', 'dest-uri': '${env:UNSET}'}),
+  link('federation-upstream', {uri: 'amqp://'}),
+  {vhosts: [{name: 'mine'}], queues: [{name: 'a', vhost: 'mine'}]},
+])('--vhost allows %j', async (definitions) => {
+  expect(await run('validate', '-p', 'mine', write(definitions))).toMatchObject({exitCode: 0})
+})
+
+it('prunes no global parameter with --vhost', async () => {
+  const broker = new FakeBroker()
+  broker.globalParameters.set('a', 1)
+  const file = write({global_parameters: []})
+  expect(await run('diff', '--prune', '--exit-code', file)).toMatchObject({exitCode: 2})
+  expect(await run('diff', '--prune', '--exit-code', '-p', '/', file)).toMatchObject({exitCode: 0})
+})
