@@ -27,6 +27,11 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   static override limits = {idleMs: 0}
   static override effect = 'read' as const
 
+  /** rabbitmqctl accepts --vhost, but processes the whole cluster. */
+  protected override get needsApi() {
+    return super.needsApi || this.explicitVhost !== undefined
+  }
+
   protected override get avoidsVia() {
     return this.args.file_path !== '-'
   }

@@ -46,6 +46,11 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     return this.args.file_path === undefined
   }
 
+  /** rabbitmqctl accepts --vhost, but processes the whole cluster. */
+  protected override get needsApi() {
+    return super.needsApi || this.explicitVhost !== undefined
+  }
+
   protected override get avoidsVia() {
     return this.args.file_path !== undefined
   }

@@ -53,6 +53,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.statics.limits
   }
 
+  /** Whether the node's CLI tool must not get the command line, even with --via-always. */
+  protected get needsApi(): boolean {
+    return usesExtension(this.invocation)
+  }
+
   /** Whether the node's CLI tool would do something else, such as read a file on its own machine. */
   protected get avoidsVia(): boolean {
     return false
@@ -101,7 +106,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected async route(): Promise<'http' | 'via' | 'local'> {
     this.connection ??= new Connection(await this.resolveSettings())
     const {settings, isShared} = this.connection
-    if (usesExtension(this.invocation)) return 'http'
+    if (this.needsApi) return 'http'
     if (settings.isViaAlways) return 'via'
     if ((settings.hasVia || settings.kubernetes) && !isShared && !this.avoidsVia) this.via.fallbackFor = this.connection
     return 'http'
@@ -202,7 +207,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The ways to avoid a response that is too large, as imperative clauses. */
   protected get sizeAdvice(): string[] {
-    return usesExtension(this.invocation) ? [] : ["use the node's CLI tool with --via and --via-always"]
+    return this.needsApi ? [] : ["use the node's CLI tool with --via and --via-always"]
   }
 
   override async finally(): Promise<void> {

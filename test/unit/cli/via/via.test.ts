@@ -307,3 +307,14 @@ describe.skipIf(process.platform === 'win32')('--via', () => {
     expect(await once(child, 'close')).toEqual([0, null])
   })
 })
+
+describe.skipIf(process.platform === 'win32')('a --vhost that the tool would ignore', () => {
+  it.each(['export_definitions -', 'import_definitions', 'export_definitions - --via-always'])(
+    'keeps %s from running on the whole cluster',
+    async (line) => {
+      const argv = [...line.split(' '), '-p', 'mine', '--url', 'http://127.0.0.1:1', '--via', recorder]
+      const {exitCode, stdout} = await runVia(argv, {}, '{"queues":[{"name":"a"}]}')
+      expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: expect.not.stringContaining('rabbitmqctl')})
+    },
+  )
+})
