@@ -29,3 +29,14 @@ export function describeForeignUri(parameter: JsonObject, vhost: string): string
   }
   return undefined
 }
+
+/**
+ * Redaction takes everything before the last `@` for credentials, so a plan would show `amqp:///a?@host/b` as
+ * `amqp://****@host/b`. Returns why such a URI is refused, as a clause, or else `undefined`.
+ */
+export function describeMisleadingUri(parameter: JsonObject): string | undefined {
+  const misleading =
+    isLink(parameter) && listUris(parameter.value).find(({uri}) => /^[^/]*\/\/[^/?#]*[/?#].*@/s.test(uri))
+  if (!misleading) return undefined
+  return `the ${misleading.field} is ambiguous: percent-encode /, ? and # in the credentials, and @ after the host`
+}

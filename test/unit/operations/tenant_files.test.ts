@@ -72,3 +72,12 @@ it('prunes no global parameter with --vhost', async () => {
   expect(await run('diff', '--prune', '--exit-code', file)).toMatchObject({exitCode: 2})
   expect(await run('diff', '--prune', '--exit-code', '-p', '/', file)).toMatchObject({exitCode: 0})
 })
+
+it.each(['amqp:///victim?@mq/mine', 'amqp:///victim#@mq/mine', 'amqp://a:s3cret@other/?@mq/mine'])(
+  'does not apply %s, whose host a plan would redact',
+  async (uri) => {
+    new FakeBroker()
+    const {exitCode, stdout} = await run('apply', write(shovel({'src-uri': uri})))
+    expect({exitCode, stdout}).toEqual({exitCode: 2, stdout: expect.stringContaining('the src-uri is ambiguous')})
+  },
+)

@@ -72,7 +72,7 @@ export interface Kind {
   /** Whether `--prune` keeps the object even though no file lists it. */
   isExemptFromPrune?: (item: JsonObject) => boolean
   /**
-   * Returns the reason why the broker would reject an item, as a clause, or `undefined`. Called before the first
+   * Returns the reason why the broker or rmqctl rejects an item, as a clause, or `undefined`. Called before the first
    * change.
    *
    * @param live the existing object, if any

@@ -6,6 +6,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {mapValues} from '../../../lib/collections.js'
 import {ignoreError, TooLarge} from '../../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {describeMisleadingUri} from '../../state/link_uris.js'
 import {itemSchema, type Kind} from './kind.js'
 
 const valueSchemaForComponent = (component: string, value: JsonObject) => ({
@@ -54,6 +55,7 @@ export const parameter: Kind = {
   },
   isBuiltIn: ({component, value}) =>
     component === deletionMarks.component || (component === 'shovel' && isSelfDeletingShovel(value)),
+  findBlocker: describeMisleadingUri,
   isImportable: true,
   create: set,
   update: set,
