@@ -15,7 +15,7 @@ import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
 import type {JsonObject} from '../lib/json.js'
 import {pluralize} from '../lib/text.js'
-import {describeForeignUri} from '../operations/state/link_uris.js'
+import {assertNoForeignUri} from '../operations/state/link_uris.js'
 
 export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {
   static override summary = 'Import definitions from a file'
@@ -96,14 +96,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     const {explicitVhost: name} = this
     if (name === undefined) return all
     const inVhost = definitions.selectVhost(all, name)
-    for (const parameter of inVhost.parameters ?? []) {
-      const reason = describeForeignUri(parameter, name)
-      if (reason)
-        throw new ToolError(
-          `--vhost does not allow parameter ${JSON.stringify(parameter.name)}: ${reason}.`,
-          'dataError',
-        )
-    }
+    assertNoForeignUri(inVhost.parameters ?? [], name)
     if (Object.values(inVhost).some((items) => items.length > 0)) return inVhost
     throw new ToolError(`The file has no definitions for virtual host '${name}'.`, 'dataError')
   }

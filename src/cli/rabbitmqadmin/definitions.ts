@@ -3,6 +3,7 @@ import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import {path} from '../../client/http/path.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {withoutUndefinedDefaultType} from '../../model/undefined_queue_type.js'
+import {assertNoForeignUri} from '../../operations/state/link_uris.js'
 import {replaceFile} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
 import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
@@ -31,6 +32,7 @@ export async function importDefinitions(session: AdminSession, args: readonly st
   const {vhost} = session.settings
   const exchanges = isObject(definitions) ? getItems(definitions, 'exchanges') : []
   await session.send(apiPath, async (client) => {
+    if (isObject(definitions) && vhost) assertNoForeignUri(getItems(definitions, 'parameters'), vhost)
     if (isObject(definitions)) await assertImportable(client, definitions)
     await deletionMarks.clearBeforeImport(
       client,

@@ -1,4 +1,5 @@
 import {parseUri} from '../../client/api/shovels.js'
+import {ToolError} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 
 /** Lists the URIs in the value of a runtime parameter. Each member of an upstream set may have its own. */
@@ -28,6 +29,15 @@ export function describeForeignUri(parameter: JsonObject, vhost: string): string
     if (isLocal && !isOwn) return `its ${field} leads to another virtual host of this cluster`
   }
   return undefined
+}
+
+/** Checks the parameters of an import into one virtual host. @throws ToolError (65) */
+export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: string): void {
+  for (const parameter of parameters) {
+    const reason = describeForeignUri(parameter, vhost)
+    if (reason)
+      throw new ToolError(`--vhost does not allow parameter ${JSON.stringify(parameter.name)}: ${reason}.`, 'dataError')
+  }
 }
 
 /**

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {FakeBroker} from '../../helpers/fake_broker.js'
 import {mockNetwork} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {run, runAs} from '../../helpers/run.js'
 
 mockNetwork()
 
@@ -43,6 +43,13 @@ describe.each(['validate', 'diff', 'apply', 'import_definitions'])('%s --vhost',
 
 it('takes a shovel URI without a path for the default virtual host', async () => {
   expect(await run('validate', '-p', 'mine', write(shovel({})))).toMatchObject(refusal('leads to another virtual host'))
+})
+
+it('rabbitmqadmin imports no shovel from another virtual host into that of --vhost', async () => {
+  const broker = new FakeBroker()
+  const outcome = await runAs('rabbitmqadmin', {}, '-V', '/', 'import', write(shovel({'src-uri': 'amqp:///victim'})))
+  expect(outcome).toMatchObject({exitCode: 1, stderr: expect.stringContaining('leads to another virtual host')})
+  expect(broker.writes).toEqual([])
 })
 
 it('checks a shovel after its overrides', async () => {
