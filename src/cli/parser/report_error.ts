@@ -2,12 +2,10 @@ import {AlreadyReported, exitCodes, ProblemList, ToolError, UnexpectedResponse, 
 import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {bold, type Io} from '../../output/io.js'
-import {printPluginResult} from '../../output/nagios.js'
 import type {Invocation} from './invocation.js'
 import {isNagiosMode} from './nagios_mode.js'
 import {fromOclifError} from './oclif_errors.js'
 import {redactCommandLine} from './redact_argv.js'
-import {formatUsage} from './usage.js'
 
 /**
  * Prints an error that ended a command.
@@ -26,6 +24,7 @@ export async function reportError(
   const {tool, rawArgv} = invocation
   const error = fromOclifError(thrown)
   if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
+    const {printPluginResult} = await import('../../output/nagios.js')
     return printPluginResult(io, {status: 'UNKNOWN', summary: error instanceof Error ? error.message : `${error}`})
   }
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
@@ -34,6 +33,7 @@ export async function reportError(
       return error.exitCode
     }
     const redactedArgs = redactCommandLine(invocation, 'rawArgv').join(' ')
+    const {formatUsage} = await import('./usage.js')
     const usage = formatUsage(tool, invocation.command, bold(io.stderr))
     io.error(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
     return error.exitCode
