@@ -30,7 +30,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override access = 'the policymaker tag and permissions in both virtual hosts, or the administrator tag'
   static override exits = {
     differs: 'Nothing was moved, because the source or the destination may drop messages',
-    partial: 'Some messages were not moved, or the broker was unavailable during the move',
+    partial: 'Some messages were not moved, or the broker or its shovel failed during the move',
   }
   static override verifyWith = 'list_queues'
   static override args = {

@@ -21,7 +21,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   static override access = 'the policymaker tag, and permissions for all queues in the virtual host'
   static override exits = {
     differs: 'Nothing was moved, because the dead-letter queue or a queue of origin may drop messages',
-    partial: 'Some messages were not moved, or the broker was unavailable during the move',
+    partial: 'Some messages were not moved, or the broker or its shovel failed during the move',
   }
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Dead-letter queue'})}

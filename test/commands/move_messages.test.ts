@@ -109,6 +109,22 @@ describe('move_messages', () => {
     expect(broker.startedShovels).toMatchObject([{'reconnect-delay': delay}])
   })
 
+  it.each([
+    ['is idle and has no status', [200, []]],
+    ['is idle and has no readable status', [500]],
+  ] as [string, [number, object?]][])('reports possible duplicates if its first shovel %s', async (_, statuses) => {
+    broker.on(/^PUT \/parameters\/shovel/, (_, [, name = '']) => {
+      broker.shovels.set(name, {})
+      return [204]
+    })
+    broker.on(/^GET \/shovels/, () => statuses)
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('some messages may have been moved or duplicated'),
+    })
+    expect(broker.leftovers).toEqual([])
+  })
+
   describe('after its first shovel', () => {
     const expectPartialMove = async (reason: string) => {
       expect(await run('move_messages', 'a', 'b')).toMatchObject({

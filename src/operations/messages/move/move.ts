@@ -12,7 +12,7 @@ import {fetchDepth, fetchRejectedCount} from '../../state/counts.js'
 import {generateMoveName} from '../../temporary.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
 import {withRouteCleanup} from './route.js'
-import {moveChunk, type ShovelOutcome} from './shovel.js'
+import {IdleShovelError, moveChunk, type ShovelOutcome} from './shovel.js'
 import {dataLossError, type MoveDestination, type MoveSource} from './source_destination.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
@@ -61,8 +61,8 @@ class CapacityShrank extends Error {}
 /**
  * Moves messages in chunks, with one shovel per chunk, so that the move can be cancelled between chunks.
  *
- * @throws ToolError (65) if the source or the destination queue is deleted; (3) if a receiver becomes unavailable, and
- *   for other failures after the first chunk; see also `moveChunk`.
+ * @throws ToolError (65) if the source or the destination queue is deleted; (3) if a receiver becomes unavailable or a
+ *   shovel is idle, and for other failures after the first chunk; see also `moveChunk`.
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
   const {source, queue, route, total, signal} = options
@@ -136,6 +136,8 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   const raisedLimit = {close: () => restoreDeliveryLimit(client, source, shovelName)}
   const move = () => withRouteCleanup(raisedLimit, moveChunks)
   await io.withProgress({kind: 'work', describe: describeProgress}, move).catch((error) => {
+    if (result.moved === 0 && error instanceof IdleShovelError)
+      throw new ToolError(error.message, 'partial', {cause: error})
     if (result.moved === 0 || !(error instanceof ToolError) || ['partial', 'dataError'].includes(error.exit))
       throw error
     const message = `the move stopped after about ${result.moved} of ${pluralize(total, 'message')}: ${error.message}`

@@ -21,7 +21,7 @@ export interface ShovelOutcome {
   wasCancelled?: boolean
 }
 
-/** A shovel took none of the source's ready messages, and has been deleted. */
+/** A shovel acknowledged none of the source's ready messages, and has been deleted. It may have published some. */
 export class IdleShovelError extends ToolError {}
 
 export interface ChunkOptions {
@@ -222,8 +222,9 @@ async function removeIdleShovel(
   if (depth.messages_ready === 0) return {isStarved: true}
   // A rare crash of the shovel's connection (seen on 3.10.8). It may have published messages without acknowledging them.
   if (shovels.parseTermination(reason).cause === 'connectionCrashed') return {wasDisrupted: true}
+  // No status proves that it never ran: it shows only the last attempt, and the user may not see it.
   throw new IdleShovelError(
-    `the shovel is not moving messages out of '${source.name}'${reason && `: ${reason}`}.`,
+    `the shovel is not moving messages out of '${source.name}'${reason && `: ${reason}`}. If it failed after it had started, some messages may have been moved or duplicated.`,
     'unavailable',
   )
 }

@@ -23,7 +23,10 @@ export async function moveMessages(
   return withRouteCleanup(route, async () => {
     const initialDepth = await fetchDepth(client, source)
     const chunk = {source, route, size: 'queue-length', initialDepth, signal} as const
-    return (await shovels.move(client.withGuard(untilWritten(guard)), chunk)).wasDisrupted
+    const {wasDisrupted} = await shovels.move(client.withGuard(untilWritten(guard)), chunk)
+    if (wasDisrupted)
+      client.warn(`the broker or a shovel failed, so '${item.name}' in vhost '${item.vhost}' may have duplicates.`)
+    return wasDisrupted
   })
 }
 
