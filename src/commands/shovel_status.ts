@@ -26,7 +26,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
 
   protected override async work() {
     const {explicitVhost} = this
-    const all = await listInVhostOrAll(explicitVhost, (name) => shovels.list(this.client, name))
+    const all = await listInVhostOrAll(explicitVhost, (name) => shovels.listVerbatim(this.client, name))
     // Before 3.13.2 rabbitmqctl lists only the shovels of the node itself.
     const isNodeLocal = all.length > 0 && !(await nodeSupports(this.client, 'cliClusterWideShovels'))
     const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all

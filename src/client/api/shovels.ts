@@ -1,4 +1,5 @@
 import {unescape as percentDecode} from 'node:querystring'
+import {withoutValues} from '../../lib/erlang/exit_reason.js'
 import {HttpError, ignoreError, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from '../broker_errors.js'
@@ -55,15 +56,21 @@ export function parseTermination(reason: string): Termination {
 }
 
 /**
- * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`.
+ * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. A `reason` can quote a message.
  *
  * @param vhost must exist and be accessible; by default, those of all virtual hosts and the static ones are listed
  * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
  */
-export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]> {
+export async function listVerbatim(client: HttpClient, vhost?: string): Promise<Shovel[]> {
   return client
     .list<Shovel>(vhosts.toListPath('shovels', vhost), {}, {name: 'string', vhost: 'string?', node: 'string'})
     .catch(translateStatus({404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management')}))
+}
+
+/** Like `listVerbatim`, with reasons that are safe to print: `GET /api/shovels[/{vhost}]`. */
+export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]> {
+  const statuses = await listVerbatim(client, vhost)
+  return statuses.map((status) => (status.reason ? {...status, reason: withoutValues(String(status.reason))} : status))
 }
 
 /**

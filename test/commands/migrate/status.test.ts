@@ -35,10 +35,11 @@ describe('migrate status', () => {
 
   it.each([
     [
-      '<<"PRECONDITION_FAILED - message size 17825792 is larger than configured max size 16777216">>',
+      '{shutdown,{server_initiated_close,406,\n  <<"PRECONDITION_FAILED - message size 17825792 is larger than configured max size 16777216">>}}',
       'a message of 17825792 bytes exceeds the max_message_size of 16 MiB',
     ],
     ['{noproc,{gen_server,call,[<0.2407.0>,next_publish_seqno,130000]}}', 'exceeds its max_message_size of 16 MiB'],
+    ['{{badmatch,<<"hunter2">>},[]}', 'are not being forwarded: {{badmatch,….'],
     ['failed to connect to source', 'are not being forwarded: failed to connect to source.'],
   ])('explains a shovel that has terminated with %s', async (reason, explanation) => {
     mockClusters({

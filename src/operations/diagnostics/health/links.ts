@@ -1,3 +1,4 @@
+import {withoutValues} from '../../../lib/erlang/exit_reason.js'
 import {healthRule} from '../cluster_view.js'
 
 /** A shovel or link that is still `starting` after several seconds cannot connect. */
@@ -25,7 +26,7 @@ export const federationLinkDownRule = healthRule('federation-link-down', 'down',
     .filter(({status}) => failedStates.has(status))
     .map(({vhost, upstream, exchange, queue, error, status}) => ({
       objects: [{kind: 'federation link', vhost, name: String(exchange ?? queue ?? upstream)}],
-      message: `from upstream ${JSON.stringify(upstream)} ${describeState(status, error)}`,
+      message: `from upstream ${JSON.stringify(upstream)} ${describeState(status, error && withoutValues(String(error)))}`,
       command: ['federation_status', '--only-down'],
     })),
 )
