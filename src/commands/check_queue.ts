@@ -7,7 +7,14 @@ import type {Queue} from '../client/api/queues/index.js'
 import * as queues from '../client/api/queues/index.js'
 import {listUnavailable} from '../client/api/queues/unavailable.js'
 import {isNumber} from '../lib/erlang/term.js'
-import {countOf, describeOutage, totalFields, withOutageState} from '../model/queue_counts.js'
+import {
+  countOf,
+  describeOutage,
+  isAvailable,
+  mayBeUnresponsive,
+  totalFields,
+  withOutageState,
+} from '../model/queue_counts.js'
 import {formatCell} from '../output/cell.js'
 import type {CheckResult} from '../output/check_result.js'
 import type {Columns} from '../output/columns.js'
@@ -26,7 +33,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override isExtension = true
   static override summary = 'Fail unless a queue is running and meets the given conditions'
   static override description =
-    'Fail unless a queue is running and meets the given conditions on list_queues columns. Combine it with await to wait until it passes'
+    'Fail unless a queue is running and meets the given conditions on list_queues columns. Combine it with await to wait until it passes. Before RabbitMQ 3.13.1, one unresponsive queue makes it fail for all classic queues of the virtual host'
   static override usage =
     'check_queue <queue> [<condition> ...] [--min <column>=<number>] [--max <column>=<number>] [--vhost <vhost>]'
   static override examples = [
@@ -78,9 +85,11 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const fields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
     const [[found], [outage]] = await Promise.all([
       queues.list(client, vhost, fields, {name}),
-      listUnavailable(client, vhost, [name]),
+      listUnavailable(client, vhost, [name], mayBeUnresponsive),
     ])
     if (!found) return fail(`there is no queue ${subject}.`)
+    if (outage && isAvailable(outage))
+      return {...fail(`queue ${subject} may be the one that is unresponsive.`), status: 'UNKNOWN'}
     const queue = outage ? withOutageState(outage) : found
     const metrics = async () => {
       const totals = outage ? undefined : await queues.find(client, vhost, name, totalFields)

@@ -36,17 +36,27 @@ const run = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
 const runInShop = (...args: string[]) => run('-p', 'shop', ...args)
 
 describe.concurrent('while one queue is unresponsive', () => {
-  it.each(['orders', 'replicated'])('check_queue counts the messages of %s', async (name) => {
-    expect(await runInShop('check_queue', name, 'messages=3', 'state=running')).toMatchObject({exitCode: 0})
+  it.each(['replicated', ...(canQueryOneQueue ? ['orders'] : [])])(
+    'check_queue counts the messages of %s',
+    async (name) => {
+      expect(await runInShop('check_queue', name, 'messages=3', 'state=running')).toMatchObject({exitCode: 0})
+    },
+  )
+
+  it('check_queue passes in another virtual host', async () => {
+    expect(await run('check_queue', '-p', 'web', 'visits', 'messages=3')).toMatchObject({exitCode: 0})
   })
 
-  it('check_queue fails for that queue, or else warns that it may be the one', async () => {
-    const {exitCode, stderr} = await runInShop('check_queue', 'stuck')
-    expect(exitCode).toBe(canQueryOneQueue ? 69 : 0)
-    expect(stderr).toMatch(
-      canQueryOneQueue ? /'stuck' .* is unresponsive on node/ : /a queue in vhost 'shop' is unresp/,
-    )
-  })
+  it.each([[], ['state=running']])(
+    'check_queue fails for that queue, with and without a condition (%#)',
+    async (...conditions) => {
+      const {exitCode, stderr} = await runInShop('check_queue', 'stuck', ...conditions)
+      expect(exitCode).toBe(69)
+      expect(stderr).toMatch(
+        canQueryOneQueue ? /'stuck' .*unresponsive/ : /'stuck' .* may be the one that is unresponsive/,
+      )
+    },
+  )
 
   it('declare_queue and delete_queue work', async () => {
     expect(await runInShop('declare_queue', 'new')).toMatchObject({exitCode: 0})

@@ -14,7 +14,7 @@ it.each([
   ['{badarg,[{server_initiated_close,404,<<"NOT_FOUND - hunter2">>}]}', '{badarg,…'],
   [
     '{{server_initiated_close,404,\n  <<"NOT_FOUND - no queue \'a\'">>},[<<"hunter2">>]}',
-    '{{server_initiated_close,404,<<"NOT_FOUND - no queue \'a\'…',
+    "{{server_initiated_close,404,<<\"NOT_FOUND - no queue 'a'…",
   ],
   ['{auth_failure,"ACCESS_REFUSED - Login was refused"}', '{auth_failure,"ACCESS_REFUSED - Login was refused…'],
   [

@@ -21,9 +21,15 @@ const fields = ['vhost', 'name', ...availabilityFields]
  * requests `GET /api/queues/{vhost}` with and without totals, since each reports some of them as running.
  *
  * @param names defaults to all queues
+ * @param isSuspect selects further queues of a listing
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function listUnavailable(client: HttpClient, vhost: string, names?: readonly string[]): Promise<Queue[]> {
+export async function listUnavailable(
+  client: HttpClient,
+  vhost: string,
+  names?: readonly string[],
+  isSuspect?: (queue: Queue) => boolean,
+): Promise<Queue[]> {
   const isFew = names !== undefined && names.length <= maxNamedObjects
   const unresponsive = isFew && (await listUnresponsive(client, vhost, names).catch(ignoreError(InvalidName)))
   if (unresponsive) return unresponsive
@@ -39,7 +45,7 @@ export async function listUnavailable(client: HttpClient, vhost: string, names?:
     ...queue,
     ...(Array.isArray(online) && {online: online.filter((node) => !drainedNodes.includes(node))}),
   })
-  return queues.map(withoutDrained).filter((queue) => !isAvailable(queue))
+  return queues.map(withoutDrained).filter((queue) => !isAvailable(queue) || isSuspect?.(queue))
 }
 
 /** @returns `undefined` unless each of the other queues is known to be running or missing */
