@@ -54,6 +54,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/doctor': ['3.13.7'],
   'cluster/failover': ['3.10.8'],
   'cluster/fleet': ['4.3'],
+  'cluster/migrate': ['4.2.5'],
   'cluster/mirrors': ['3.10.8', '3.13.7'],
   'cluster/new_replicas': ['3.13.7', '4.2.5', '4.3'],
   'cluster/placement': ['3.13.7', '4.2.5'],
