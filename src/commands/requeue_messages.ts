@@ -13,7 +13,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   static override isExtension = true
   static override summary = 'Return dead-lettered messages to their original queues'
   static override description =
-    'Return dead-lettered messages to the queues that last dead-lettered them. A message remains in place if that queue no longer exists or no longer dead-letters. Each message keeps its dead-letter routing key; the original key is in its x-death header'
+    'Return dead-lettered messages to the queues that last dead-lettered them. A message remains in place if that queue no longer exists or no longer dead-letters. Each message keeps its dead-letter routing key; the original key is in its x-death header. An AMQP 1.0 message loses properties such as its subject'
   static override usage = 'requeue_messages <queue> [--count <count>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders failed']
   static override section = 'Messages'

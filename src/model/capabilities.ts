@@ -271,6 +271,8 @@ const capabilities = {
   latin1CloseReason: {since: '3.12', source: 'seen on 3.10.8 and 4.0.5'},
   /** MQTT and stream clients count as connections, and MQTT queues are durable or exclusive. */
   nativeMqtt: {since: '3.12', source: 'release notes of 3.12.0'},
+  /** Queues store AMQP 1.0 messages as such, and convert them for an AMQP 0-9-1 consumer. */
+  nativeAmqp10: {since: '4.0', source: 'release notes of 4.0.1'},
   /** The leaders of a super stream are balanced by default. */
   balancedStreamLeaders: {since: '3.12', source: 'rabbit_stream_manager.erl'},
   /** A policy with a key of quorum queues, such as `target-group-size`, does not apply to other types. */

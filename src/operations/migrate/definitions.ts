@@ -20,6 +20,7 @@ import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
 import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
+import {listAmqp10Notes} from '../state/amqp10.js'
 import {type PreservedBehaviour, preserveBehaviour, type TranslatedVhost} from './behaviour.js'
 import {listLimitations} from './limitations.js'
 import type {ClusterClients} from './sides.js'
@@ -125,6 +126,7 @@ export async function translateDefinitions(
       ...describePreservingPolicies(policies),
       ...listShovelNotes(translatedVhosts, target.version),
       ...(await listLimitations(clusters, allItems)),
+      ...(await listAmqp10Notes(clusters.old, selectedVhost, clusters.new)),
     ],
     queues: new Map(preserved.flatMap(({queues}) => [...queues])),
   }

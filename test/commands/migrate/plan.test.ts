@@ -80,6 +80,16 @@ describe('migrate plan', () => {
     expect(stderr).toMatch(/rejects messages above 1000 bytes, .* raise max_message_size to the 128 MiB/)
   })
 
+  it('names the virtual hosts that have AMQP 1.0 clients', async () => {
+    const connections = [
+      {vhost: '/', protocol: 'AMQP 1-0'},
+      {vhost: 'other', protocol: 'AMQP 0-9-1'},
+    ]
+    mockClusters({blue: {'/api/vhosts': [{name: '/'}], '/api/connections': connections}, green: {}})
+    const {stderr} = await runMigrate('plan')
+    expect(stderr.match(/vhost \S+ has AMQP 1.0 clients/g)).toEqual(["vhost '/' has AMQP 1.0 clients"])
+  })
+
   it('needs --ignore-clients to drop an argument of a queue that has consumers', async () => {
     const queue = {vhost: '/', name: 'jobs', type: 'classic', durable: true, auto_delete: false, messages: 0}
     mockClusters({

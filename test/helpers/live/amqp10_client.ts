@@ -3,12 +3,12 @@ import {connect as connectTcp, type Socket} from 'node:net'
 
 const encodeVariable8 = (code: number, content: string) =>
   Buffer.concat([Buffer.from([code, Buffer.byteLength(content)]), Buffer.from(content)])
-const encodeSymbol = (content: string) => encodeVariable8(0xa3, content)
-const encodeBinary = (content: string) => encodeVariable8(0xa0, content)
-const encodeString = (content: string) => encodeVariable8(0xa1, content)
-const encodedNull = Buffer.from([0x40])
+export const encodeSymbol = (content: string) => encodeVariable8(0xa3, content)
+export const encodeBinary = (content: string) => encodeVariable8(0xa0, content)
+export const encodeString = (content: string) => encodeVariable8(0xa1, content)
+export const encodedNull = Buffer.from([0x40])
 const encodeSmallUint = (value: number) => Buffer.from([0x52, value])
-const encodeSmallUlong = (value: number) => Buffer.from([0x53, value])
+export const encodeSmallUlong = (value: number) => Buffer.from([0x53, value])
 
 /** Encodes a frame that contains one list of fields. */
 function encodeFrame(type: number, descriptor: number, ...fields: Buffer[]) {
@@ -46,24 +46,20 @@ export async function openAmqp10(port: number, containerId: string, vhost?: stri
 const [attachDescriptor, flowDescriptor, transferDescriptor, detachDescriptor, endDescriptor] = [
   0x12, 0x13, 0x14, 0x16, 0x17,
 ]
-const [sourceDescriptor, targetDescriptor, propertiesDescriptor, dataDescriptor] = [0x28, 0x29, 0x73, 0x75]
+const [sourceDescriptor, targetDescriptor, dataDescriptor] = [0x28, 0x29, 0x75]
 const [encodedTrue, encodedFalse] = [Buffer.from([0x41]), Buffer.from([0x42])]
-const encodeDescriptor = (descriptor: number) => Buffer.from([0, 0x53, descriptor])
+export const encodeDescriptor = (descriptor: number) => Buffer.from([0, 0x53, descriptor])
 const frameHeaderBytes = 8
-const encodeList = (descriptor: number, ...fields: Buffer[]) =>
+export const encodeList = (descriptor: number, ...fields: Buffer[]) =>
   encodeFrame(0, descriptor, ...fields).subarray(frameHeaderBytes)
 
 /**
  * Attaches the first link of a connection from `openAmqp10`, and sends a settled message that has no header section.
  *
+ * @param message the text of a data section, or encoded sections
  * @throws Error with the broker's response if it refuses the address
  */
-export async function sendAmqp10(
-  socket: Socket,
-  address: string,
-  payload: string,
-  properties?: {messageId: number; subject: string},
-): Promise<void> {
+export async function sendAmqp10(socket: Socket, address: string, message: string | Buffer[]): Promise<void> {
   const [handle, isReceiver, settledMode] = [encodeSmallUint(0), encodedFalse, Buffer.from([0x50, 1])]
   const terminuses = [encodeList(sourceDescriptor), encodeList(targetDescriptor, encodeString(address))]
   const link = [encodeString('link'), handle, isReceiver, settledMode, encodedNull, ...terminuses]
@@ -76,20 +72,8 @@ export async function sendAmqp10(
     if (hasFrame(flowDescriptor)) break
   }
   const delivery = [handle, encodeSmallUint(1), encodeBinary('tag'), encodeSmallUint(0), encodedTrue]
-  const frame = Buffer.concat([
-    encodeFrame(0, transferDescriptor, ...delivery),
-    properties
-      ? encodeList(
-          propertiesDescriptor,
-          encodeSmallUlong(properties.messageId),
-          encodedNull,
-          encodedNull,
-          encodeString(properties.subject),
-        )
-      : Buffer.alloc(0),
-    encodeDescriptor(dataDescriptor),
-    encodeBinary(payload),
-  ])
+  const sections = typeof message === 'string' ? [encodeDescriptor(dataDescriptor), encodeBinary(message)] : message
+  const frame = Buffer.concat([encodeFrame(0, transferDescriptor, ...delivery), ...sections])
   frame.writeUInt32BE(frame.length)
   socket.write(frame)
 }
@@ -104,7 +88,8 @@ export async function receiveAmqp10(socket: Socket, address: string): Promise<Bu
   let response = Buffer.alloc(0)
   for await (const [chunk] of on(socket, 'data')) {
     response = Buffer.concat([response, chunk])
-    if (response.includes(encodeDescriptor(dataDescriptor))) break
+    const start = response.indexOf(encodeDescriptor(transferDescriptor)) - frameHeaderBytes
+    if (start >= 0 && response.length >= start + response.readUInt32BE(start)) break
   }
   return response.subarray(response.indexOf(encodeDescriptor(transferDescriptor)))
 }

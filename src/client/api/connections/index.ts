@@ -326,12 +326,17 @@ export async function countOnNode(client: HttpClient, node: string, version: str
   return connections.filter((connection) => connection.node === node && isCounted(connection)).length
 }
 
+const amqp10Pattern = /^AMQP 1[.-]0$/
+
+/** Whether an item of `GET /api/connections` uses AMQP 1.0. */
+export const isAmqp10Client = ({protocol}: Connection): boolean => amqp10Pattern.test(protocol ?? '')
+
 /**
  * Lists AMQP 1.0 connections: `GET /api/connections`. Before 4.0 the API returns one item per session, each with the
  * name of the connection, so the items are deduplicated.
  */
 export async function listAmqp10(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
-  return deduplicate(await listByProtocol(client, /^AMQP 1[.-]0$/, fields, vhost))
+  return deduplicate(await listByProtocol(client, amqp10Pattern, fields, vhost))
 }
 
 export interface MonitoredConnection extends Partial<Connection> {

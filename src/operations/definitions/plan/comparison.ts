@@ -7,6 +7,7 @@ import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
 import {countBy} from '../../../lib/collections.js'
 import {ConfigError, ignoreStatus} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
 import type {Risk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -14,6 +15,7 @@ import {listEncodings} from '../../../output/redactor.js'
 import {quoteName} from '../../recreate/journal.js'
 import type {Selection} from '../../recreate/recovery.js'
 import {describeUnmanagedShovel, listShovels, mustStop, type Shovel, usesItem} from '../../recreate/shovels.js'
+import {listAmqp10Notes} from '../../state/amqp10.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
 import {exchange, kinds, parameter, queue} from '../kinds/index.js'
@@ -195,7 +197,8 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
  * restore one, so any other shovel is a blocker.
  *
  * @param listedItems the objects that the files list, even if they need no change
- * @returns also notes about shovels that may reach such a queue over the network; they are left alone
+ * @returns also notes about AMQP 1.0 clients, and about shovels that may reach such a queue over the network; they are
+ *   left alone
  */
 async function analyseShovels(
   client: HttpClient,
@@ -208,7 +211,8 @@ async function analyseShovels(
   // The preflight check refuses a user who may not list shovels.
   const shovels = (await listShovels(client, queues).catch(ignoreStatus(401, 403))) ?? []
   const managedKeys = new Set([...listedItems, ...changes].map(({kind, item}) => keyOf(kind, item)))
-  const notes: string[] = []
+  const vhosts = new Set(queues.map(({vhost}) => vhost))
+  const notes = (await mapConcurrently(vhosts, (vhost) => listAmqp10Notes(client, vhost))).flat()
   const isManaged = ({vhost, component, name}: Shovel) => managedKeys.has(keyOf(parameter, {vhost, component, name}))
   const withShovels = (change: Change): Change => {
     const item = {kind: 'queue', ...toResourceRef(change.item)} as const

@@ -1,4 +1,4 @@
-import type {Connection} from '../../../client/api/connections/index.js'
+import {type Connection, isAmqp10Client} from '../../../client/api/connections/index.js'
 import {groupBy} from '../../../lib/collections.js'
 import {selectPlural} from '../../../lib/text.js'
 import {isAtLeast} from '../../../model/capabilities.js'
@@ -13,8 +13,6 @@ const connectionNames = (connections: readonly Connection[]) => connections.map(
 /** Whether a connection uses AMQP 0-9-1 or 0-8 over the network, unlike the broker's own shovels and federation links. */
 export const isAmqp091Client = ({type, protocol}: Connection): boolean =>
   type === 'network' && protocol?.startsWith('AMQP 0') === true
-
-const isAmqp10Client = ({protocol}: Connection) => /^AMQP 1[.-]0$/.test(protocol ?? '')
 
 const minFrameMaxBytes = 8192
 

@@ -1,4 +1,4 @@
-import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import type {ToolError} from '../../../../src/lib/errors.js'
 import {type ReplaceOptions, replaceAll} from '../../../../src/operations/recreate/index.js'
@@ -77,6 +77,19 @@ function publishLate(queue: string): void {
 describe('replacing a queue', () => {
   it('keeps its messages in order, and its bindings', async () => {
     expect(await replace(queueItem(classic, quorum))).toBeUndefined()
+    expectQueue(quorum)
+  })
+
+  it.each([0, 2])('warns of duplicates only if the broker fails during a move: %i failed requests', async (count) => {
+    const warn = vi.spyOn(HttpClient.prototype, 'warn')
+    onTestFinished(() => warn.mockRestore())
+    let requestCount = 0
+    broker.on(/^GET \/parameters\/shovel\/./, () =>
+      broker.startedShovels.length > 0 && requestCount++ < count ? [500] : undefined,
+    )
+    expect(await replace(queueItem(classic, quorum))).toBeUndefined()
+    const warning = "the broker or a shovel failed, so 'orders' in vhost '/' may have duplicates."
+    expect(warn.mock.calls).toEqual(count > 0 ? [[warning]] : [])
     expectQueue(quorum)
   })
 
