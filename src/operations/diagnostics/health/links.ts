@@ -1,4 +1,4 @@
-import {withoutValues} from '../../../lib/erlang/exit_reason.js'
+import {withoutValues} from '../../../client/exit_reason.js'
 import {healthRule} from '../cluster_view.js'
 
 /** A shovel or link that is still `starting` after several seconds cannot connect. */
