@@ -7,14 +7,8 @@ import type {Queue} from '../client/api/queues/index.js'
 import * as queues from '../client/api/queues/index.js'
 import {listUnavailable} from '../client/api/queues/unavailable.js'
 import {isNumber} from '../lib/erlang/term.js'
-import {
-  countOf,
-  describeOutage,
-  isAvailable,
-  mayBeUnresponsive,
-  totalFields,
-  withOutageState,
-} from '../model/queue_counts.js'
+import {countsFromStatistics} from '../model/queue.js'
+import {countOf, describeOutage, isAvailable, totalFields, withOutageState} from '../model/queue_counts.js'
 import {formatCell} from '../output/cell.js'
 import type {CheckResult} from '../output/check_result.js'
 import type {Columns} from '../output/columns.js'
@@ -28,6 +22,9 @@ const fail = (summary: string): CheckResult => ({
   layout: 'inline',
   object: {result: 'error', message: summary},
 })
+
+/** Before 3.13.1, no read reaches a single classic queue, so any of them may be the one that blocks the listing. */
+const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
 
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override isExtension = true

@@ -23,13 +23,6 @@ const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority
 export const isAvailable = (queue: Availability): boolean =>
   !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)
 
-/**
- * Whether a queue may be the one that blocks the listing of its virtual host. Before 3.13.1, no request that only reads
- * reaches a single classic queue.
- */
-export const mayBeUnresponsive = (queue: Availability): boolean =>
-  queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
-
 /** Returns how many more members of a quorum queue or stream may stop. It is negative if the majority is lost. */
 export const countSpareMembers = (members: readonly string[], online: readonly string[]): number =>
   online.length - Math.floor(members.length / 2) - 1
