@@ -330,7 +330,10 @@ describe('move_messages', () => {
 
     it('deletes its shovel if that never started, and moves the messages', async () => {
       broker.shovels.set(earlierName('a'), {'src-queue': 'a'})
-      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({
+        exitCode: 0,
+        stderr: expect.stringContaining("an earlier move out of 'a' did not finish, and may have duplicated messages"),
+      })
       expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
       expect(broker.leftovers).toEqual([])
     })

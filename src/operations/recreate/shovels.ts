@@ -2,13 +2,13 @@ import * as bulk from '../../client/api/definitions/bulk.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {ignoreError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {removeShovel, waitForShovel} from '../messages/move/shovel.js'
-import {fetchDepth, type ResourceRef} from '../state/counts.js'
+import {removeShovel, waitForEarlierShovel} from '../messages/move/shovel.js'
+import type {ResourceRef} from '../state/counts.js'
 import {toEnd} from '../state/shovels.js'
 import {generateMoveName, isTemporary, toMoveNamePattern} from '../temporary.js'
 import {type ItemRef, temporaryObjectName} from './item.js'
@@ -133,7 +133,6 @@ export async function finishPendingMoves(client: HttpClient, items: readonly Ite
 
 async function finishMove(client: HttpClient, {vhost, name, value}: Shovel): Promise<void> {
   const source = {vhost, name: String((value as JsonObject)['src-queue'])}
-  const initialDepth = await fetchDepth(client, source).catch(() => undefined)
-  if (initialDepth) await waitForShovel(client, {vhost, name}, {source, initialDepth}).catch(() => {})
+  await waitForEarlierShovel(client, name, source).catch(ignoreError(ToolError))
   await removeShovel(client, {vhost, name})
 }

@@ -4,11 +4,10 @@ import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ignoreError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
-import {fetchDepth, type ResourceRef} from '../../state/counts.js'
+import type {ResourceRef} from '../../state/counts.js'
 import {movePrefix, toMoveNamePattern} from '../../temporary.js'
-import {IdleShovelError, waitForShovel} from './shovel.js'
+import {waitForEarlierShovel} from './shovel.js'
 
 /** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
 const quietPeriodMs = 6000
@@ -19,7 +18,7 @@ const quietPeriodMs = 6000
  * paused stops before its next shovel; see `TemporaryRoute.assertOpen`.
  *
  * @param vhost of the destination, which has the temporary exchanges
- * @throws ToolError as `waitForShovel` does, except IdleShovelError
+ * @throws ToolError as `waitForEarlierShovel` does
  */
 export async function finishEarlierMoves(client: HttpClient, source: ResourceRef, vhost: string): Promise<void> {
   const pattern = toMoveNamePattern(source)
@@ -35,9 +34,7 @@ export async function finishEarlierMoves(client: HttpClient, source: ResourceRef
 
   const awaitShovels = async (resetTimeout: () => void) => {
     for (const name of await listShovels()) {
-      const chunk = {source, initialDepth: await fetchDepth(client, source)}
-      // The shovel may never have started; see `shovels.listUnstarted`.
-      await waitForShovel(client, {vhost: source.vhost, name}, chunk).catch(ignoreError(IdleShovelError))
+      await waitForEarlierShovel(client, name, source)
       resetTimeout()
     }
   }

@@ -3,7 +3,7 @@ import {clusterSupports} from '../../../client/api/versions.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
-import {HttpError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
@@ -161,6 +161,19 @@ export async function waitForShovel(
   return (await client.waitFor(describeWait, () =>
     poll(check, {until: isDefined, intervalMs: pollDelayMs}),
   )) as ShovelOutcome
+}
+
+/**
+ * Waits for a shovel of an earlier command or step, and warns if it did not end by itself. It may never have started; see
+ * `shovels.listUnstarted`.
+ *
+ * @throws ToolError as `waitForShovel` does, except IdleShovelError
+ */
+export async function waitForEarlierShovel(client: HttpClient, name: string, source: ResourceRef): Promise<void> {
+  const chunk = {source, initialDepth: await fetchDepth(client, source)}
+  const outcome = await waitForShovel(client, {vhost: source.vhost, name}, chunk).catch(ignoreError(IdleShovelError))
+  if (!outcome || outcome.wasDisrupted)
+    client.warn(`an earlier move out of '${source.name}' did not finish, and may have duplicated messages.`)
 }
 
 /** Whether the counts have changed in a way that publishers alone cannot cause. */
