@@ -16,6 +16,7 @@ import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {type DeliveryLimitPlan, requeuesAtTail} from '../operations/messages/move/delivery_limit.js'
 import {findReordering, type Peek, planPeek, withPeeks} from '../operations/messages/peek.js'
+import {listAmqp10Notes} from '../operations/state/amqp10.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
@@ -177,13 +178,15 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   async #drain(client: HttpClient, queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.printer.formatterName
+    const isBackup = ackMode === 'remove' && format.startsWith('json') && !isLossy
+    if (isBackup) for (const note of await listAmqp10Notes(this.client, vhost)) this.warn(`${note}.`)
     const remainingCount = await backUpMessages(client, this.context, {
       vhost,
       name: this.args.queue,
       count,
       ackMode,
       isChunked: ['text', 'table', 'json_stream'].includes(format),
-      isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
+      isBackup,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
       reorders: isLossy ? undefined : await findReordering(this.client, queue),
       peek,

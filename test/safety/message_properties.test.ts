@@ -99,7 +99,7 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
     expect(listFound(moved, convertedFields)).toEqual(Object.keys(convertedFields))
   })
 
-  it('are the subject of a warning in the plan of a conversion', async ({isolatedVhost}) => {
+  it('are the subject of a warning in the plan of a conversion, and in a backup', async ({isolatedVhost}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
     await declare('q')
     const plan = async () => (await rmqctl('convert_queues', '--dry-run', 'q')).stderr
@@ -107,6 +107,8 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
     await connect(vhost)
     await waitForClient(segment)
     expect(await plan()).toContain(`vhost '${vhost}' has AMQP 1.0 clients`)
+    const backup = await rmqctl('get_messages', '--remove', '--formatter', 'json_stream', 'q')
+    expect(backup.stderr).toContain(`vhost '${vhost}' has AMQP 1.0 clients`)
   })
 
   it('stop a move if they have a UUID as an application property, which is not printed', async ({isolatedVhost}) => {

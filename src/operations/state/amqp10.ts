@@ -4,7 +4,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, ignoreError} from '../../lib/errors.js'
 
 /**
- * Warns, in sentences without a full stop, of what AMQP 0-9-1 shovels do to AMQP 1.0 messages:
+ * Warns, in sentences without a full stop, of what AMQP 0-9-1 shovels and gets do to AMQP 1.0 messages:
  * `GET /api[/vhosts/{vhost}]/connections`. The API does not report the protocol of a message, only those of the clients.
  *
  * @param vhost `undefined` for all virtual hosts
@@ -15,6 +15,6 @@ export async function listAmqp10Notes(client: HttpClient, vhost?: string, newest
   const connections = await listAllProtocols(client, ['vhost', 'protocol'], vhost).catch(ignoreError(HttpError))
   return [...new Set(connections?.filter(isAmqp10Client).map(({vhost}) => vhost))].map(
     (name) =>
-      `vhost '${name}' has AMQP 1.0 clients: a shovel converts their messages to AMQP 0-9-1, which drops subject, to and other properties, and changes the types of IDs`,
+      `vhost '${name}' has AMQP 1.0 clients: the broker converts their messages to AMQP 0-9-1 for rmqctl, which drops subject, to and other properties, and changes the types of IDs`,
   )
 }
