@@ -45,38 +45,52 @@ export function alignColumns(rows: CellGrid, options: LayoutOptions = {}): strin
  */
 export function truncateCells(texts: readonly string[], width: number, ellipsis: string, keepsEnd: boolean): string[] {
   const truncated = new Map<string, string>()
-  const truncate = (characters: string[], forks: number[]) =>
-    truncateAround(characters, [...forks, 0, keepsEnd ? characters.length - 1 : 0], width, ellipsis)
-  /** @param forks the positions at which these texts have parted from the others */
-  const separate = (group: string[][], forks: number[]) => {
-    const [first = []] = group
-    if (group.length === 1) return void truncated.set(first.join(''), truncate(first, forks))
-    let fork = forks.at(-1) ?? 0
-    while (group.every((characters) => characters[fork] === first[fork])) fork++
-    for (const part of groupValues(group, (characters) => characters[fork] ?? '')) separate(part, [...forks, fork])
-  }
+  const truncate = (characters: string[], differences: number[]) =>
+    truncateAround(characters, [...differences, 0, keepsEnd ? characters.length - 1 : 0], width, ellipsis)
   const longTexts = [...new Set(texts)].filter((text) => measureWidth(text) > width).map(splitGraphemes)
-  // A fork takes space from both ends, so it may also hide the difference from a text that only begins and ends alike.
+  // Showing a difference shortens both ends, so any texts with the same first and last character may then look alike.
   for (const group of groupValues(longTexts, (characters) => [characters[0], keepsEnd && characters.at(-1)].join())) {
-    for (const characters of group) separate([characters], [])
-    if (new Set(group.map((characters) => truncated.get(characters.join('')))).size < group.length) separate(group, [])
+    for (const characters of group) truncated.set(characters.join(''), truncate(characters, []))
+    if (new Set(group.map((characters) => truncated.get(characters.join('')))).size === group.length) continue
+    for (const [characters, differences] of findDifferences(group))
+      truncated.set(characters.join(''), truncate(characters, differences))
   }
   return texts.map((text) => truncated.get(text) ?? text)
 }
 
-/** Keeps the characters around some positions, from the start of each word, and puts an ellipsis in each gap. */
+/** Pairs each of some distinct texts with the indexes at which it first differs from each of the others. */
+function findDifferences(texts: [string[], ...string[][]], found: number[] = []): [string[], number[]][] {
+  const [first] = texts
+  if (texts.length === 1) return [[first, found]]
+  let index = found.at(-1) ?? 0
+  while (texts.every((text) => text[index] === first[index])) index++
+  return groupValues(texts, (text) => text[index]).flatMap((group) => findDifferences(group, [...found, index]))
+}
+
+/** Keeps as many characters around the anchors as fit, and puts an ellipsis in each gap. */
 function truncateAround(characters: readonly string[], anchors: number[], width: number, ellipsis: string): string {
-  const last = characters.length - 1
-  const findStart = (anchor: number) => characters.findLastIndex((each, index) => index < anchor && /\W/.test(each)) + 1
-  const ranges = anchors.map((anchor) => [Math.min(anchor, last), anchor >= last ? 0 : findStart(anchor)] as const)
-  const nearest = new Set<number>()
-  for (let distance = 0; distance < width && nearest.size < width; distance++)
-    for (const [at, start] of ranges) nearest.add(Math.min(last, at + distance)).add(Math.max(start, at - distance))
-  for (const kept = [...nearest].slice(0, width - 1); kept.length > 0; kept.pop()) {
-    const indexes = [...kept, characters.length].sort((a, b) => a - b)
-    const hasGapBefore = (position: number) => indexes[position] !== (indexes[position - 1] ?? -1) + 1
-    const text = indexes.map((index, position) => (hasGapBefore(position) ? ellipsis : '') + (characters[index] ?? ''))
-    if (measureWidth(text.join('')) <= width) return text.join('')
+  const nearest = listNearestIndexes(characters, anchors, width - 1)
+  for (let count = nearest.length; count > 0; count--) {
+    const kept = new Set(nearest.slice(0, count))
+    const markGap = (index: number) => (index === 0 || kept.has(index - 1) ? ellipsis : '')
+    const text = characters.map((character, index) => (kept.has(index) ? character : markGap(index))).join('')
+    if (measureWidth(text) <= width) return text
   }
   return ellipsis.slice(0, width)
+}
+
+/** Lists indexes by their distance from an anchor. To its left, only its own word counts, unless it ends the text. */
+function listNearestIndexes(characters: readonly string[], anchors: number[], count: number): number[] {
+  const last = characters.length - 1
+  const findWordStart = (anchor: number) => characters.slice(0, anchor).findLastIndex((each) => /\W/.test(each)) + 1
+  const ranges = anchors.map((anchor) =>
+    anchor < last ? {anchor, min: findWordStart(anchor)} : {anchor: last, min: 0},
+  )
+  const indexes = new Set<number>()
+  for (let distance = 0; distance <= count && indexes.size < count; distance++)
+    for (const {anchor, min} of ranges) {
+      indexes.add(Math.min(last, anchor + distance))
+      indexes.add(Math.max(min, anchor - distance))
+    }
+  return [...indexes].slice(0, count)
 }
