@@ -40,39 +40,45 @@ export function suggestFlag(spelling: string, definitions: FlagDefinitions): str
   return name && `--${name}`
 }
 
+type InvalidFlag = ParsedTokens['invalid'][number]
+
 /** Names the invalid flags of a command line, but nothing that may be a secret. */
 export function createInvalidFlagsError(
   invocation: Invocation,
-  {invalid, invalidIndexes, args}: ParsedTokens,
+  {invalid, args}: ParsedTokens,
   definitions: FlagDefinitions,
 ): UsageError {
   const {tool, command, nameIndexes, argv} = invocation
   const redactedArgv = [...redactCommandLine(invocation, 'argv'), ...redactCommandLine(invocation, 'rawArgv')]
   if (tool.isCompatibilityMode) {
-    const lines = invalid.map(([flag, value]) =>
-      isFlagVisible(flag, redactedArgv) ? `${flag} : ${value && redactSecrets(value, flag)}` : '****',
+    const lines = invalid.map(({spelling, value}) =>
+      isFlagVisible(spelling, redactedArgv) ? `${spelling} : ${value && redactSecrets(value, spelling)}` : '****',
     )
     return new UsageError(['Invalid options for this command:', ...lines].join('\n'))
   }
-  const secretIndex = findSecretArg(command?.Class.args).index
-  const isSecretGiven = args.length > nameIndexes.length + secretIndex
-  const problems = invalid.flatMap(([flag, value], position) => {
-    const [previousIndex = -2, index = 0] = [invalidIndexes[position - 1], invalidIndexes[position]]
-    const previous = definitions[resolveFlagName(argv[previousIndex] ?? '', definitions) ?? '']
-    // The rest of a group of letters, and a value that was taken for a flag, only repeat the previous problem.
-    if (index === previousIndex || (index === previousIndex + 1 && previous?.type === 'option')) return []
-    const suggestion = suggestFlag(flag, definitions)
-    const isCertainlyFlag = /^-(-[a-z]+)+$/.test(flag) && (isSecretGiven || suggestion || isKnown(flag, invocation))
-    if (!isCertainlyFlag && !isFlagVisible(flag, redactedArgv))
+  const isSecretMissing = args.length <= nameIndexes.length + findSecretArg(command?.Class.args).index
+  const describe = ({spelling, value, index}: InvalidFlag) => {
+    const suggestion = suggestFlag(spelling, definitions)
+    const isCertainlyFlag = isLongFlag(spelling) && (!isSecretMissing || suggestion || isKnown(spelling, invocation))
+    if (!isCertainlyFlag && !isFlagVisible(spelling, redactedArgv))
       return 'an unknown option is not shown, because it may be a secret: put -- before a secret that starts with a dash'
-    if (resolveFlagName(flag, definitions) === undefined)
-      return `unknown option ${flag}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`
-    if (value !== '') return `invalid value for ${flag}: ${redactSecrets(value, flag)}`
-    if (invalidIndexes.includes(index + 1)) return `${flag} needs a value: if it starts with a dash, attach it with =`
-    return `${flag} needs a value${/^-[^-=]{2}/.test(argv[index] ?? '') ? ' after a space' : ''}`
-  })
+    if (resolveFlagName(spelling, definitions) === undefined)
+      return `unknown option ${spelling}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`
+    if (value !== '') return `invalid value for ${spelling}: ${redactSecrets(value, spelling)}`
+    if (invalid.some((next) => next.index === index + 1))
+      return `${spelling} needs a value: if it starts with a dash, attach it with =`
+    return `${spelling} needs a value${isLetterGroup(argv[index] ?? '') ? ' after a space' : ''}`
+  }
+  const takesValue = (arg = '') => definitions[resolveFlagName(arg, definitions) ?? '']?.type === 'option'
+  // The rest of a group of letters, and a value that was taken for a flag, only repeat the previous problem.
+  const repeatsProblem = ({index}: InvalidFlag, previous?: InvalidFlag) =>
+    previous?.index === index || (previous?.index === index - 1 && takesValue(argv[index - 1]))
+  const problems = invalid.filter((flag, position) => !repeatsProblem(flag, invalid[position - 1])).map(describe)
   return new UsageError([...new Set(problems)].join('; '))
 }
+
+const isLongFlag = (arg: string) => /^-(-[a-z]+)+$/.test(arg)
+const isLetterGroup = (arg: string) => /^-[^-=]{2}/.test(arg)
 
 /** Before the name of the command, a group of letters or a flag without its value may have consumed that name. */
 export async function assertLeadingFlags(invocation: Invocation): Promise<void> {
@@ -80,7 +86,7 @@ export async function assertLeadingFlags(invocation: Invocation): Promise<void> 
   const leadingTokens = invocation.tokens.filter(({index}) => index < end)
   const parsed = await parseTokens(leadingTokens, globalFlags)
   const hasGroup = leadingTokens.some((token) => token.type === 'flag' && token.isInGroup)
-  if (parsed.invalid.some(([flag]) => hasGroup || resolveFlagName(flag, globalFlags)))
+  if (parsed.invalid.some(({spelling}) => hasGroup || resolveFlagName(spelling, globalFlags)))
     throw new ToolError(createInvalidFlagsError(invocation, parsed, globalFlags).message, 'usage')
 }
 

@@ -37,10 +37,8 @@ export interface ParsedTokens {
   argIndexes: number[]
   /** The last value of a repeated flag wins, unless the flag takes multiple values. */
   options: Options
-  /** The invalid flags in the order typed, each with its value. */
-  invalid: Array<[option: string, value: string]>
-  /** The position of each of `invalid` in argv. */
-  invalidIndexes: number[]
+  /** The invalid flags in the order typed, with their positions in argv. A missing value is empty. */
+  invalid: {spelling: string; value: string; index: number}[]
 }
 
 /**
@@ -70,31 +68,30 @@ export async function parseTokens(tokens: readonly Token[], definitions: FlagDef
   const values: ValueToken[] = []
   const options = new Map<string, boolean | string[]>()
   const invalid: ParsedTokens['invalid'] = []
-  const invalidIndexes: number[] = []
   const names = getNamesBySpelling(definitions)
 
   /** @returns whether the flag has consumed the value after it */
-  const parseFlag = async ({name: spelling, inlineValue}: FlagToken, next: string | undefined): Promise<boolean> => {
+  const parseFlag = async ({name: spelling, inlineValue, index}: FlagToken, next: string | undefined) => {
     const name = names.get(spelling)
     const flag = definitions[name ?? '']
     if (name === undefined || flag === undefined) {
       const negated = spelling.startsWith('--no-') ? names.get(`--${spelling.slice(5)}`) : undefined
       if (negated && definitions[negated]?.type === 'boolean' && inlineValue === undefined) options.set(negated, false)
-      else invalid.push([spelling, (negated && inlineValue) ?? ''])
+      else invalid.push({spelling, value: (negated && inlineValue) ?? '', index})
       // An unknown letter consumes the value after it, an unknown long flag does not.
       return inlineValue === undefined && lengthOf(spelling) === 2 && next !== undefined
     }
     if (flag.type === 'boolean') {
       if (inlineValue === undefined || inlineValue === 'true') options.set(name, true)
       else if (inlineValue === 'false') options.set(name, false)
-      else invalid.push([spelling, inlineValue])
+      else invalid.push({spelling, value: inlineValue, index})
       return false
     }
     const implicitValue = getImplicitValue(flag)
     const takesNext =
       inlineValue === undefined && next !== undefined && (implicitValue === undefined || (await accepts(flag, next)))
     const value = inlineValue ?? (takesNext ? next : implicitValue)
-    if (value === undefined || !(await accepts(flag, value))) invalid.push([spelling, value ?? ''])
+    if (value === undefined || !(await accepts(flag, value))) invalid.push({spelling, value: value ?? '', index})
     else options.set(name, [...((flag.multiple && (options.get(name) as string[])) || []), value])
     return takesNext
   }
@@ -103,10 +100,9 @@ export async function parseTokens(tokens: readonly Token[], definitions: FlagDef
     const [token, next] = [tokens[position] as Token, tokens[position + 1]]
     if (token.type === 'value') values.push(token)
     else if (await parseFlag(token, next?.type === 'value' && !next.isLiteral ? next.text : undefined)) position++
-    if (invalid.length > invalidIndexes.length) invalidIndexes.push(token.index)
   }
   const args = values.map(({text}) => text)
-  return {args, argIndexes: values.map(({index}) => index), options, invalid, invalidIndexes}
+  return {args, argIndexes: values.map(({index}) => index), options, invalid}
 }
 
 /** Returns the name of a flag from its spelling, such as `--vhost` or `-p`. */

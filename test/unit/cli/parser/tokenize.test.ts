@@ -128,10 +128,12 @@ const table: Array<[typed: string[], options: Options, args?: string[], invalid?
 describe('parseTokens', () => {
   for (const [typed, options, args = [], invalid = []] of table) {
     it(`reads ${JSON.stringify(typed)}`, async () => {
-      const {argIndexes, invalidIndexes, ...scanned} = await parseTokens(tokenize(typed), switches)
-      expect({...scanned, options: Object.fromEntries(scanned.options)}).toEqual({options, args, invalid})
-      expect(invalidIndexes).toHaveLength(invalid.length)
-      expect(argIndexes.map((index) => typed[index])).toEqual(args)
+      const parsed = await parseTokens(tokenize(typed), switches)
+      expect(Object.fromEntries(parsed.options)).toEqual(options)
+      expect(parsed.args).toEqual(args)
+      expect(parsed.argIndexes.map((index) => typed[index])).toEqual(args)
+      expect(parsed.invalid.map(({spelling, value}) => [spelling, value])).toEqual(invalid)
+      for (const {spelling, index} of parsed.invalid) expect(typed[index]).toContain(spelling.slice(1))
     })
   }
 })
