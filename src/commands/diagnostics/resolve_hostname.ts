@@ -48,7 +48,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       this.io.warn(
         'Warning: the management API cannot resolve a host name on a node; this machine resolves it instead.',
       )
-    const node = qualifyNodeName(this.flags.node ?? this.context.env.RABBITMQ_NODENAME ?? 'rabbit')
+    const node = qualifyNodeName(this.flags.node ?? (this.context.env.RABBITMQ_NODENAME || 'rabbit'))
     const {hostname} = this.args
     const addresses = await lookUpAddresses(hostname, family.endsWith('6') ? 6 : 4)
     if (addresses.length === 0) {

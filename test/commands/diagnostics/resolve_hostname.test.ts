@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {run} from '../../helpers/run.js'
+import {run, runAs} from '../../helpers/run.js'
 
 const argv = ['diagnostics', 'resolve_hostname']
 const failure = 'Hostname does not resolve (resolution failed with an nxdomain)'
@@ -40,6 +40,11 @@ describe('resolve_hostname', () => {
       stdout: '',
       stderr: `{"message":"${failure}","node":"mq@one","result":"error"}\n`,
     })
+  })
+
+  it('treats an empty RABBITMQ_NODENAME as unset', async () => {
+    const outcome = await runAs('rmqctl', {RABBITMQ_NODENAME: ''}, ...argv, '--offline', '-q', '127.0.0.1')
+    expect(outcome).toEqual({exitCode: 0, stdout: '127.0.0.1\n', stderr: ''})
   })
 
   it('refuses an unknown address family', async () => {
