@@ -3,6 +3,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import type {Queue} from '../../model/queue.js'
 import {availabilityFields, isAvailable} from '../../model/queue_counts.js'
+import {keyOf} from '../../model/topology.js'
 
 /** A queue with its current count and replicas. `statistics` is seconds old, and empty for a new queue. */
 export type QueueState = Queue & {statistics: Partial<Queue>}
@@ -22,9 +23,6 @@ const statisticsFields = [
   'online',
 ]
 
-/** Identifies a queue across virtual hosts. */
-export const toQueueKey = ({vhost, name}: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`
-
 /**
  * Fetches the queues of all virtual hosts, sorted: `GET /api/queues`, with totals, with statistics, and with neither.
  * Only the last has the current mirrors. With totals, a queue reports those that it once had (seen on 3.13.7).
@@ -37,12 +35,12 @@ export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]
   ])
   const [totalsByKey, statisticsByKey] = [indexByKey(withTotals), indexByKey(withStatistics)]
   return declared
-    .sort((a, b) => compareBytes(toQueueKey(a), toQueueKey(b)))
+    .sort((a, b) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name))
     .flatMap((queue) => {
-      const {messages, state} = totalsByKey.get(toQueueKey(queue)) ?? {}
+      const {messages, state} = totalsByKey.get(keyOf(queue)) ?? {}
       // Clients delete temporary queues all the time.
-      if (!totalsByKey.has(toQueueKey(queue)) && (queue.exclusive || queue.auto_delete)) return []
-      const statistics = statisticsByKey.get(toQueueKey(queue)) ?? {}
+      if (!totalsByKey.has(keyOf(queue)) && (queue.exclusive || queue.auto_delete)) return []
+      const statistics = statisticsByKey.get(keyOf(queue)) ?? {}
       // Old versions have the members of a stream only in its statistics.
       const members = [queue.members, statistics.members].find(Array.isArray)
       const online = [queue.online, statistics.online].find(Array.isArray)
@@ -58,7 +56,7 @@ export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]
 }
 
 const indexByKey = (listing: readonly Queue[]) =>
-  new Map<string, Partial<Queue>>(listing.map((queue) => [toQueueKey(queue), queue]))
+  new Map<string, Partial<Queue>>(listing.map((queue) => [keyOf(queue), queue]))
 
 /** Whether a queue needs a majority of its members: a quorum queue or a stream. */
 export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'

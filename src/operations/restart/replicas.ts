@@ -6,8 +6,9 @@ import {concurrency, consumeConcurrently} from '../../lib/parallel.js'
 import {formatList, pluralize} from '../../lib/text.js'
 import {supports} from '../../model/capabilities.js'
 import {countSpareMembers, describeOutage, describeState, isAvailable} from '../../model/queue_counts.js'
+import {keyOf} from '../../model/topology.js'
 import {listVersions, type NodeState} from './nodes.js'
-import {countRequiredMirrors, describeQueue, hasSingleCopy, needsQuorum, type QueueState, toQueueKey} from './queues.js'
+import {countRequiredMirrors, describeQueue, hasSingleCopy, needsQuorum, type QueueState} from './queues.js'
 
 /**
  * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses with
@@ -69,11 +70,11 @@ export class ReplicaMonitor {
         [],
     )
     if (lagging.length > 0 || !supports(listVersions(nodes), 'quorumStatus')) return lagging
-    const unchecked = queues.filter((queue) => queue.type === 'quorum' && !this.#caughtUp.has(toQueueKey(queue)))
+    const unchecked = queues.filter((queue) => queue.type === 'quorum' && !this.#caughtUp.has(keyOf(queue)))
     await consumeConcurrently(unchecked, async (queue) => {
       const lag = await this.#findLag(client, queue, nodeNames)
       if (lag) lagging.push(lag)
-      else this.#caughtUp.add(toQueueKey(queue))
+      else this.#caughtUp.add(keyOf(queue))
     })
     return lagging.sort()
   }
@@ -84,13 +85,13 @@ export class ReplicaMonitor {
   /** A queue is blocked while it synchronises, and holds a batch of messages in memory, so only a few do so at once. */
   async #synchronise(client: HttpClient, queues: readonly QueueState[]): Promise<void> {
     const isDue = (queue: QueueState) =>
-      clock.now() - (this.#syncRequestedAt.get(toQueueKey(queue)) ?? Number.NEGATIVE_INFINITY) > syncRetryMs
+      clock.now() - (this.#syncRequestedAt.get(keyOf(queue)) ?? Number.NEGATIVE_INFINITY) > syncRetryMs
     const unsynchronised = queues.filter((queue) => this.#listUnsynchronised(queue).length > 0)
     const idle = unsynchronised.filter(({state, statistics}) => !mirrors.isSynchronising({...statistics, state}))
     const freeSlots = Math.max(0, concurrency - (unsynchronised.length - idle.length))
     for (const queue of idle.filter(isDue).slice(0, freeSlots)) {
       await mirrors.startSynchronising(client, queue.vhost, queue.name)
-      this.#syncRequestedAt.set(toQueueKey(queue), clock.now())
+      this.#syncRequestedAt.set(keyOf(queue), clock.now())
     }
   }
 
@@ -125,8 +126,8 @@ export class ReplicaMonitor {
     if (isPartial) return `${describeQueue(queue)} does not report the state of its members`
     const leader = replicas.find((replica) => replica['Raft State'] === 'leader')
     if (!leader) return `${describeQueue(queue)} has no leader`
-    const target = this.#targets.get(toQueueKey(queue)) ?? Number(leader['Last Written'])
-    this.#targets.set(toQueueKey(queue), target)
+    const target = this.#targets.get(keyOf(queue)) ?? Number(leader['Last Written'])
+    this.#targets.set(keyOf(queue), target)
     for (const {'Node Name': name, 'Raft State': state, 'Last Written': written, Membership: membership} of replicas) {
       const node = String(name)
       if (!nodeNames.includes(node) || !this.#isRelevant(node)) continue
