@@ -355,8 +355,10 @@ Notes:
       ],
       ['has 0 of 2 mirrors', () => cluster.addQueue('q', 'classic', {...allMirrors, slave_nodes: []})],
       ['has written 2 of 100 log entries', () => cluster.addQueue('q', 'quorum', {written: {'rabbit@mq3': 2}})],
+      ['does not report the log index', () => cluster.addQueue('q', 'quorum', {written: {'rabbit@mq1': ''}})],
       ['has no leader', () => cluster.addQueue('q', 'quorum', {leader: undefined})],
       ['does not report its members', () => cluster.addQueue('q', 'stream', {members: undefined})],
+      ["queue 'q' in vhost '/' does not report its members", () => cluster.addQueue('q', 'quorum', {members: ''})],
       [
         'the stream coordinator would lose its quorum',
         () => {

@@ -2,6 +2,7 @@ import * as mirrors from '../../client/api/queues/mirrors.js'
 import * as quorumStatus from '../../client/api/queues/quorum_status.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
+import {getOrCompute} from '../../lib/collections.js'
 import {concurrency, consumeConcurrently} from '../../lib/parallel.js'
 import {formatList, pluralize} from '../../lib/text.js'
 import {supports} from '../../model/capabilities.js'
@@ -9,6 +10,8 @@ import {countSpareMembers, describeOutage, describeState, isAvailable} from '../
 import {keyOf} from '../../model/topology.js'
 import {listVersions, type NodeState} from './nodes.js'
 import {countRequiredMirrors, describeQueue, hasSingleCopy, needsQuorum, type QueueState} from './queues.js'
+
+const isReported = (members: unknown): members is string[] => Array.isArray(members) && members.length > 0
 
 /**
  * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses with
@@ -21,9 +24,10 @@ export function listQuorumRisks(
   isUsable: (queue: QueueState, node: string) => boolean,
 ): string[] {
   return queues.filter(needsQuorum).flatMap((queue) => {
-    const {members = []} = queue
+    const {members} = queue
+    if (!isReported(members)) return []
     const usable = members.filter((node) => isUsable(queue, node))
-    if (members.length === 0 || countSpareMembers(members, usable) > 0) return []
+    if (countSpareMembers(members, usable) > 0) return []
     const missing = members.filter((node) => !usable.includes(node))
     const command = queue.type === 'stream' ? 'streams add_replica' : 'queues add_member'
     const cause =
@@ -59,16 +63,12 @@ export class ReplicaMonitor {
     nodes: readonly NodeState[],
     allQueues: readonly QueueState[],
   ): Promise<string[]> {
-    const queues = allQueues.filter(
-      ({members}) => !Array.isArray(members) || members.length === 0 || members.some(this.#isRelevant),
-    )
+    const queues = allQueues.filter(({members}) => !isReported(members) || members.some(this.#isRelevant))
     const nodeNames = nodes.map(({name}) => name)
     await this.#synchronise(client, queues)
-    const lagging = queues.flatMap(
-      (queue) =>
-        (needsQuorum(queue) ? this.#findOfflineMember(queue, nodeNames) : this.#findMissingCopy(queue, nodeNames)) ??
-        [],
-    )
+    const findProblem = (queue: QueueState) =>
+      needsQuorum(queue) ? this.#findOfflineMember(queue, nodeNames) : this.#findMissingCopy(queue, nodeNames)
+    const lagging = queues.flatMap((queue) => findProblem(queue) ?? [])
     if (lagging.length > 0 || !supports(listVersions(nodes), 'quorumStatus')) return lagging
     const unchecked = queues.filter((queue) => queue.type === 'quorum' && !this.#caughtUp.has(keyOf(queue)))
     await consumeConcurrently(unchecked, async (queue) => {
@@ -111,8 +111,7 @@ export class ReplicaMonitor {
 
   #findOfflineMember(queue: QueueState, nodeNames: readonly string[]): string | undefined {
     const {members, online} = queue
-    if (!Array.isArray(members) || !Array.isArray(online) || members.length === 0)
-      return `${describeQueue(queue)} does not report its members`
+    if (!isReported(members) || !Array.isArray(online)) return `${describeQueue(queue)} does not report its members`
     const offline = members.filter(
       (node) => nodeNames.includes(node) && this.#isRelevant(node) && !online.includes(node),
     )
@@ -126,14 +125,15 @@ export class ReplicaMonitor {
     if (isPartial) return `${describeQueue(queue)} does not report the state of its members`
     const leader = replicas.find((replica) => replica['Raft State'] === 'leader')
     if (!leader) return `${describeQueue(queue)} has no leader`
-    const target = this.#targets.get(keyOf(queue)) ?? Number(leader['Last Written'])
-    this.#targets.set(keyOf(queue), target)
+    const leaderIndex = leader['Last Written']
+    if (typeof leaderIndex !== 'number') return `${describeQueue(queue)} does not report the log index of its leader`
+    const target = getOrCompute(this.#targets, keyOf(queue), () => leaderIndex)
     for (const {'Node Name': name, 'Raft State': state, 'Last Written': written, Membership: membership} of replicas) {
       const node = String(name)
       if (!nodeNames.includes(node) || !this.#isRelevant(node)) continue
       const member = `the member of ${describeQueue(queue)} on ${node}`
       if (state !== 'leader' && state !== 'follower') return `${member} is in state ${state}`
-      if (!(Number(written) >= target))
+      if (typeof written !== 'number' || written < target)
         return `${member} has written ${written} of ${pluralize(target, 'log entry', 'log entries')}`
       if (membership === 'promotable') return `${member} is not a voter yet`
     }
