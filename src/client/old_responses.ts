@@ -62,13 +62,13 @@ export function normalizeResponse(path: string, columns: string | undefined, bod
   if (!normalize) return body
   const fields = columns?.split(',')
   const isRequested = (field: string) => fields?.includes(field) ?? false
-  const normalizeItem = (item: unknown) => (isFields(item) ? normalize(item, isRequested) : item)
+  const normalizeItem = (item: unknown) => (isResponseObject(item) ? normalize(item, isRequested) : item)
   const isList = /^\/(queues|consumers)(\/[^/]+)?$/.test(path)
   if (!isList) return normalizeItem(body)
   if (Array.isArray(body)) return body.map(normalizeItem)
-  return isFields(body) && Array.isArray(body.items) ? {...body, items: body.items.map(normalizeItem)} : body
+  return isResponseObject(body) && Array.isArray(body.items) ? {...body, items: body.items.map(normalizeItem)} : body
 }
 
-/** An object without any of the requested fields is serialized as `[]`. */
-const isFields = (value: unknown): value is Fields =>
+/** The broker serializes an empty object, such as one without any of the requested fields, as `[]`. */
+export const isResponseObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && (!Array.isArray(value) || value.length === 0)

@@ -111,8 +111,6 @@ function parseLimits(min: string[] = [], max: string[] = [], conditions: string[
   return parseSelection({where: texts}, queueColumns, 'name')
 }
 
-const countColumns = ['messages', 'messages_ready', 'messages_unacknowledged'] as const
-
 /**
  * The performance data of `check_queue`: the message counts, and each column that is compared with a number.
  *
@@ -121,7 +119,7 @@ const countColumns = ['messages', 'messages_ready', 'messages_unacknowledged'] a
  */
 function toQueueMetrics(queue: Queue, totals: Queue | undefined, warning: Selection, critical: Selection): Metric[] {
   const values = new Map<string, Metric['value']>()
-  for (const column of countColumns) values.set(column, totals ? countOf(totals, column) : 'unknown')
+  for (const column of totalFields) values.set(column, totals ? countOf(totals, column) : 'unknown')
   for (const {column, isNumeric} of [...critical.conditions, ...warning.conditions]) {
     const value = (queueColumns as Columns<Queue>)[column]?.read(queue) ?? null
     if (isNumeric) values.set(column, isNumber(value) ? Number(formatCell(value)) : 'unknown')

@@ -1,5 +1,6 @@
 import {UnexpectedResponse} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
+import {isResponseObject} from '../old_responses.js'
 
 type FieldType = 'string' | 'number' | 'boolean' | 'list' | 'object'
 
@@ -34,7 +35,7 @@ export function validateList<T>(value: unknown, shape: ResponseShape<T>, source:
 }
 
 function assertShape<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource, location: string): void {
-  if (!isObject(value)) throw shapeError(source, location || 'the body', value, 'an object')
+  if (!isResponseObject(value)) throw shapeError(source, location || 'the body', value, 'an object')
   for (const field in shape) {
     const expected = shape[field] as string
     const type = expected.replace('?', '') as FieldType
@@ -46,16 +47,12 @@ function assertShape<T>(value: unknown, shape: ResponseShape<T>, source: Respons
   }
 }
 
-/** The broker serializes an empty object as `[]`. */
-const isObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && (!Array.isArray(value) || value.length === 0)
-
 const typeGuards: Record<FieldType, (value: unknown) => boolean> = {
   string: (value) => typeof value === 'string',
   number: (value) => typeof value === 'number' || typeof value === 'bigint' || value instanceof Float,
   boolean: (value) => typeof value === 'boolean',
   list: Array.isArray,
-  object: isObject,
+  object: isResponseObject,
 }
 
 const typeDescriptions: Record<FieldType, string> = {

@@ -1,4 +1,4 @@
-import {createRequest, listWithAndWithoutTotals} from '../../client/api/queues/listing.js'
+import {createRequest, indexByKey, listWithAndWithoutTotals} from '../../client/api/queues/listing.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import type {Queue} from '../../model/queue.js'
@@ -40,7 +40,7 @@ export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]
       const {messages, state} = totalsByKey.get(keyOf(queue)) ?? {}
       // Clients delete temporary queues all the time.
       if (!totalsByKey.has(keyOf(queue)) && (queue.exclusive || queue.auto_delete)) return []
-      const statistics = statisticsByKey.get(keyOf(queue)) ?? {}
+      const statistics: Partial<Queue> = statisticsByKey.get(keyOf(queue)) ?? {}
       // Old versions have the members of a stream only in its statistics.
       const members = [queue.members, statistics.members].find(Array.isArray)
       const online = [queue.online, statistics.online].find(Array.isArray)
@@ -54,9 +54,6 @@ export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]
       }
     })
 }
-
-const indexByKey = (listing: readonly Queue[]) =>
-  new Map<string, Partial<Queue>>(listing.map((queue) => [keyOf(queue), queue]))
 
 /** Whether a queue needs a majority of its members: a quorum queue or a stream. */
 export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'

@@ -11,6 +11,7 @@ import {
   totalFields,
   withOutageState,
 } from '../../../model/queue_counts.js'
+import {keyOf} from '../../../model/topology.js'
 import {selectFields, statisticsDelayMs} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
@@ -124,8 +125,8 @@ const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
 const lifetimeFields = ['exclusive', 'auto_delete']
 const pollIntervalMs = 500
 
-const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
-const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
+/** Maps queues by `keyOf`. */
+export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
 
 async function listWithStatistics(
