@@ -162,6 +162,10 @@ export function toCanonicalJson(value: Json | undefined): string {
   return `{${names.map((name) => `${JSON.stringify(name)}:${toCanonicalJson(value[name])}`).join()}}`
 }
 
+/** Whether two values are equal, whatever the order of their fields. */
+export const isSameJson = (a: Json | undefined, b: Json | undefined): boolean =>
+  a === b || toCanonicalJson(a) === toCanonicalJson(b)
+
 /** Returns a copy of an object without its `undefined` fields. */
 export const omitUndefined = (fields: Record<string, Json | undefined>): JsonObject =>
   Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined))

@@ -1,4 +1,4 @@
-import {type JsonObject, toCanonicalJson} from '../lib/json.js'
+import {isSameJson, type JsonObject} from '../lib/json.js'
 import {includesPattern, matchesKey, overlapsPattern, toWords, type Words} from './topics.js'
 import type {Binding} from './topology.js'
 
@@ -86,7 +86,7 @@ function matchHeaders({'x-match': mode = 'all', ...args}: JsonObject, {headers}:
   const results = conditions.map(([name, value]) => {
     const header = headers[name]
     // A null argument requires only that the header is present.
-    return header !== undefined && (value === null || toCanonicalJson(header) === toCanonicalJson(value))
+    return header !== undefined && (value === null || isSameJson(header, value))
   })
   return toCertainty(needsAll ? results.every(Boolean) : results.some(Boolean))
 }

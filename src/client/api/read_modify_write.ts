@@ -1,6 +1,6 @@
 import {clock} from '../../lib/clock.js'
 import {ignoreError} from '../../lib/errors.js'
-import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import {isSameJson, type JsonObject} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 import {repeatAfterDelay} from '../http/revalidation.js'
 
@@ -25,7 +25,7 @@ export async function readModifyWrite(
   const checkedAt = clock.now()
   const body = await buildBody()
   if (!body) return 204
-  const isUnchanged = async () => toCanonicalJson((await buildBody()) ?? body) === toCanonicalJson(body)
+  const isUnchanged = async () => isSameJson((await buildBody()) ?? body, body)
   const assertUnchanged = async () => {
     if (!(await isUnchanged())) throw new OutdatedBody()
   }

@@ -1,5 +1,5 @@
 import {groupValues} from '../../lib/collections.js'
-import {type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
+import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
 import {toExactPattern} from '../byte_pattern.js'
 import {supports} from '../capabilities.js'
@@ -120,7 +120,7 @@ function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
   return listPossiblePolicies({queue, rules}).every((actual) => {
     const desired = mergeDefinitions(definition, actual.operatorPolicy?.definition ?? {})
     const [from, to] = [desired, actual.definition].map((each) => resolveQueueSettings(queue, each, rules.version))
-    return toCanonicalJson(from) === toCanonicalJson(to)
+    return isSameJson(from, to)
   })
 }
 

@@ -1,4 +1,4 @@
-import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
+import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../lib/json.js'
 import {supports} from '../capabilities.js'
 import {combinePolicies, type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../effective_policy.js'
 import type {Queue} from '../queue.js'
@@ -82,6 +82,4 @@ export const listPossibleSettings = (state: QueueState): EffectiveSettings[] =>
 
 /** Lists the names of the settings that have different values. */
 export const listChangedSettings = (before: EffectiveSettings, after: EffectiveSettings): string[] =>
-  [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
-    (name) => toCanonicalJson(before[name]) !== toCanonicalJson(after[name]),
-  )
+  [...new Set([...Object.keys(before), ...Object.keys(after)])].filter((name) => !isSameJson(before[name], after[name]))

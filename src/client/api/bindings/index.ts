@@ -1,5 +1,5 @@
 import {InvalidName, ignoreStatus, NoSuchObject} from '../../../lib/errors.js'
-import {toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson} from '../../../lib/json.js'
 import {listBindingFeatures} from '../../../model/required_features.js'
 import {bindingFields} from '../../../model/routing.js'
 import type {Binding} from '../../../model/topology.js'
@@ -180,8 +180,7 @@ export async function remove(client: HttpClient, binding: BindingIdentity): Prom
 type BindingProperties = Pick<Binding, 'routing_key' | 'arguments'>
 
 /** Whether two bindings have equal arguments, regardless of key order. */
-export const hasSameArguments = (a: BindingProperties, b: BindingProperties) =>
-  toCanonicalJson(a.arguments) === toCanonicalJson(b.arguments)
+export const hasSameArguments = (a: BindingProperties, b: BindingProperties) => isSameJson(a.arguments, b.arguments)
 
 /** Whether two bindings with the same source and destination are identical. */
 export const isSame = (a: BindingProperties, b: BindingProperties) =>

@@ -10,7 +10,7 @@ import {
   translateStatus,
   UnexpectedResponse,
 } from '../../../lib/errors.js'
-import {isObject, type Json, type JsonObject, stringify, toCanonicalJson} from '../../../lib/json.js'
+import {isObject, isSameJson, type Json, type JsonObject, stringify} from '../../../lib/json.js'
 import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
 import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {rejectionError, VhostNotFound} from '../../broker_errors.js'
@@ -325,9 +325,7 @@ function matchesStored(category: string, item: JsonObject, stored: JsonObject): 
     // Up to 4.0, a default queue type that was never set is the string `undefined`.
     ([name]) => !fields.some(([field]) => field === name) && (current[name] ?? 'undefined') !== 'undefined',
   )
-  return [...fields, ...defaultedFields].every(
-    ([name, value]) => name in current && toCanonicalJson(value) === toCanonicalJson(current[name]),
-  )
+  return [...fields, ...defaultedFields].every(([name, value]) => name in current && isSameJson(value, current[name]))
 }
 
 /** Lists the fields of an item with those of its `metadata`. rabbitmqctl exports limits as a list of pairs. */

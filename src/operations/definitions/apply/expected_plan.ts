@@ -1,5 +1,5 @@
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
-import {type JsonObject, omitFields, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type JsonObject, omitFields, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
 import {toRiskKey} from '../../../model/risks/risk.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
@@ -21,7 +21,7 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
 
   const actual = toPlanJson({cluster, plan, missingFlags: []})
   // `outage` is compared, so that a plan that was reviewed as preserving a queue's messages cannot discard them.
-  const isSamePlan = toCanonicalJson(toComparablePlan(expected)) === toCanonicalJson(toComparablePlan(actual))
+  const isSamePlan = isSameJson(toComparablePlan(expected), toComparablePlan(actual))
   const reviewedRisks = new Set(listRisks(expected))
   const hasNewRisk = listRisks(actual).some((risk) => !reviewedRisks.has(risk))
   if (isSamePlan && !hasNewRisk) return

@@ -4,7 +4,7 @@ import {AlreadyApplied, type Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
-import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type JsonObject} from '../../../lib/json.js'
 import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {Io} from '../../../output/io.js'
@@ -58,7 +58,7 @@ export const checkObjects: Check = async ({client, outcomes}, changes) => {
     const liveItems = new Map((await fetchItems(client, kind, items)).map((item) => [keyOf(kind, item), item]))
     for (const change of group) {
       const liveItem = liveItems.get(keyOf(kind, change.item))
-      if (toCanonicalJson(liveItem) === toCanonicalJson(outcomes.interimItems.get(change) ?? change.live)) continue
+      if (isSameJson(liveItem, outcomes.interimItems.get(change) ?? change.live)) continue
       if (isAlreadyApplied(change, liveItem)) outcomes.complete(change)
       else outcomes.fail(change, withAdvice('it has changed since the plan was made'))
     }

@@ -1,7 +1,7 @@
 import {findOrList} from '../../../client/api/lookup.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupValues} from '../../../lib/collections.js'
-import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {FeatureName} from '../../../model/capabilities.js'
 import type {AccessLevel} from '../../preflight.js'
@@ -149,5 +149,4 @@ export const nameOf = (item: JsonObject): string => String(item.destination ?? i
 
 /** Whether a field can be omitted from a file because its value is the default or empty. */
 export const isDefaultValue = ({schema}: Kind, name: string, value: Json): boolean =>
-  isEmpty(value) ||
-  toCanonicalJson(value) === toCanonicalJson((schema.properties as Record<string, {default?: Json}>)[name]?.default)
+  isEmpty(value) || isSameJson(value, (schema.properties as Record<string, {default?: Json}>)[name]?.default)

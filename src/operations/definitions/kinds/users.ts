@@ -5,7 +5,7 @@ import {UserNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {findUserNameError} from '../../../client/http/fixed_routes.js'
 import {HttpError, ignoreError} from '../../../lib/errors.js'
-import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
 import {toClause} from '../../../lib/text.js'
 import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.js'
 import {itemSchema, type Kind} from './kind.js'
@@ -89,8 +89,7 @@ const toPasswordFields = ({password, password_hash, hashing_algorithm}: JsonObje
 /** Writes only what differs. Limits are written first, because a new password or new tags may lock the caller out. */
 async function update(client: HttpClient, item: JsonObject, live: JsonObject): Promise<void> {
   const name = String(item.name)
-  const differs = (field: string) =>
-    item[field] !== undefined && toCanonicalJson(item[field]) !== toCanonicalJson(live[field])
+  const differs = (field: string) => item[field] !== undefined && !isSameJson(item[field], live[field])
   const hasNewPassword =
     item.password === undefined
       ? differs('password_hash') || differs('hashing_algorithm')
@@ -103,7 +102,7 @@ async function update(client: HttpClient, item: JsonObject, live: JsonObject): P
 }
 
 async function putLimits(client: HttpClient, name: string, desired: JsonObject, live: JsonObject): Promise<void> {
-  const differs = (limit: string) => toCanonicalJson(desired[limit]) !== toCanonicalJson(live[limit])
+  const differs = (limit: string) => !isSameJson(desired[limit], live[limit])
   for (const limit of Object.keys(live)) if (!(limit in desired)) await limits.clearForUser(client, name, limit)
   const changedLimits = Object.entries(desired).filter(([limit]) => differs(limit))
   if (changedLimits.length > 0) await limits.setForUser(client, name, Object.fromEntries<Json>(changedLimits))

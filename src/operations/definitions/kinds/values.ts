@@ -1,5 +1,5 @@
 import {compareBytes} from '../../../lib/byte_order.js'
-import {isObject, type Json, type JsonObject, type JsonWith, toCanonicalJson} from '../../../lib/json.js'
+import {isObject, isSameJson, type Json, type JsonObject, type JsonWith, toCanonicalJson} from '../../../lib/json.js'
 
 /**
  * Converts `[["max-length", 3]]` to `{"max-length": 3}`, recursively: rabbitmqctl 3.x exports some maps as lists of
@@ -35,7 +35,7 @@ export interface Difference {
 export function compare(desired: JsonObject, live: JsonObject): Difference[] {
   return Object.entries(desired).flatMap(([name, to]) => {
     const from = live[name]
-    if (to === from || toCanonicalJson(to) === toCanonicalJson(from)) return []
+    if (isSameJson(to, from)) return []
     if (isObject(to) && isObject(from)) return compareMaps(name, to, from)
     return [{path: name, ...(from !== undefined && {from}), to}]
   })
@@ -45,7 +45,7 @@ export function compare(desired: JsonObject, live: JsonObject): Difference[] {
 function compareMaps(name: string, to: JsonObject, from: JsonObject): Difference[] {
   const keys = [...new Set([...Object.keys(from), ...Object.keys(to)])].sort(compareBytes)
   return keys
-    .filter((key) => toCanonicalJson(from[key]) !== toCanonicalJson(to[key]))
+    .filter((key) => !isSameJson(from[key], to[key]))
     .map((key) => ({
       path: `${name}.${key}`,
       ...(key in from && {from: from[key] as Json}),

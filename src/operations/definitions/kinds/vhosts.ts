@@ -2,7 +2,7 @@ import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as session from '../../../client/api/session/index.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {type Json, type JsonObject, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
 import {listVhostFeatures} from '../../../model/required_features.js'
 import {itemSchema, type Kind} from './kind.js'
 
@@ -84,8 +84,6 @@ const matchesDefaultType = (type: Json, {default_queue_type: liveType = 'classic
 
 function pickChangedFields(item: JsonObject, live: JsonObject): JsonObject {
   const isChanged = ([field, value]: [string, Json]) =>
-    field === 'default_queue_type'
-      ? !matchesDefaultType(value, live)
-      : toCanonicalJson(value) !== toCanonicalJson(live[field])
+    field === 'default_queue_type' ? !matchesDefaultType(value, live) : !isSameJson(value, live[field])
   return Object.fromEntries(Object.entries(item).filter(isChanged))
 }

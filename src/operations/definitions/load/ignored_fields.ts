@@ -1,6 +1,6 @@
 import {getItems} from '../../../client/api/definitions/index.js'
 import {groupValues} from '../../../lib/collections.js'
-import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
 import {kindOf} from '../kinds/index.js'
 import {categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {type DocumentPath, isEmpty, toMap} from '../kinds/values.js'
@@ -16,7 +16,7 @@ export function findIgnoredFields(document: JsonObject, isExport: boolean): Docu
   if (covers_vhosts && getItems(document, 'vhosts').length === 0) paths.push(['rmqctl', 'covers_vhosts'])
   // An export has the limits of a virtual host twice.
   const isRepeated = ({name, limits}: JsonObject) =>
-    getItems(document, 'parameters').some(({vhost, value}) => vhost === name && isSame(toMap(value), toMap(limits)))
+    getItems(document, 'parameters').some(({vhost, value}) => vhost === name && isSameJson(toMap(value), toMap(limits)))
   for (const category of categories) {
     for (const [index, item] of getItems(document, category).entries())
       for (const path of findIgnoredInItem(kindOf(category, item), item, false))
@@ -30,16 +30,14 @@ export function findIgnoredFields(document: JsonObject, isExport: boolean): Docu
   )
 }
 
-const isSame = (a: Json | undefined, b: Json | undefined) => a === b || toCanonicalJson(a) === toCanonicalJson(b)
-
 /** A field has no effect if another value gives the same object. Only the identity of an absent object counts. */
 function findIgnoredInItem(kind: Kind, item: JsonObject, isAbsent: boolean): DocumentPath[] {
   const otherValue = '\0'
   const evaluate = (fields: JsonObject) => (isAbsent ? keyOf(kind, kind.normalize(fields)) : kind.normalize(fields))
-  const hasNoEffect = (patch: JsonObject) => isSame(evaluate({...item, ...patch}), evaluate(item))
+  const hasNoEffect = (patch: JsonObject) => isSameJson(evaluate({...item, ...patch}), evaluate(item))
   const definition = toDefinition(kind, kind.normalize(item))
   return Object.entries(item).flatMap(([name, value]): DocumentPath[] => {
-    const isKept = isSame(value, definition[name]) || isSame(value, toMap(item.metadata)[name])
+    const isKept = isSameJson(value, definition[name]) || isSameJson(value, toMap(item.metadata)[name])
     if (isEmpty(value) || (isKept && (!isAbsent || name === 'component' || name === 'name'))) return []
     if (!isObject(value)) return hasNoEffect({[name]: otherValue}) ? [[name]] : []
     const keys = Object.keys(value).filter(

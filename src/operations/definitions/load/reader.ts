@@ -2,7 +2,7 @@ import {mapItems} from '../../../client/api/definitions/index.js'
 import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ProblemList} from '../../../lib/errors.js'
-import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
 import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
 import {supports} from '../../../model/capabilities.js'
 import type {Context} from '../../../output/context.js'
@@ -358,7 +358,7 @@ class DesiredStateBuilder {
         `${await where()}: ${describeItem(desiredItem)}: undefined in an export may stand for null, but can only be created as text`,
       )
     if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(item, existingItem.item))
-    else if (existingItem && toCanonicalJson(existingItem.item) !== toCanonicalJson(item)) {
+    else if (existingItem && !isSameJson(existingItem.item, item)) {
       const hint = existingItem.file === file ? '' : '. To replace them, pass the later file with --override'
       const location = await existingItem.where()
       await addProblem(`${describeItem(desiredItem)} is also in ${location}, with different fields${hint}`)

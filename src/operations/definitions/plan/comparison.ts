@@ -6,7 +6,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
 import {countBy} from '../../../lib/collections.js'
 import {ConfigError, ignoreStatus} from '../../../lib/errors.js'
-import {toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
 import type {Risk} from '../../../model/risks/risk.js'
@@ -185,7 +185,7 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
     if (findNullEntry(item.arguments) === undefined) continue
     const exported = withNullsAsText(item)
     const entry = desired.present.get(keyOf(kind, exported))
-    if (!entry?.isAmbiguous || toCanonicalJson(entry.item.arguments) !== toCanonicalJson(exported.arguments)) continue
+    if (!entry?.isAmbiguous || !isSameJson(entry.item.arguments, exported.arguments)) continue
     if (!live.find(kind, exported)) present.delete(keyOf(kind, exported))
     present.set(keyOf(kind, item), {...entry, item: {...entry.item, arguments: item.arguments ?? {}}})
   }

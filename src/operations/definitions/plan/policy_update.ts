@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
-import {type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type JsonObject, omitFields} from '../../../lib/json.js'
 import {findClosestMatch} from '../../../lib/suggestion.js'
 import {type Kind, keyOf} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
@@ -47,7 +47,7 @@ export async function planPolicyUpdate(client: HttpClient, kind: Kind, update: P
   const desired = toSingleItemState(kind, {...live, ...fields, definition}, notes)
   const comparison = await compare(client, desired, {filter: new ItemFilter([kind.plural])})
   // The plan has read the policy again, and would revert a change made between the two reads.
-  if (comparison.plan.changes.some((change) => toCanonicalJson(change.live) !== toCanonicalJson(live)))
+  if (comparison.plan.changes.some((change) => !isSameJson(change.live, live)))
     throw new NothingChanged(`${kind.name} '${name}' is being changed concurrently. Run the command again.`)
   return comparison
 }

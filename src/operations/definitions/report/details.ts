@@ -1,5 +1,5 @@
 import {statisticsDisabledReason} from '../../../lib/errors.js'
-import {type Json, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type Json} from '../../../lib/json.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {pluralize} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
@@ -10,7 +10,7 @@ import {type Change, keepsMessages} from '../plan/plan.js'
 export function redactDifference({isSecret, item}: Change, {path, from, to}: Difference): Difference {
   const name = path === 'value' ? String(item.name) : (path.split('.').at(-1) ?? '')
   const [before, after] = [from, to].map((value) => (value === undefined ? undefined : redactCredentials(value, name)))
-  if (isSecret(path) || /password/.test(path) || toCanonicalJson(before) === toCanonicalJson(after)) return {path}
+  if (isSecret(path) || /password/.test(path) || isSameJson(before, after)) return {path}
   return {path, ...(before !== undefined && {from: before}), ...(after !== undefined && {to: after})}
 }
 
