@@ -25,9 +25,8 @@ export function findIgnoredFields(document: JsonObject, isExport: boolean): Docu
       for (const path of findIgnoredInItem(kindOf(category, item), item, true))
         paths.push(['rmqctl', 'absent', category, index, ...path])
   }
-  return groupValues(paths, (path) => path.filter((segment) => typeof segment === 'string').join()).map(
-    ([first]) => first,
-  )
+  const withoutIndexes = (path: DocumentPath) => path.filter((segment) => typeof segment === 'string').join()
+  return groupValues(paths, withoutIndexes).map(([first]) => first)
 }
 
 /** A field has no effect if another value gives the same object. Only the identity of an absent object counts. */
