@@ -273,6 +273,14 @@ describe('move_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it('drops unroutable messages with --allow-data-loss', async () => {
+    broker.addQueue('a', [{payload: 'paid', headers: {kind: 'paid'}}, {payload: 'unroutable'}])
+    broker.addExchange('events', 'headers')
+    broker.bind('events', 'b', '', {arguments: {kind: 'paid'}})
+    await run('move_messages', 'a', 'events', '--to-exchange', '--allow-data-loss')
+    expect(contents()).toEqual({a: [], b: ['paid']})
+  })
+
   it('exits with 69 and removes its exchange if the shovel plugin is disabled', async () => {
     broker.on(/^PUT \/parameters\/shovel/, () => [400, {error: 'bad_request', reason: 'component shovel not found'}])
     expect(await run('move_messages', 'a', 'b')).toMatchObject({

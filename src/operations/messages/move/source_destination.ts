@@ -141,8 +141,8 @@ async function assertStaysRoutable(client: HttpClient, source: MoveSource, vhost
 const copyableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 
 /**
- * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source. The caller must close
- * the route.
+ * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source, unless loss is allowed.
+ * The caller must close the route.
  *
  * @param total the number of messages to move
  * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
