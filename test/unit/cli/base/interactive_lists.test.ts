@@ -19,6 +19,7 @@ const whoami = () =>
 const known = {consumers: 0, state: 'running', exclusive: false, auto_delete: false}
 
 useSettledStatistics()
+const config = useConfigFile()
 
 describe('a list on a terminal', () => {
   const plain = {NO_COLOR: '1'}
@@ -77,7 +78,7 @@ describe('a list on a terminal', () => {
     expect((await runAs('rmqctl', plain, ...argv, '--formatter', 'pretty_table')).stdout).toContain('│ global_qos │')
   })
 
-  it('has no Erlang terms, also of federation links', async () => {
+  it('has no Erlang terms, even for federation links', async () => {
     const link = {
       ...{node: 'rabbit@one', vhost: '/', type: 'exchange', exchange: 'prices', status: 'error', error: 'nxdomain'},
       ...{upstream: 'office', upstream_exchange: 'prices', id: '5c', uri: 'amqp://a', timestamp: '2026-11-22 9:05:07'},
@@ -100,14 +101,13 @@ describe('a list on a terminal', () => {
     expect(stdout).toBe('Listing connections ...\nNo connections in vhost orders.\n')
   })
 
-  it('keeps a requested empty column, even on a narrow terminal', async () => {
+  it('keeps a requested empty column, even if the terminal is narrow', async () => {
     const all = [{name: 'invoices.of.the.last.year.and.the.year.before', policy: 'short-lived-messages', ...known}]
     const {runAs} = withStreams({stdout: {isTTY: true, columns: 45}})
     mockQueueSources(all, all)
-    const list = async (...columns: string[]) => {
-      return (await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', ...columns)).stdout
-    }
-    expect(await list('name', 'policy', 'head_message_timestamp')).toMatch(/ head_message_\n.* timestamp\n.* -\n$/)
+    const columns = ['name', 'policy', 'head_message_timestamp']
+    const {stdout} = await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', ...columns)
+    expect(stdout).toMatch(/ head_message_\n.* timestamp\n.* -\n$/)
   })
 
   it('breaks a long heading and omits empty arguments, so that each binding has one line', async () => {
@@ -130,7 +130,6 @@ describe('a list on a terminal', () => {
   })
 
   it('names the profile that was chosen', async () => {
-    const config = useConfigFile()
     config.write('[prod]\nurl = "http://localhost:15672"\n[default]\nurl = "http://localhost:15672"\n')
     const list = async (profile: string) => {
       management()
@@ -228,7 +227,7 @@ describe('option aliases from other tools', () => {
 
   it('keep the meaning that a command gives them', async () => {
     const {stderr} = await runAs('rmqctl', {}, 'enable_feature_flag', '-o', 'all')
-    expect(stderr).not.toContain('formatter')
+    expect(stderr).toContain('`--opt-in` (aliased as `--experimental`) flag is not allowed')
   })
 
   it('are explained if rmqctl gives them another meaning', async () => {
@@ -239,7 +238,7 @@ describe('option aliases from other tools', () => {
     })
   })
 
-  it('--watch needs no number', async () => {
+  it('include --watch without a number', async () => {
     const {exitCode} = await runAs('rmqctl', {}, '--dry-run', 'list_queues', '--watch', 'name', 'messages')
     expect(exitCode).toBe(0)
     expect((await runAs('rmqctl', {}, '--dry-run', 'list_queues', '--watch', '0')).exitCode).toBe(64)
