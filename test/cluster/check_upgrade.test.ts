@@ -10,13 +10,13 @@ import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
-const isOld = !isVersionAtLeast('4.0')
+const hasMirroring = !isVersionAtLeast('4.0')
 /** From 4.1 on, a broker refuses frames below 8192 bytes. */
 const hasSmallFrames = !isVersionAtLeast('4.1')
 const isNewest = version === '4.3'
 
 /** The rules that the next upgrade from each version would violate. */
-const inTheNextStep: Record<string, string[]> = {
+const rulesOfNextUpgrade: Record<string, string[]> = {
   '3.10.8': [],
   '3.13.7': ['mirroring-policies', 'mirrored-queues', 'global-prefetch-on-mirrored-queues', 'frame-max'],
   '4.0.5': ['frame-max'],
@@ -36,7 +36,7 @@ const connections: ChannelModel[] = []
 
 beforeAll(async () => {
   const config = isNewest ? ['queue_master_locator', 'transient_nonexcl_queues'].map(permit) : []
-  cluster = await startCluster({version, size: isOld ? 2 : 1, config})
+  cluster = await startCluster({version, size: hasMirroring ? 2 : 1, config})
   broker = cluster.nodes[0]
 })
 afterAll(async () => {
@@ -46,7 +46,7 @@ afterAll(async () => {
 
 const permit = (feature: string) => `deprecated_features.permit.${feature} = true`
 
-async function check(...args: string[]) {
+async function checkUpgrade(...args: string[]) {
   const {exitCode, stdout, stderr} = await runRmqctl(
     broker,
     ['check_upgrade', ...args, '--formatter', 'json'],
@@ -81,9 +81,9 @@ const declare = (queue: string, body: object) =>
   callApi(broker, 'PUT', `/queues/%2F/${queue}`, {durable: true, ...body})
 
 describe.skipIf(isNewest)('check_upgrade on an older version', () => {
-  it('finds nothing to repair on a new broker', async () => {
+  it('finds no blocker or breaking change on a new broker', async () => {
     for (const to of [[], ['4.2'], ['4.3']])
-      expect(await check(...to)).toMatchObject({exitCode: 0, stderr: '', serious: []})
+      expect(await checkUpgrade(...to)).toMatchObject({exitCode: 0, stderr: '', serious: []})
   })
 
   describe('with applications', () => {
@@ -96,7 +96,7 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
       const list = async (path: string) => (await callApi(broker, 'GET', path)).body
       await waitForBroker('see all consumers', async () => (await list('/consumers')).length === 3)
       await waitForBroker('see all connections', async () => (await list('/connections')).length === 3)
-      if (!isOld) return
+      if (!hasMirroring) return
       const definition = {'ha-mode': 'all', 'message-ttl': 86_400_000}
       await callApi(broker, 'PUT', '/policies/%2F/ha', {pattern: '^(emails|invoices)$', definition})
       const isSynchronised = ({synchronised_slave_nodes: nodes}: {synchronised_slave_nodes?: string[]}) => nodes?.length
@@ -111,31 +111,31 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
         ['mirrored-queues', ['emails', 'invoices'], ['mailer']],
         ['global-prefetch-on-mirrored-queues', ['emails'], ['mailer']],
       ]
-      const found = await check('4.3')
+      const found = await checkUpgrade('4.3')
       expect(found).toMatchObject({
         exitCode: 69,
         serious: [
           ['transient-queues', ['tmp'], ['thumbnailer']],
-          ...(isOld ? mirrorFindings : []),
+          ...(hasMirroring ? mirrorFindings : []),
           ...(hasSmallFrames ? [['frame-max', [], ['old-client']]] : []),
           ['rejected-arguments', ['old'], ['old-client']],
         ],
       })
       expect(found.rules).toContain('global-prefetch')
-      if (isOld) expect(found.rules).toContain('inapplicable-policies')
-      const next = await check()
-      expect(next.serious.map(([rule]) => rule)).toEqual(inTheNextStep[version])
+      if (hasMirroring) expect(found.rules).toContain('inapplicable-policies')
+      const next = await checkUpgrade()
+      expect(next.serious.map(([rule]) => rule)).toEqual(rulesOfNextUpgrade[version])
     })
 
     it('finds the same in an export, without the applications', async () => {
       const {body} = await callApi(broker, 'GET', '/definitions')
       const file = join(broker.directory, 'export.json')
       writeFileSync(file, JSON.stringify(body))
-      expect(await check('4.3', '--file', file)).toMatchObject({
+      expect(await checkUpgrade('4.3', '--file', file)).toMatchObject({
         exitCode: 69,
         serious: [
           ['transient-queues', ['tmp'], []],
-          ...(isOld
+          ...(hasMirroring
             ? [
                 ['mirroring-policies', ['ha'], []],
                 ['mirrored-queues', ['emails', 'invoices'], []],
@@ -151,7 +151,8 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
       const env = {RMQCTL_USERNAME: 'watcher', RMQCTL_PASSWORD: 's3cret'}
       const {stdout} = await runRmqctl(broker, ['check_upgrade', '4.3'], {...asRmqctl, env})
       expect(stdout).toMatch(/^unknown +user 'watcher' cannot see virtual hosts that it has no access to/m)
-      if (!isOld) expect(stdout).toMatch(/^blocker +some queues that this user cannot see are neither durable nor/m)
+      if (!hasMirroring)
+        expect(stdout).toMatch(/^blocker +some queues that this user cannot see are neither durable nor/m)
     })
   })
 })
@@ -176,7 +177,7 @@ describe.runIf(isNewest)('a node of 4.3', () => {
       text.replace(permit('transient_nonexcl_queues'), 'deprecated_features.permit.transient_nonexcl_queues = false'),
     )
     await broker.rabbitmqctl('shutdown')
-    const revived = cluster.restart(broker)
+    const firstRestart = cluster.restart(broker)
     await waitForBroker('refuse to start', async () =>
       /failed_to_deny_deprecated_features.*transient_nonexcl_queues/s.test(output()),
     )
@@ -186,7 +187,7 @@ describe.runIf(isNewest)('a node of 4.3', () => {
         .replace(permit('queue_master_locator'), ''),
     )
     await cluster.restart(broker)
-    await revived
+    await firstRestart
   })
 
   it('keeps a queue with x-queue-master-locator, but creates none', async () => {

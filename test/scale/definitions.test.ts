@@ -10,7 +10,7 @@ import {addNeighbours, addTenants} from './unrelated.js'
 let broker: Broker
 beforeAll(async () => {
   const cluster = await startNodes(1)
-  broker = cluster.nodes[0] as Broker
+  broker = cluster.nodes[0]
   const closeTenants = await addTenants(broker)
   await addNeighbours(broker, '/')
   return async () => {

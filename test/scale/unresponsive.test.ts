@@ -1,20 +1,21 @@
-import {beforeAll, describe, expect, inject, it, vi} from 'vitest'
-import {type Broker, startCluster} from '../helpers/broker/index.js'
-import {meetsMinVersion} from '../helpers/broker/versions.js'
+import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 import {clusterPollOptions} from '../safety/nodes.js'
 
 /** Before 3.13.1 no request reaches a single queue, so the unresponsive one cannot be told from the others. */
-const canQueryOneQueue = meetsMinVersion('3.13.1', inject('version'))
+const canQueryOneQueue = isVersionAtLeast('3.13.1')
 
 /** The node that serves the commands. All queues are on another. */
 let broker: Broker
+let cluster: Cluster | undefined
 
 beforeAll(async () => {
-  const cluster = await startCluster({version: inject('version'), size: 3, hasDefaultIntervals: true})
+  cluster = await startCluster({version: inject('version'), size: 3, hasDefaultIntervals: true})
   const [home] = cluster.nodes
   broker = cluster.nodes[1] as Broker
   const queues = ['shop/stuck', 'shop/orders', 'shop/obsolete', 'shop/replicated', 'web/visits']
@@ -29,8 +30,8 @@ beforeAll(async () => {
   }, clusterPollOptions)
   const lookUp = '{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"shop">>, queue, <<"stuck">>))'
   await evalErlang(home, `${lookUp}, sys:suspend(amqqueue:get_pid(Q))`)
-  return () => cluster.stop()
 })
+afterAll(() => cluster?.stop())
 
 const run = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
 const runInShop = (...args: string[]) => run('-p', 'shop', ...args)
@@ -80,7 +81,7 @@ describe.concurrent('while one queue is unresponsive', () => {
     expect(stdout).toMatch(/^shop\torders\t3$/m)
   })
 
-  it.runIf(canQueryOneQueue)('the other queues and their counts are from after the wait for it', async () => {
+  it.runIf(canQueryOneQueue)('list_queues reads the other queues after the wait for it', async () => {
     await sendRequest(broker, 'PUT', '/queues/shop/arrivals', {durable: true})
     let hasTimedOut = false
     const proxy = new InterceptingProxy(broker.url)
@@ -124,7 +125,7 @@ describe.concurrent('while one queue is unresponsive', () => {
     expect((await runInShop('describe_queue', 'orders')).stdout).toMatch(/messages +3: 3 ready/)
   })
 
-  it('no loss is decided on a count from the statistics', async () => {
+  it('purge_queue and move_messages do not rely on a count from the statistics', async () => {
     const selection = ['--match', '^(stuck|replicated)$', '--where', 'messages<5', '--yes']
     const {stdout} = await runInShop('purge_queue', ...selection)
     expect(stdout).not.toContain('purged')

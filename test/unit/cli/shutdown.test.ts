@@ -23,8 +23,8 @@ const timedOut = {exitCode: 75, stderr: expect.stringMatching(/timed out\. Timeo
 describe('the timeout terminates the process at once', () => {
   const silent = () => servers.tcp(() => {})
 
-  for (const [name, route] of [
-    ['http', async () => ['--url', `http://127.0.0.1:${await silent()}`]],
+  it.each<[string, () => Promise<string[]>]>([
+    ['the broker', async () => ['--url', `http://127.0.0.1:${await silent()}`]],
     ['a TLS handshake', async () => ['--url', `https://127.0.0.1:${await silent()}`]],
     ['a proxy', async () => ['--url', 'http://mq.example', '--proxy', `http://127.0.0.1:${await silent()}`]],
     [
@@ -39,7 +39,7 @@ describe('the timeout terminates the process at once', () => {
       'a TLS handshake in a tunnel',
       async () => ['--url', 'https://mq.example', '--proxy', await startForwardProxy(servers, await silent())],
     ],
-  ] as Array<[string, () => Promise<string[]>]>) {
-    it(`when ${name} is unresponsive`, async () => expect(await run(await route())).toMatchObject(timedOut))
-  }
+  ])('when it waits for %s', async (_, route) => {
+    expect(await run(await route())).toMatchObject(timedOut)
+  })
 })

@@ -1,5 +1,5 @@
 import nock from 'nock'
-import {expect, it} from 'vitest'
+import {describe, expect, it} from 'vitest'
 
 import {management, notFound, origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -12,34 +12,48 @@ const removals = Object.values(manifest.commands).filter(
   ({id, viaReason}) => /(^|:)((delete|clear|purge)_|remove$)/.test(id) && !viaReason,
 )
 
-it('every command that removes something has --if-exists', () => {
-  expect(removals.filter(({flags}) => !flags['if-exists']?.isExtension).map(({id}) => id)).toEqual([])
-})
-
-it('is not available in compatibility mode', async () => {
-  const {exitCode, stderr} = await runAs('rabbitmqctl', {}, 'delete_vhost', 'orders', '--if-exists')
-  expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: expect.stringContaining('Invalid options')})
-})
-
-it.each([
-  [401, 77],
-  [500, 69],
-])('does not hide the status %i', async (status, exitCode) => {
-  management().delete('/api/users/app').reply(status, {error: 'failed', reason: 'no'})
-  expect(await run('-q', 'delete_user', 'app', '--if-exists')).toMatchObject({exitCode, stdout: ''})
-})
-
-it('does not mistake the 404 of a reverse proxy for a missing object', async () => {
-  nock(origin).delete('/api/users/app').reply(404, 'Not Found').get('/api/overview').query(true).reply(404, 'Not Found')
-  expect(await run('delete_user', 'app', '--if-exists')).toMatchObject({exitCode: 69})
-})
-
-it("is not passed to the node's CLI tool", async () => {
-  management().delete('/api/users/app').reply(404, notFound)
-  expect(await run('delete_user', 'app', '--if-exists', '--via', 'echo', '--via-always')).toEqual({
-    exitCode: 0,
-    stdout: 'Deleting user "app" ...\nSkipped: it does not exist.\n',
-    stderr: '',
+describe('--if-exists', () => {
+  it('is an option of every command that removes something', () => {
+    expect(removals.map(({id}) => id)).toContain('delete_queue')
+    expect(removals.filter(({flags}) => !flags['if-exists']?.isExtension).map(({id}) => id)).toEqual([])
   })
-  expect(await run('delete_queue', 'jobs', '--if-exists', '--force')).toMatchObject({exitCode: 64})
+
+  it('is not available in compatibility mode', async () => {
+    const {exitCode, stderr} = await runAs('rabbitmqctl', {}, 'delete_vhost', 'orders', '--if-exists')
+    expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: expect.stringContaining('Invalid options')})
+  })
+
+  it.each([
+    [401, 77],
+    [500, 69],
+  ])('does not hide the status %i', async (status, exitCode) => {
+    management().delete('/api/users/app').reply(status, {error: 'failed', reason: 'no'})
+    expect(await run('-q', 'delete_user', 'app', '--if-exists')).toMatchObject({exitCode, stdout: ''})
+  })
+
+  it('does not mistake the 404 of a reverse proxy for a missing object', async () => {
+    nock(origin)
+      .delete('/api/users/app')
+      .reply(404, 'Not Found')
+      .get('/api/overview')
+      .query(true)
+      .reply(404, 'Not Found')
+    expect(await run('delete_user', 'app', '--if-exists')).toMatchObject({exitCode: 69})
+  })
+
+  it("is not passed to the node's CLI tool", async () => {
+    management().delete('/api/users/app').reply(404, notFound)
+    expect(await run('delete_user', 'app', '--if-exists', '--via', 'echo', '--via-always')).toEqual({
+      exitCode: 0,
+      stdout: 'Deleting user "app" ...\nSkipped: it does not exist.\n',
+      stderr: '',
+    })
+  })
+
+  it('cannot be combined with delete_queue --force', async () => {
+    expect(await run('delete_queue', 'jobs', '--if-exists', '--force')).toMatchObject({
+      exitCode: 64,
+      stderr: expect.stringMatching(/^Error.*--if-exists/),
+    })
+  })
 })

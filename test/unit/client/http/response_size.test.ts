@@ -26,14 +26,15 @@ async function openWithResponse(body: Buffer, status = 200) {
 const newNames = Array.from({length: 60_000}, (_, number) => `{"member ${number}":0},`).join('')
 
 describe('a response that would take a minute and gigabytes to read', () => {
-  for (const [name, body] of [
+  const bodies: [string, () => Buffer][] = [
     ['empty objects', () => between('[', long('{},'), '{}]')],
     ['empty lists', () => between('[', long('[],'), '[]]')],
     ['lists in lists', () => Buffer.concat([long('['), long(']')])],
     ['numbers', () => between('[', long('0,'), '0]')],
     ['objects further in', () => between('{"items":[', long('{},'), '{}]}')],
     ['unique names', () => between('[', long(newNames), '{}]')],
-  ] as Array<[string, () => Buffer]>) {
+  ]
+  for (const [name, body] of bodies) {
     it(`is refused: ${name}`, async () => {
       const start = process.cpuUsage()
       const error = await expectToolError((await openWithResponse(body())).list('/queues'))
