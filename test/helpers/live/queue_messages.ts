@@ -1,11 +1,20 @@
 import {setTimeout as sleep} from 'node:timers/promises'
-import amqp, {type ConsumeMessage, type Options} from 'amqplib'
+import amqp, {type Channel, type ConsumeMessage, type GetMessage, type Options} from 'amqplib'
 
 import type {Broker} from '../broker/index.js'
 
 /** Without `noDelay`, a request that follows an acknowledgement waits 40 ms. */
 const connect = (broker: Broker, vhost: string) =>
   amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`, {noDelay: true})
+
+/** Gets the next message without acknowledging it. @throws Error if the queue stays empty for a minute */
+async function getNext(channel: Channel, queue: string): Promise<GetMessage> {
+  for (const deadline = Date.now() + 60_000; Date.now() < deadline; await sleep(10)) {
+    const message = await channel.get(queue)
+    if (message) return message
+  }
+  throw new Error(`queue '${queue}' has no more messages`)
+}
 
 /** Publishes messages whose payloads are consecutive numbers, starting at 0. */
 export async function fillQueue(
@@ -29,12 +38,7 @@ export async function fillQueue(
 export async function rejectAll(broker: Broker, vhost: string, queue: string, count: number): Promise<void> {
   const connection = await connect(broker, vhost)
   const channel = await connection.createChannel()
-  for (let rejectedCount = 0; rejectedCount < count; ) {
-    const message = await channel.get(queue)
-    if (!message) continue
-    channel.nack(message, false, false)
-    rejectedCount++
-  }
+  for (let index = 0; index < count; index++) channel.nack(await getNext(channel, queue), false, false)
   // The broker responds only after it has received all rejections.
   await channel.checkQueue(queue)
   await channel.close()
@@ -81,10 +85,7 @@ export async function requeueHead(
   const total = await countReady()
   for (let round = 0; round < times; round++) {
     const messages = []
-    while (messages.length < count) {
-      const message = await channel.get(queue)
-      if (message) messages.push(message)
-    }
+    while (messages.length < count) messages.push(await getNext(channel, queue))
     for (const message of messages) channel.reject(message, true)
     while ((await countReady()) < total) await sleep(10)
   }
