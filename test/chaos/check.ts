@@ -6,7 +6,7 @@ export interface History {
   confirmed: ReadonlyMap<string, readonly string[]>
   /** The IDs of the deliveries, by the queue that they came from. An ID occurs once for each delivery. */
   delivered: ReadonlyMap<string, readonly string[]>
-  /** The IDs that an administrator found afterwards in a queue or its temporary queue, by the former. */
+  /** The IDs that an administrator found afterwards in a queue or its temporary queue, by the name of the queue. */
   remaining?: ReadonlyMap<string, readonly string[]>
 }
 
@@ -21,7 +21,7 @@ export interface Tally {
 }
 
 /**
- * Counts messages by ID. A delivery from a queue in which the message does not belong does not save it.
+ * Counts messages by ID. A message that was delivered only from a queue in which it does not belong is lost.
  *
  * @param moves the other queue in which the messages of a queue may be
  */
@@ -71,7 +71,7 @@ export const describeLoss = ({queue, ids, controlCount}: Loss): string =>
 const formatEntries = (object: object) => JSON.stringify(Object.entries(object).sort())
 
 /** Returns one line for each object, with the properties that are compared. */
-function describe(definitions: Partial<Definitions>): string[] {
+function describeObjects(definitions: Partial<Definitions>): string[] {
   const {queues = [], exchanges = [], bindings = [], policies = [], users = []} = definitions
   const {permissions = [], topic_permissions: topicPermissions = []} = definitions
   return [
@@ -91,8 +91,8 @@ function describe(definitions: Partial<Definitions>): string[] {
 
 /** Describes how the definitions differ from the expected ones. Kinds of objects that `expected` lacks are ignored. */
 export function diffDefinitions(expected: Partial<Definitions>, actual: Definitions): string[] {
-  const expectedLines = describe(expected)
-  const actualLines = describe(Object.fromEntries(Object.entries(actual).filter(([kind]) => kind in expected)))
+  const expectedLines = describeObjects(expected)
+  const actualLines = describeObjects(Object.fromEntries(Object.entries(actual).filter(([kind]) => kind in expected)))
   return [
     ...expectedLines.filter((line) => !actualLines.includes(line)).map((line) => `missing: ${line}`),
     ...actualLines.filter((line) => !expectedLines.includes(line)).map((line) => `unexpected: ${line}`),
