@@ -37,12 +37,10 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#global-qos, seen on 3.10.8 and 4.0.5',
   find({cluster, from}) {
-    const {connections: allConnections, channels} = cluster.snapshot
-    const names = new Set<string | undefined>(listWithGlobalPrefetch(from, allConnections, channels))
-    const consumers = cluster.snapshot.consumers.filter(({channel_details: channel}) =>
-      names.has(channel.connection_name),
-    )
-    const consumersByQueue = groupBy(consumers, ({queue}) => keyOf(queue))
+    const {connections, channels, consumers} = cluster.snapshot
+    const names = new Set<string | undefined>(listWithGlobalPrefetch(from, connections, channels))
+    const affectedConsumers = consumers.filter(({channel_details: channel}) => names.has(channel.connection_name))
+    const consumersByQueue = groupBy(affectedConsumers, ({queue}) => keyOf(queue))
     const listConnections = (queue: Queue) =>
       consumersByQueue.get(keyOf(queue))?.map(({channel_details: channel}) => channel.connection_name) ?? []
     const affectedQueues = listMirroredQueues(cluster).filter((queue) => consumersByQueue.has(keyOf(queue)))
