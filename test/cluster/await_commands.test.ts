@@ -45,7 +45,9 @@ describe('side by side: waits on one node', () => {
 
 /** The maps of 4.x have no order. */
 const ordered = ({stdout, stderr, exitCode}: CommandOutcome) => ({
-  ...{exitCode, stdout: normalizeKeyOrder(stdout), stderr: normalizeKeyOrder(normalizeStderr(stderr))},
+  exitCode,
+  stdout: normalizeKeyOrder(stdout),
+  stderr: normalizeKeyOrder(normalizeStderr(stderr)),
 })
 
 describe('a cluster of three', () => {

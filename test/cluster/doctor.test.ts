@@ -56,8 +56,12 @@ it('doctor names a stopped node, its queue and the dead letters that wait for it
   await declare(third, 'dead')
   expect(await third.rabbitmqctl('stop_app')).toMatchObject({exitCode: 0})
   await declare(first, 'expiring', {
-    ...{'x-queue-type': 'quorum', 'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'},
-    ...{'x-message-ttl': 1, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'},
+    'x-queue-type': 'quorum',
+    'x-dead-letter-strategy': 'at-least-once',
+    'x-overflow': 'reject-publish',
+    'x-message-ttl': 1,
+    'x-dead-letter-exchange': '',
+    'x-dead-letter-routing-key': 'dead',
   })
   for (const rule of ['node-down', 'queue-down', 'stuck-dead-letters']) {
     const finding = await waitForFinding(first, rule)

@@ -16,8 +16,16 @@ function write(name: string, text: string): string {
 }
 
 const exported = {
-  ...{rabbit_version: '3.10.8', rabbitmq_version: '3.10.8', users: [], vhosts: [{name: '/'}], permissions: []},
-  ...{topic_permissions: [], parameters: [], global_parameters: [], exchanges: [], bindings: []},
+  rabbit_version: '3.10.8',
+  rabbitmq_version: '3.10.8',
+  users: [],
+  vhosts: [{name: '/'}],
+  permissions: [],
+  topic_permissions: [],
+  parameters: [],
+  global_parameters: [],
+  exchanges: [],
+  bindings: [],
   policies: [
     {vhost: '/', name: 'ha', pattern: '^q', 'apply-to': 'queues', definition: {'ha-mode': 'all'}, priority: 0},
   ],
@@ -64,11 +72,16 @@ describe('check_upgrade', () => {
     const {findings, ...head} = JSON.parse(stdout)
     expect(exitCode).toBe(69)
     expect(head).toEqual({
-      ...{cluster: file, from: '3.10.8', to: '4.3'},
+      cluster: file,
+      from: '3.10.8',
+      to: '4.3',
       path: ['3.11', '3.12', '3.13', '4.2', '4.3'],
     })
     expect(findings[0]).toEqual({
-      ...{category: 'blocker', severity: 'error', rule: 'transient-queues', clients: []},
+      category: 'blocker',
+      severity: 'error',
+      rule: 'transient-queues',
+      clients: [],
       message: expect.stringMatching(/^is neither durable nor exclusive/),
       objects: [{kind: 'queue', vhost: '/', name: 'tmp'}],
       command: 'rmqctl list_queues -p / --where durable=false --where exclusive=false name messages consumers',
@@ -113,7 +126,9 @@ describe('check_upgrade', () => {
 
   it('finds the queue type "undefined" and missing permissions in an export of rabbitmqctl', async () => {
     const definitions = {
-      ...{...exported, rabbitmq_version: '3.13.7', policies: []},
+      ...exported,
+      rabbitmq_version: '3.13.7',
+      policies: [],
       vhosts: [{name: '/', metadata: {default_queue_type: 'undefined'}}],
       queues: [{...exported.queues[0], type: 'classic', arguments: {'x-queue-type': 'undefined'}}],
       permissions: [{user: 'web', vhost: '/', configure: '', write: '^events$', read: ''}],

@@ -119,7 +119,11 @@ describe('close_connection', () => {
 
   it('narrows a selection to the virtual host of -p', async () => {
     const connections = ['orders', 'web'].map((vhost) => ({
-      ...{name: vhost, vhost, node: 'a', type: 'network', protocol: 'AMQP 0-9-1'},
+      name: vhost,
+      vhost,
+      node: 'a',
+      type: 'network',
+      protocol: 'AMQP 0-9-1',
     }))
     management().get('/api/connections').query(true).reply(200, connections)
     remove('web').reply(204)

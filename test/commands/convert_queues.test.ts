@@ -55,7 +55,9 @@ function broker({
   mockResponse(
     /\/connections$/,
     consumers.map(([name, product], at) => ({
-      ...{name: connection(at), user: 'web', peer_host: '10.0.0.1'},
+      name: connection(at),
+      user: 'web',
+      peer_host: '10.0.0.1',
       client_properties: {product, connection_name: `app-${name}`},
     })),
   )

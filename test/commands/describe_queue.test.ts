@@ -6,9 +6,17 @@ import {run} from '../helpers/run.js'
 
 const [vhost, name] = ['orders', 'invoices']
 const queue = {
-  ...{name, vhost, type: 'quorum', state: 'running', durable: true, auto_delete: false, exclusive: false},
+  name,
+  vhost,
+  type: 'quorum',
+  state: 'running',
+  durable: true,
+  auto_delete: false,
+  exclusive: false,
   arguments: {'x-queue-type': 'quorum', 'x-dead-letter-exchange': 'failed'},
-  ...{messages: 1250, messages_ready: 1200, messages_unacknowledged: 50},
+  messages: 1250,
+  messages_ready: 1200,
+  messages_unacknowledged: 50,
 }
 const channel = {name: 'c (1)', connection_name: 'c', user: 'billing'}
 const timestamp = 1_800_000_000_000
@@ -118,7 +126,8 @@ describe('describe_queue', () => {
   it('prints all details of a queue in human-readable form', async () => {
     serve()
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({
-      ...{exitCode: 0, stderr: ''},
+      exitCode: 0,
+      stderr: '',
       stdout: `Queue "invoices" in vhost "orders"
   type           quorum, durable
   state          running on rabbit@one, replicas on rabbit@two (offline), rabbit@zero
@@ -151,7 +160,12 @@ Problems
     serve()
     const {exitCode, stdout} = await run('describe_queue', '-p', vhost, name, '--formatter', 'json')
     expect({exitCode, ...JSON.parse(stdout)}).toMatchObject({
-      ...{exitCode: 0, name, vhost, type: 'quorum', messages: 1250, leader: 'rabbit@one'},
+      exitCode: 0,
+      name,
+      vhost,
+      type: 'quorum',
+      messages: 1250,
+      leader: 'rabbit@one',
       policy: 'all',
       policies_without_effect: [
         {name: 'lazy', reason: 'quorum queues do not support its queue-mode'},
@@ -184,7 +198,8 @@ Problems
     management().get('/api/queues').query(true).reply(200, {items: all})
     management().get('/api/queues/orders').query(true).optionally().reply(200, all)
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({
-      ...{exitCode: 65, stdout: ''},
+      exitCode: 65,
+      stdout: '',
       stderr: `Error: there is no queue 'invoices' in vhost 'orders'${advice}\n`,
     })
   })

@@ -92,7 +92,9 @@ describe('export_definitions', () => {
   const withoutVhost = ({vhost: _, ...item}: {vhost: string}) => item
   const vhostExport = {
     rabbit_version: '3.10.8',
-    ...{policies: [], exchanges: [], bindings: []},
+    policies: [],
+    exchanges: [],
+    bindings: [],
     parameters: definitions.parameters.map(withoutVhost),
     queues: definitions.queues.map(withoutVhost),
   }

@@ -94,8 +94,10 @@ describe('import_definitions', () => {
     const singleVhostExport = {queues: [{name: 'q'}], parameters: [{name: 'p', vhost: 'old'}]}
     vhosts('orders')
     post({
-      ...{vhosts: [], ...none},
-      ...{queues: [{name: 'q', vhost: 'orders'}], parameters: [{name: 'p', vhost: 'orders'}]},
+      vhosts: [],
+      ...none,
+      queues: [{name: 'q', vhost: 'orders'}],
+      parameters: [{name: 'p', vhost: 'orders'}],
     }).reply(204)
     expect(await run('import_definitions', '-q', '-p', 'orders', holding(JSON.stringify(singleVhostExport)))).toEqual(
       silent,

@@ -59,8 +59,14 @@ describe('top', () => {
     const {stdout} = await run('top', '-p', 'orders', '--formatter', 'json')
     expect(JSON.parse(stdout)).toEqual([
       {
-        ...{vhost: 'orders', name: 'invoices', type: 'quorum', messages_ready: 1234, messages_unacknowledged: ''},
-        ...{consumers: 2, publish_rate: 12.44, deliver_rate: ''},
+        vhost: 'orders',
+        name: 'invoices',
+        type: 'quorum',
+        messages_ready: 1234,
+        messages_unacknowledged: '',
+        consumers: 2,
+        publish_rate: 12.44,
+        deliver_rate: '',
       },
     ])
   })

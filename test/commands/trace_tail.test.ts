@@ -23,8 +23,11 @@ describe('trace_tail on a broker', () => {
   })
 
   const copy = (routing_key: string, payload: string, headers = {}) => ({
-    ...{exchange: 'events', routing_key, properties: {headers}},
-    ...{payload, payload_encoding: 'string'},
+    exchange: 'events',
+    routing_key,
+    properties: {headers},
+    payload,
+    payload_encoding: 'string',
   })
 
   it('prints what an exchange receives, and deletes its queue', async () => {

@@ -42,8 +42,14 @@ Credentials:   RMQCTL_PASSWORD
     expect((await run('whoami')).stdout).toContain('v28, v29 and 5 more\n')
     mockUser(names, 'administrator')
     expect(JSON.parse((await run('whoami', '--formatter', 'json')).stdout)).toEqual({
-      ...{url: origin, tunnel: '', profile: '', user: 'alice', tags: ['administrator'], vhosts: names},
-      ...{credentials: 'built in', token_expiry: ''},
+      url: origin,
+      tunnel: '',
+      profile: '',
+      user: 'alice',
+      tags: ['administrator'],
+      vhosts: names,
+      credentials: 'built in',
+      token_expiry: '',
     })
   })
 

@@ -337,7 +337,9 @@ export function testSelection({
   it('reports that nothing matches', async () => {
     list(names)
     expect(await run(...argv, '-q', '--match', '^none', '--yes')).toEqual({
-      ...{exitCode: 0, stdout: `No ${pluralNoun} match.\n`, stderr: ''},
+      exitCode: 0,
+      stdout: `No ${pluralNoun} match.\n`,
+      stderr: '',
     })
   })
 

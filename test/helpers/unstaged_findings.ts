@@ -2,8 +2,19 @@ import type {Snapshot} from '../../src/operations/snapshot/snapshot.js'
 
 export const emptySnapshot: Snapshot = {
   version: '4.3.6',
-  ...{alarms: [], nodes: [], queues: [], consumers: [], channels: [], connections: [], exchanges: [], bindings: []},
-  ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
+  alarms: [],
+  nodes: [],
+  queues: [],
+  consumers: [],
+  channels: [],
+  connections: [],
+  exchanges: [],
+  bindings: [],
+  policies: [],
+  operatorPolicies: [],
+  shovels: [],
+  links: [],
+  hidden: [],
 }
 
 const node = (name: string, version: string) => ({name, running: true, applications: [{name: 'rabbit', version}]})

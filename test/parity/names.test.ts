@@ -69,7 +69,13 @@ const kinds: Kind[] = [
     count: 150,
     define: (names) => ({
       exchanges: names.map((name) => ({
-        ...{vhost, name, type: 'topic', durable: true, auto_delete: false, internal: false, arguments: {}},
+        vhost,
+        name,
+        type: 'topic',
+        durable: true,
+        auto_delete: false,
+        internal: false,
+        arguments: {},
       })),
     }),
     list: ['list_exchanges', '-p', vhost, 'name'],

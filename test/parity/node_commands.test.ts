@@ -29,7 +29,10 @@ writeFileSync(plugins, `[${named.map((name) => `rabbitmq_${name}`).join(',')}].\
 
 const differences: Record<string, KnownDifference> = {
   'join_cluster --disc --ram rabbit@x': {
-    ...{reason: '4.3 has no RAM nodes', on: '4.3', exitCode: 65, stderr: /must be either disc or ram/},
+    reason: '4.3 has no RAM nodes',
+    on: '4.3',
+    exitCode: 65,
+    stderr: /must be either disc or ram/,
   },
 }
 

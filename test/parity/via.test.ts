@@ -104,7 +104,9 @@ describe('with --via', () => {
     const pid = new RegExp(`^${localPort}\t(.*)$`, 'm').exec(stdout)?.[1] ?? ''
     expect(pid).toMatch(/^</)
     expect(await runAndRecord(['close_connection', pid, 'why not'])).toMatchObject({
-      ...{exitCode: 0, stdout: `Closing connection ${pid}, reason: why not...\n`, stderr: ''},
+      exitCode: 0,
+      stdout: `Closing connection ${pid}, reason: why not...\n`,
+      stderr: '',
       invocations: [`rabbitmqctl close_connection ${pid} why not`],
     })
     expect((await closed).message).toContain('why not')

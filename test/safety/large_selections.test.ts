@@ -34,7 +34,10 @@ describe('of thousands of queues', () => {
 
   beforeEach(async () => {
     const queues = [...temporary, ...kept, used].map((name) => ({
-      ...{name, durable: true, auto_delete: false, arguments: {}},
+      name,
+      durable: true,
+      auto_delete: false,
+      arguments: {},
     }))
     await send('POST', `/definitions/${vhost}`, {queues})
   })

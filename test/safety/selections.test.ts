@@ -18,7 +18,10 @@ const names = async (kind = 'queues') =>
     .sort()
 const publish = (queue: string) =>
   send('POST', `/exchanges/${vhost}/amq.default/publish`, {
-    ...{properties: {delivery_mode: 2}, routing_key: queue, payload: 'x', payload_encoding: 'string'},
+    properties: {delivery_mode: 2},
+    routing_key: queue,
+    payload: 'x',
+    payload_encoding: 'string',
   })
 const run = (...argv: string[]) => runRmqctl(broker, argv, asRmqctl)
 

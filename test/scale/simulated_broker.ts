@@ -68,11 +68,30 @@ function* listConnections(size: Size, vhost: string): Generator<Fields> {
     const name = toConnectionName(index)
     const [peerHost, peerPort] = name.split(/:| /)
     yield {
-      ...{name, vhost, node, user: `app-${index % 2000}`, type: 'network', protocol: 'AMQP 0-9-1', state: 'running'},
-      ...{host: '10.0.0.1', port: 5672, peer_host: peerHost, peer_port: Number(peerPort), auth_mechanism: 'PLAIN'},
-      ...{channels: size.channelsPerConnection, channel_max: 2047, frame_max: 131_072, timeout: 60, ssl: false},
-      ...{recv_oct: 52_871_004, recv_cnt: 70_211, send_oct: 9_304_117, send_cnt: 60_482, send_pend: 0},
-      ...{connected_at: 1_767_225_600_000 + index, user_provided_name: `worker-${index}`},
+      name,
+      vhost,
+      node,
+      user: `app-${index % 2000}`,
+      type: 'network',
+      protocol: 'AMQP 0-9-1',
+      state: 'running',
+      host: '10.0.0.1',
+      port: 5672,
+      peer_host: peerHost,
+      peer_port: Number(peerPort),
+      auth_mechanism: 'PLAIN',
+      channels: size.channelsPerConnection,
+      channel_max: 2047,
+      frame_max: 131_072,
+      timeout: 60,
+      ssl: false,
+      recv_oct: 52_871_004,
+      recv_cnt: 70_211,
+      send_oct: 9_304_117,
+      send_cnt: 60_482,
+      send_pend: 0,
+      connected_at: 1_767_225_600_000 + index,
+      user_provided_name: `worker-${index}`,
       client_properties: {...library, capabilities, connection_name: `worker-${index}`},
     }
   }
@@ -83,8 +102,15 @@ function* listChannels(size: Size, vhost: string): Generator<Fields> {
   for (const index of listShare(size.connections, vhost))
     for (let number = 1; number <= size.channelsPerConnection; number++)
       yield {
-        ...{name: `${toConnectionName(index)} (${number})`, number, vhost, node, user: `app-${index % 2000}`},
-        ...{consumer_count: 1, messages_unacknowledged: 0, prefetch_count: 10, state: 'running'},
+        name: `${toConnectionName(index)} (${number})`,
+        number,
+        vhost,
+        node,
+        user: `app-${index % 2000}`,
+        consumer_count: 1,
+        messages_unacknowledged: 0,
+        prefetch_count: 10,
+        state: 'running',
         connection_details: {name: toConnectionName(index)},
         message_stats: {...stats, get: 0, get_no_ack: 0, get_empty: 0},
       }
@@ -97,7 +123,11 @@ function* listConsumers(size: Size, vhost: string): Generator<Fields> {
     yield {
       queue: {vhost, name: toQueueName(Number(queues[count++ % queues.length]))},
       channel_details: {name, connection_name: (connection as Fields).name, node},
-      ...{consumer_tag: `amq.ctag-${count}`, ack_required: true, prefetch_count: 10, active: true, arguments: {}},
+      consumer_tag: `amq.ctag-${count}`,
+      ack_required: true,
+      prefetch_count: 10,
+      active: true,
+      arguments: {},
     }
 }
 
@@ -127,7 +157,11 @@ const lists: Record<string, (size: Size, vhost: string) => Iterable<Fields>> = {
 
 const describeSingletons = ({queues, connections}: Size): Record<string, unknown> => ({
   overview: {
-    ...{node, cluster_name: 'huge', rabbitmq_version: version, erlang_version: '27.3', rates_mode: 'basic'},
+    node,
+    cluster_name: 'huge',
+    rabbitmq_version: version,
+    erlang_version: '27.3',
+    rates_mode: 'basic',
     object_totals: {queues, exchanges: 900, connections},
   },
   whoami: {name: 'guest', tags: ['administrator']},

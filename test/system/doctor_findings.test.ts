@@ -90,8 +90,12 @@ async function work(): Promise<() => Promise<void>> {
   const [uri, protocol] = [`amqp:///${encodedVhost}`, 'amqp091']
   await put('parameters/shovel', 'shovel', {
     value: {
-      ...{'src-protocol': protocol, 'src-uri': uri, 'src-queue': 'source'},
-      ...{'dest-protocol': protocol, 'dest-uri': uri, 'dest-queue': 'target'},
+      'src-protocol': protocol,
+      'src-uri': uri,
+      'src-queue': 'source',
+      'dest-protocol': protocol,
+      'dest-uri': uri,
+      'dest-queue': 'target',
     },
   })
   // The broker lists new consumers after some seconds.
@@ -136,7 +140,11 @@ describe('doctor', () => {
     const {exitCode, stdout} = await runRmqctl(broker, argv, asRmqctl)
     const {name, type, messages, leader, consumers, findings} = JSON.parse(stdout)
     expect({exitCode, name, type, messages, leader}).toEqual({
-      ...{exitCode: 0, name: 'invoices', type: 'quorum', messages: 200, leader: broker.node},
+      exitCode: 0,
+      name: 'invoices',
+      type: 'quorum',
+      messages: 200,
+      leader: broker.node,
     })
     expect(consumers).toMatchObject([{client: {name: 'billing-worker'}, messages_unacknowledged: 50}])
     // The suggested command must reach the same broker.

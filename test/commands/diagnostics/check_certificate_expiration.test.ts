@@ -7,11 +7,15 @@ import {run} from '../../helpers/run.js'
 const argv = ['diagnostics', 'check_certificate_expiration']
 const get = (period = '4/weeks') => management().get(`/api/health/checks/certificate-expiration/${period}`)
 const listener = {
-  ...{node: 'rabbit@one', protocol: 'amqp/ssl', port: 5671},
-  ...{certfile: '/etc/cert.pem', cacertfile: '/etc/ca.pem'},
+  node: 'rabbit@one',
+  protocol: 'amqp/ssl',
+  port: 5671,
+  certfile: '/etc/cert.pem',
+  cacertfile: '/etc/ca.pem',
 }
 const expired = {
-  ...{...listener, interface: '::'},
+  ...listener,
+  interface: '::',
   certfile_expires_on: ['2026-01-02 9:05:00'],
   cacertfile_expires_on: ['2027-01-02 19:05:00', 'Certificate is not yet valid'],
 }
@@ -38,7 +42,10 @@ describe('check_certificate_expiration', () => {
             cacertfile_expires_on: ['2027-01-02 19:05:00', 'Certificate is not yet valid'],
             certfile: '/etc/cert.pem',
             certfile_expires_on: ['2026-01-02 09:05:00'],
-            ...{interface: '[::]', node: 'rabbit@one', port: 5671, protocol: 'amqp/ssl'},
+            interface: '[::]',
+            node: 'rabbit@one',
+            port: 5671,
+            protocol: 'amqp/ssl',
             purpose: 'AMQP 0-9-1 and AMQP 1.0 over TLS',
           },
         ],

@@ -51,7 +51,10 @@ async function check(...options: string[]) {
 
 const createListener = (port: number, protocol = 'amqp') => ({node, protocol, ip_address: '::', port})
 const shown = (port: number) => ({
-  ...{interface: '[::]', node, port, protocol: 'amqp'},
+  interface: '[::]',
+  node,
+  port,
+  protocol: 'amqp',
   purpose: 'AMQP 0-9-1 and AMQP 1.0',
 })
 const address = ['--address', '127.0.0.1']

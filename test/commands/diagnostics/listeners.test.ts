@@ -7,7 +7,10 @@ import {run} from '../../helpers/run.js'
 const argv = ['diagnostics', 'listeners']
 const client = {interface: '127.0.0.1', node: 'rabbit@one', port: 15672, protocol: 'http', purpose: 'HTTP API'}
 const clustering = {
-  ...{interface: '[::]', node: 'rabbit@one', port: 25672, protocol: 'clustering'},
+  interface: '[::]',
+  node: 'rabbit@one',
+  port: 25672,
+  protocol: 'clustering',
   purpose: 'inter-node and CLI tool communication',
 }
 const amqp = {interface: '[::]', node: 'rabbit@one', port: 5672, protocol: 'amqp', purpose: 'AMQP 0-9-1 and AMQP 1.0'}

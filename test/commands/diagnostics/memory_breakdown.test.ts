@@ -6,7 +6,9 @@ import {run} from '../../helpers/run.js'
 const argv = ['diagnostics', 'memory_breakdown']
 const banner = 'Reporting memory breakdown on node rabbit@one...\n'
 const memory = {
-  ...{binary: 0, code: 35_721_510, plugins: 1234},
+  binary: 0,
+  code: 35_721_510,
+  plugins: 1234,
   strategy: 'rss',
   total: {erlang: 40_000_000, rss: 50_000_000, allocated: 45_000_000},
 }

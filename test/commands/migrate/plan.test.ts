@@ -142,7 +142,11 @@ describe('migrate plan', () => {
 
   it('shows who uses which queue on the old cluster', async () => {
     const connection = (name: string, application: string) => ({
-      ...{name, type: 'network', vhost: '/', user: 'web', peer_host: '10.0.0.1'},
+      name,
+      type: 'network',
+      vhost: '/',
+      user: 'web',
+      peer_host: '10.0.0.1',
       user_provided_name: application,
     })
     const consumer = (name: string, vhost: string) => ({

@@ -17,12 +17,15 @@ const queue = () =>
     .query({columns: 'type,leader,members,online', disable_stats: 'true', enable_queue_totals: 'true'})
 /** Searches the queues of the virtual host, which shows whether the user may see it. */
 const mockQueueList = () =>
-  management()
-    .get('/api/queues/orders')
-    .query({
-      ...{columns: 'name', disable_stats: 'true', enable_queue_totals: 'true'},
-      ...{name: '^invoices$', use_regex: 'true', page: '1', page_size: '500'},
-    })
+  management().get('/api/queues/orders').query({
+    columns: 'name',
+    disable_stats: 'true',
+    enable_queue_totals: 'true',
+    name: '^invoices$',
+    use_regex: 'true',
+    page: '1',
+    page_size: '500',
+  })
 const argv = ['queues', 'quorum_status', '-p', 'orders', 'invoices']
 const banner = 'Status of queue invoices on node rabbit@one ...\n'
 const rows = [

@@ -69,7 +69,11 @@ export async function createSimulatedHosts(version: BrokerVersion, size: number)
   const hostNames = ports.map((_, i) => `mq${i + 1}`)
   const settings = ports.map(
     (ports, i): NodeSettings => ({
-      ...{node: `rabbit${i + 1}@${hostNames[i]}`, home, directory: join(home, hostNames[i] ?? ''), ports, inetrc},
+      node: `rabbit${i + 1}@${hostNames[i]}`,
+      home,
+      directory: join(home, hostNames[i] ?? ''),
+      ports,
+      inetrc,
     }),
   ) as ClusterSettings
   const {plan, tools: nodeTools} = installation.launch(settings)
@@ -96,7 +100,10 @@ export async function createSimulatedHosts(version: BrokerVersion, size: number)
   }))
   writeFileSync(join(home, 'plan.json'), JSON.stringify({...plan, processes: [epmd, ...services]}), {mode: 0o600})
   const supervisor = spawn(process.execPath, [fileURLToPath(new URL('supervisor.js', import.meta.url)), home], {
-    ...{cwd: home, detached: true, env: {PATH: process.env.PATH ?? ''}, stdio: ['pipe', 'pipe', 'ignore']},
+    cwd: home,
+    detached: true,
+    env: {PATH: process.env.PATH ?? ''},
+    stdio: ['pipe', 'pipe', 'ignore'],
   })
   const {stop} = attachSupervisor(supervisor)
   return {
@@ -110,7 +117,9 @@ export async function createSimulatedHosts(version: BrokerVersion, size: number)
           directory: home,
           tools: nodeTools[i] as CliTools,
         },
-        ...{url: `http://127.0.0.1:${ports.management}`, amqpPort: ports.amqp, managementPort: ports.management},
+        url: `http://127.0.0.1:${ports.management}`,
+        amqpPort: ports.amqp,
+        managementPort: ports.management,
         amqpUrl: `amqp://${defaultUsername}:${defaultPassword}@127.0.0.1:${ports.amqp}`,
       }),
     ),

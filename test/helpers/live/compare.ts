@@ -91,7 +91,9 @@ function expectText(text: string, expected: string | RegExp) {
 function expectSame(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rabbitmqctlOutcome: CommandOutcome) {
   const {normalize = identity} = testCase
   const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({exitCode, stdout, stderr}) => ({
-    ...{exitCode, stdout: normalize(stdout), stderr: normalize(normalizeStderr(stderr))},
+    exitCode,
+    stdout: normalize(stdout),
+    stderr: normalize(normalizeStderr(stderr)),
   })) as [CommandOutcome, CommandOutcome]
   const {reason, exitCode, stdout, stderr} = {...expected, ...findApplicableDifference(testCase)} as CommandOutcome &
     KnownDifference

@@ -183,7 +183,8 @@ describe('get_messages', () => {
     api.get('/api/queues/orders/invoices').query(true).reply(200, {type: 'classic', arguments: {}})
     api.post('/api/queues/orders/invoices/get').reply(200, [])
     expect(await run('get_messages', '-p', 'orders', 'invoices')).toEqual({
-      ...{exitCode: 0, stderr: ''},
+      exitCode: 0,
+      stderr: '',
       stdout: "No messages are ready in 'invoices'.\n",
     })
   })

@@ -80,8 +80,17 @@ describe('a list on a terminal', () => {
 
   it('has no Erlang terms, even for federation links', async () => {
     const link = {
-      ...{node: 'rabbit@one', vhost: '/', type: 'exchange', exchange: 'prices', status: 'error', error: 'nxdomain'},
-      ...{upstream: 'office', upstream_exchange: 'prices', id: '5c', uri: 'amqp://a', timestamp: '2026-11-22 9:05:07'},
+      node: 'rabbit@one',
+      vhost: '/',
+      type: 'exchange',
+      exchange: 'prices',
+      status: 'error',
+      error: 'nxdomain',
+      upstream: 'office',
+      upstream_exchange: 'prices',
+      id: '5c',
+      uri: 'amqp://a',
+      timestamp: '2026-11-22 9:05:07',
     }
     const list = async (tool: string) => {
       mockOverview()

@@ -12,11 +12,31 @@ const vhost = 'tenant7'
 
 /** Has the fields of every type of object. */
 const createItem = (protocol: string) => ({
-  ...{vhost, name: protocol, node: 'rabbit@one', user: 'guest', type: 'classic', state: 'running', protocol},
-  ...{messages: 1, consumers: 1, exclusive: false, auto_delete: false, arguments: {}, client_properties: {}},
-  ...{source: 'a', destination: 'a', destination_type: 'queue', component: 'shovel', value: {'max-queues': 1}},
-  ...{pattern: '.', 'apply-to': 'all', priority: 0, definition: {'ha-mode': 'all'}},
-  ...{queue: {name: 'a', vhost}, channel_details: {name: 'a'}, connection_details: {name: 'a'}},
+  vhost,
+  name: protocol,
+  node: 'rabbit@one',
+  user: 'guest',
+  type: 'classic',
+  state: 'running',
+  protocol,
+  messages: 1,
+  consumers: 1,
+  exclusive: false,
+  auto_delete: false,
+  arguments: {},
+  client_properties: {},
+  source: 'a',
+  destination: 'a',
+  destination_type: 'queue',
+  component: 'shovel',
+  value: {'max-queues': 1},
+  pattern: '.',
+  'apply-to': 'all',
+  priority: 0,
+  definition: {'ha-mode': 'all'},
+  queue: {name: 'a', vhost},
+  channel_details: {name: 'a'},
+  connection_details: {name: 'a'},
 })
 const protocols = ['AMQP 0-9-1', 'AMQP 1-0', 'MQTT 3.1.1', 'Web MQTT 3.1.1', 'STOMP 1.2', 'stream']
 

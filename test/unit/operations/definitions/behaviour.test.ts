@@ -9,7 +9,11 @@ import {run} from '../../../helpers/run.js'
 mockNetwork()
 
 const createPolicy = (name: string, definition: object) => ({
-  ...{vhost: '/', name, pattern: '^orders$', 'apply-to': 'queues', priority: 0},
+  vhost: '/',
+  name,
+  pattern: '^orders$',
+  'apply-to': 'queues',
+  priority: 0,
   definition,
 })
 

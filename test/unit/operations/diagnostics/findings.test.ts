@@ -16,24 +16,50 @@ const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView
 const describeFindings = (facts: Partial<Snapshot>) => find(facts).map(formatFindingSentence)
 
 const queue = (name: string, extra: Partial<QueueSnapshot> = {}): QueueSnapshot => ({
-  ...{name, vhost: '/', type: 'classic', state: 'running', durable: true, auto_delete: false, exclusive: false},
-  ...{arguments: {}, messages: 0, messages_ready: 0, consumers: 0},
+  name,
+  vhost: '/',
+  type: 'classic',
+  state: 'running',
+  durable: true,
+  auto_delete: false,
+  exclusive: false,
+  arguments: {},
+  messages: 0,
+  messages_ready: 0,
+  consumers: 0,
   ...extra,
 })
 
 const policy = (name: string, pattern: string, priority: number, definition = {}): NamedPolicy => ({
-  ...{name, vhost: '/', pattern, priority, 'apply-to': 'all', definition: {'max-length': 9, ...definition}},
+  name,
+  vhost: '/',
+  pattern,
+  priority,
+  'apply-to': 'all',
+  definition: {'max-length': 9, ...definition},
 })
 
 const exchange = (name: string, type: string, extra: Partial<Exchange> = {}) => ({
-  ...{name, vhost: '/', type, durable: true, auto_delete: false, internal: false, arguments: {}},
+  name,
+  vhost: '/',
+  type,
+  durable: true,
+  auto_delete: false,
+  internal: false,
+  arguments: {},
   ...extra,
 })
 
 const deadLetterTo = (name: string) => ({'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': name})
 
 const bind = (source: string, destination: string, key = ''): Snapshot['bindings'][number] => ({
-  ...{vhost: '/', source, destination, destination_type: 'queue', routing_key: key, arguments: {}, properties_key: key},
+  vhost: '/',
+  source,
+  destination,
+  destination_type: 'queue',
+  routing_key: key,
+  arguments: {},
+  properties_key: key,
 })
 
 /** The counters of a channel in steps of ten seconds, the newest first. */
@@ -122,8 +148,14 @@ describe('the rules of doctor', () => {
   })
 
   const held = (messages: number, limit: number, ack: number[], delivered: number[]): ChannelSnapshot => ({
-    ...{name: 'c (1)', number: 1, node: 'a', user: 'billing', vhost: '/', connection_details: {name: 'c'}},
-    ...{messages_unacknowledged: messages, prefetch_count: limit},
+    name: 'c (1)',
+    number: 1,
+    node: 'a',
+    user: 'billing',
+    vhost: '/',
+    connection_details: {name: 'c'},
+    messages_unacknowledged: messages,
+    prefetch_count: limit,
     message_stats: {ack_details: samples(...ack), deliver_get_details: samples(...delivered)},
   })
   const minutes = (count: number, value: number) => Array.from({length: 6 * count + 1}, () => value)
@@ -237,8 +269,10 @@ describe('the rules of doctor', () => {
     ['a few retries among many messages', [9, 6, 3, 0], [99, 66, 33, 0], [90, 60, 30, 0], false],
   ])('detect whether %s is a redelivery loop', (_, redelivered, delivered, acknowledged, isLoop) => {
     const message_stats = {
-      ...{deliver: 1, redeliver_details: samples(...redelivered)},
-      ...{deliver_get_details: samples(...delivered), ack_details: samples(...acknowledged)},
+      deliver: 1,
+      redeliver_details: samples(...redelivered),
+      deliver_get_details: samples(...delivered),
+      ack_details: samples(...acknowledged),
     }
     const findings = find({queues: [queue('a', {messages: 1, consumers: 1, message_stats})]})
     expect(findings).toMatchObject(isLoop ? [{rule: 'redelivery-loop', severity: 'error'}] : [])

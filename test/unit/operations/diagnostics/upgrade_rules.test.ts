@@ -18,17 +18,38 @@ import type {ConsumerSnapshot, ExchangeSnapshot, Snapshot} from '../../../../src
 
 const nothing: Snapshot = {
   version: '',
-  ...{alarms: [], nodes: [], queues: [], consumers: [], channels: [], connections: [], exchanges: [], bindings: []},
-  ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
+  alarms: [],
+  nodes: [],
+  queues: [],
+  consumers: [],
+  channels: [],
+  connections: [],
+  exchanges: [],
+  bindings: [],
+  policies: [],
+  operatorPolicies: [],
+  shovels: [],
+  links: [],
+  hidden: [],
 }
 
 const queue = (name: string, extra: Partial<Queue> = {}): Queue => ({
-  ...{name, vhost: '/', type: 'classic', state: 'running', durable: true, auto_delete: false, exclusive: false},
+  name,
+  vhost: '/',
+  type: 'classic',
+  state: 'running',
+  durable: true,
+  auto_delete: false,
+  exclusive: false,
   arguments: {},
   ...extra,
 })
 const policy = (definition: JsonObject): NamedPolicy => ({
-  ...{vhost: '/', name: 'p', pattern: '.*', 'apply-to': 'all', priority: 0},
+  vhost: '/',
+  name: 'p',
+  pattern: '.*',
+  'apply-to': 'all',
+  priority: 0,
   definition,
 })
 const flag = (name: string, state: FeatureFlag['state'], stability: FeatureFlag['stability'] = 'stable') =>
@@ -36,8 +57,14 @@ const flag = (name: string, state: FeatureFlag['state'], stability: FeatureFlag[
 const nodes = (...types: ('disc' | 'ram')[]): MonitoredNode[] => types.map((type, i) => ({name: `n${i + 1}`, type}))
 const client = (name: string, extra: Partial<Connection> = {}) =>
   ({
-    ...{name, user_provided_name: `app of ${name}`, vhost: '/', user: 'web', type: 'network', node: 'n1'},
-    ...{protocol: 'AMQP 0-9-1', frame_max: 131_072},
+    name,
+    user_provided_name: `app of ${name}`,
+    vhost: '/',
+    user: 'web',
+    type: 'network',
+    node: 'n1',
+    protocol: 'AMQP 0-9-1',
+    frame_max: 131_072,
     ...extra,
   }) as Connection
 const consumer = (name: string, connection: string) =>
@@ -244,8 +271,10 @@ const found: Record<string, Case[]> = {
       to: '4.0',
       now: {
         queues: [queue('q'), queue('quorum', {type: 'quorum'}), queue('short', {auto_delete: true})],
-        ...{nodes: threeNodes, policies: mirroring},
-        ...{consumers: [consumer('q', 'one')], connections: [client('one')]},
+        nodes: threeNodes,
+        policies: mirroring,
+        consumers: [consumer('q', 'one')],
+        connections: [client('one')],
       },
       message: /^queue "q" is mirrored, but 4\.0 removes mirroring/,
       clients: ['app of one'],
@@ -264,9 +293,12 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.0',
       now: {
-        ...{queues: [queue('q'), queue('other')], nodes: threeNodes, policies: mirroring},
+        queues: [queue('q'), queue('other')],
+        nodes: threeNodes,
+        policies: mirroring,
         consumers: [consumer('q', 'one'), consumer('q', 'two'), consumer('other', 'two')],
-        ...{connections: [client('one'), client('two')], channels: [globally('one')]},
+        connections: [client('one'), client('two')],
+        channels: [globally('one')],
       },
       message: /^queue "q" has consumers that use global QoS/,
       clients: ['app of one'],
@@ -431,7 +463,8 @@ const found: Record<string, Case[]> = {
       from: '3.13.7',
       to: '4.0',
       now: {
-        ...{nodes: threeNodes, queues: [queue('q'), queue('r')]},
+        nodes: threeNodes,
+        queues: [queue('q'), queue('r')],
         policies: [policy({'ha-mode': 'all', 'ha-sync-batch-size': 1, 'message-ttl': 5, 'max-length': 1})],
       },
       message:
@@ -687,7 +720,10 @@ describe('the upgrade rules', () => {
 
   it('ignore versions outside the upgrade path', () => {
     const now = {
-      ...{nodes: threeNodes, policies: mirroring, exchanges: [], connections: [client('one', {frame_max: 4096})]},
+      nodes: threeNodes,
+      policies: mirroring,
+      exchanges: [],
+      connections: [client('one', {frame_max: 4096})],
       queues: [queue('t', {durable: false}), queue('q'), queue('quorum', {type: 'quorum'})],
     }
     expect(examine('3.10.8', '3.11', now)).toEqual([])

@@ -30,7 +30,9 @@ const temporary = temporaryObjectName({kind: 'queue', name: 'orders'})
 const payloads = ['m1', 'm2', 'm3']
 
 const createItem = (name: string, overrides: Partial<ReplacementItem> = {}): ReplacementItem => ({
-  ...{kind: 'queue', vhost: '/', name},
+  kind: 'queue',
+  vhost: '/',
+  name,
   from: {durable: true, auto_delete: false, arguments: classic},
   to: {durable: true, auto_delete: false, arguments: quorum},
   ...overrides,
