@@ -273,12 +273,12 @@ describe('move_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('drops unroutable messages with --allow-data-loss', async () => {
+  it('keeps unroutable messages in the source, even with --allow-data-loss', async () => {
     broker.addQueue('a', [{payload: 'paid', headers: {kind: 'paid'}}, {payload: 'unroutable'}])
     broker.addExchange('events', 'headers')
     broker.bind('events', 'b', '', {arguments: {kind: 'paid'}})
     await run('move_messages', 'a', 'events', '--to-exchange', '--allow-data-loss')
-    expect(contents()).toEqual({a: [], b: ['paid']})
+    expect(contents()).toEqual({a: ['unroutable'], b: ['paid']})
   })
 
   it('exits with 69 and removes its exchange if the shovel plugin is disabled', async () => {

@@ -141,8 +141,8 @@ async function assertStaysRoutable(client: HttpClient, source: MoveSource, vhost
 const copyableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 
 /**
- * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source, unless loss is allowed.
- * The caller must close the route.
+ * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source wherever the route can return
+ * them, even if loss is allowed. The caller must close the route.
  *
  * @param total the number of messages to move
  * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
@@ -178,18 +178,19 @@ export async function openExchangeDestination(
     ({destination: target, destination_type: type}) => type === 'queue' || routesAll(target),
   )
   const isCaughtByAlternate = alternate !== undefined && routesAll(alternate) && doDownstreamExchangesRouteAll
-  const isAlwaysRouted = routing.reachesQueue(name, {}, state.isLongLived) === 'certainly'
-  if (isCaughtByAlternate || isAlwaysRouted || isLossAllowed) {
+  const isRouted = isCaughtByAlternate || routing.reachesQueue(name, {}, state.isLongLived) === 'certainly'
+  const isCopyable =
+    vhost === source.vhost && copyableExchangeTypes.includes(exchange.type) && doDownstreamExchangesRouteAll
+  if (isRouted || !isCopyable) {
+    if (!isRouted && !isLossAllowed) throw dataLossError(`exchange '${name}' drops unroutable messages`)
     if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
     await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'exchange'}))
     return destination
   }
-  if (vhost !== source.vhost || !copyableExchangeTypes.includes(exchange.type) || !doDownstreamExchangesRouteAll)
-    throw dataLossError(`exchange '${name}' drops unroutable messages`)
   const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
     type === 'queue' ? [] : [...routing.findReachableQueues(target)],
   )
-  await assertStaysRoutable(client, source, vhost, indirectReceivers)
+  if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, indirectReceivers)
   await route.open(async () => {
     const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
     await route.bind(fallbackExchange, {name: source.name, type: 'queue'})
