@@ -32,6 +32,18 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it('reports no counts, but possible duplicates, if its counter queues go down during the move', async () => {
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    broker.on(/^PUT \/parameters\/shovel/, () => {
+      for (const [name, queue] of broker.queues) if (name.startsWith('rmqctl-')) queue.overrides = {state: 'down'}
+    })
+    expect(await run('-q', 'requeue_messages', 'failed')).toEqual({
+      exitCode: 3,
+      stdout: '',
+      stderr: expect.stringMatching(/temporary queues is down.*may also have been requeued/),
+    })
+  })
+
   // A peek would reorder a quorum queue, and count toward its delivery limit.
   it.each(['classic', 'quorum'])('peeks only at a classic queue to route to few of many origins: %s', async (type) => {
     for (let index = 0; index < 50; index++) broker.addQueue(`other-${index}`, [], toFailed)

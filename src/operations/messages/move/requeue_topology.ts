@@ -9,7 +9,7 @@ import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll, consumeConcurrently, mapConcurrently} from '../../../lib/parallel.js'
 import {isDefined, poll} from '../../../lib/poll.js'
-import {countOf} from '../../../model/queue_counts.js'
+import {countOf, isAvailable} from '../../../model/queue_counts.js'
 import type {ResourceRef} from '../../state/counts.js'
 import type {DeadLetterOrigins} from './origins.js'
 import {type BindingDestination, TemporaryRoute} from './route.js'
@@ -172,9 +172,20 @@ export class RequeueTopology {
     return poll(fetchIfComplete, {until: isDefined, intervalMs: 250, timeoutMs: statsTimeoutMs})
   }
 
-  /** Fetches the current length of each counter queue that is known to have messages. */
+  /**
+   * Fetches the current length of each counter queue that is known to have messages.
+   *
+   * @throws ToolError (3) if one is down. It then rejects a message that its queue of origin accepts, so the shovel
+   *   requeues that message, and moves it again instead of the next one.
+   */
   async #fetchLengths(): Promise<Map<string, number>> {
-    const lengths = (await this.#fetchCounters(['name', 'type', 'messages'])).flatMap((queue) => {
+    const counters = await this.#fetchCounters(['name', 'type', 'messages'])
+    if (!counters.every(isAvailable))
+      throw new ToolError(
+        `the move stopped, because the node of its temporary queues is down. The remaining messages are still in '${this.#source.name}', and some of them may also have been requeued, even several times.`,
+        'partial',
+      )
+    const lengths = counters.flatMap((queue) => {
       const length = countOf(queue)
       return length !== 'unknown' && length > 0 ? [[queue.name, length] as const] : []
     })
