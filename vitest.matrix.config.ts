@@ -47,6 +47,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/stale_replicas': ['3.10.8', '4.2.5', '4.3'],
   'safety/started_node': ['3.13.7', '4.2.5'],
   'safety/temporary_shovels': ['3.13.7', '4.2.5', '4.3'],
+  'safety/topic_bindings': ['3.10.8', '3.13.7', '4.2.5'],
   'safety/untrusted_journals': ['3.10.8', '4.2.5', '4.3'],
   'safety/upgrade': ['3.13.7'],
   'safety/without_rates': ['3.10.8', '4.2.5'],

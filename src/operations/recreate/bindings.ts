@@ -1,7 +1,7 @@
 import * as bindings from '../../client/api/bindings/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {toCanonicalJson} from '../../lib/json.js'
-import type {Binding} from '../../model/topology.js'
+import {importTopicBindings} from '../state/topic_bindings.js'
 import {isTemporary} from '../temporary.js'
 import type {ItemRef} from './item.js'
 
@@ -20,18 +20,29 @@ export async function listBindingCopies(client: HttpClient, from: ItemRef, to: s
   })
 }
 
+/** Creates bindings of one virtual host, so that an interruption cannot leave one that is listed but does not route. */
+export async function createBindings(client: HttpClient, created: readonly bindings.BindingIdentity[]): Promise<void> {
+  await importTopicBindings(client, created)
+  for (const binding of created) await bindings.create(client, binding)
+}
+
 /** Copies the bindings of `from` to `to`. For an exchange, that includes the bindings of which it is the source. */
 export async function copyBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
-  for (const {new: copy} of await listBindingCopies(client, from, to)) await bindings.create(client, copy)
+  await createBindings(client, toCopies(await listBindingCopies(client, from, to)))
 }
 
 /** Like `copyBindings`, but sends no request for a binding that `to` already has. */
 export async function copyMissingBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
-  const toKey = ({source, destination, destination_type: type, routing_key: key, arguments: args}: Binding) =>
-    toCanonicalJson([source, destination, type, key, args])
+  const toKey = ({
+    source,
+    destination,
+    destination_type: type,
+    routing_key: key,
+    arguments: args,
+  }: bindings.BindingIdentity) => toCanonicalJson([source, destination, type, key, args])
   const existing = new Set((await bindings.listAttached(client, {...from, name: to})).map(toKey))
-  for (const {new: copy} of await listBindingCopies(client, from, to))
-    if (!existing.has(toKey(copy))) await bindings.create(client, copy)
+  const missing = toCopies(await listBindingCopies(client, from, to)).filter((copy) => !existing.has(toKey(copy)))
+  await createBindings(client, missing)
 }
 
 /**
@@ -39,8 +50,12 @@ export async function copyMissingBindings(client: HttpClient, from: ItemRef, to:
  * dropped. A message that is published while both exist is routed to both queues.
  */
 export async function moveBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
-  for (const {old, new: copy} of await listBindingCopies(client, from, to)) {
+  const pairs = await listBindingCopies(client, from, to)
+  await importTopicBindings(client, toCopies(pairs))
+  for (const {old, new: copy} of pairs) {
     await bindings.create(client, copy)
     await bindings.remove(client, old)
   }
 }
+
+const toCopies = (pairs: readonly {new: bindings.BindingIdentity}[]) => pairs.map((pair) => pair.new)

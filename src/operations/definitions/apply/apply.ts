@@ -1,4 +1,5 @@
 import pRetry from 'p-retry'
+import type {BindingIdentity} from '../../../client/api/bindings/index.js'
 import * as bulk from '../../../client/api/definitions/bulk.js'
 import * as permissions from '../../../client/api/permissions/index.js'
 import {waitForOtherCreators} from '../../../client/api/permissions/other_creators.js'
@@ -13,6 +14,7 @@ import {ignoreError, isDataError, isTransient, ToolError} from '../../../lib/err
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {fetchNodeChooser} from '../../placement.js'
+import {selectBindingsToImport} from '../../state/topic_bindings.js'
 import {binding, kinds, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
 import {fetchItems, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
@@ -232,6 +234,9 @@ async function writeWithoutImport(
 ): Promise<void> {
   const {client, outcomes, signal} = execution
   if (changes.length === 0 || changes.length > maxNamedObjects) return
+  const bindings = changes.filter(({kind}) => kind.category === 'bindings').map(({item}) => item as BindingIdentity)
+  // If that is unknown, the import is the safe choice.
+  if ((await selectBindingsToImport(client, bindings).catch(ignoreError(ToolError)))?.length !== 0) return
   const vhosts = new Set(execution.changes.filter(({kind}) => kind.isImportable).map(vhostNameOf))
   const fetchGrants = () => permissions.findOwn(client, [...vhosts]).catch(ignoreError(ToolError))
   const grants = await getOrCompute(ownGrants, execution, fetchGrants)

@@ -1,4 +1,3 @@
-import * as bindings from '../../../client/api/bindings/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {listUnavailable} from '../../../client/api/queues/unavailable.js'
 import type {Guard} from '../../../client/http/guards.js'
@@ -13,7 +12,7 @@ import {unknownVolume} from '../../../model/vhost_state.js'
 import {fetchDepth, fetchMovableCount} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
-import {moveBindings} from '../bindings.js'
+import {createBindings, moveBindings} from '../bindings.js'
 import {LeftoverMessagesError} from '../rollback.js'
 import {isReplaced, toPlannedQueue} from './definition.js'
 import {limitsTemporaryQueue} from './delivery_limits.js'
@@ -49,7 +48,7 @@ export async function restoreQueues(
   await group.forEach(group.members, async (member) => {
     const {item, queue, tempQueue} = member
     if (!queue) throw queues.notFoundError(vhost, item.name)
-    for (const binding of item.bindings ?? []) await bindings.create(client, binding)
+    await createBindings(client, item.bindings ?? [])
     if (!member.hasTempQueue) return
     const unavailableQueue = unavailableQueues.find(({name}) => name === item.name || name === tempQueue.name)
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)

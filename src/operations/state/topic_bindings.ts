@@ -1,0 +1,53 @@
+import type {BindingIdentity} from '../../client/api/bindings/index.js'
+import * as bulk from '../../client/api/definitions/bulk.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
+import {isKhepriEnabled, listFlags} from '../../client/api/features.js'
+import * as session from '../../client/api/session/index.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {assertWritable} from '../../client/table_values.js'
+import {groupValues} from '../../lib/collections.js'
+import {ignoreStatus} from '../../lib/errors.js'
+import {mapConcurrently} from '../../lib/parallel.js'
+import {keyOf} from '../../model/topology.js'
+
+const decisions = new WeakMap<HttpClient, boolean>()
+
+/** Whether the broker uses Mnesia, and the user may import definitions. */
+async function shouldImport(client: HttpClient): Promise<boolean> {
+  const decision =
+    decisions.get(client.unguarded) ??
+    (session.isAdministrator(await session.whoami(client)) && !(await listFlags(client)).some(isKhepriEnabled))
+  decisions.set(client.unguarded, decision)
+  return decision
+}
+
+/**
+ * Selects the bindings that need an import, because an interrupted `POST /api/bindings` could break them. It reads
+ * `GET /api/feature-flags` once, and on Mnesia each source exchange.
+ *
+ * Mnesia stores a binding of a topic exchange in two transactions, and the broker skips the second if the request ends
+ * early, as when a node is frozen. The binding is then listed, but routes nothing, and deleting it stops another binding
+ * with its key from routing (seen on 3.13.7). An import continues after its request has ended.
+ */
+export async function selectBindingsToImport(
+  client: HttpClient,
+  bindings: readonly BindingIdentity[],
+): Promise<BindingIdentity[]> {
+  if (bindings.length === 0 || !(await shouldImport(client))) return []
+  const groups = groupValues(bindings, ({vhost, source}) => keyOf({vhost, name: source}))
+  const selectIfTopic = async (group: BindingIdentity[]) => {
+    const {vhost, source} = group[0] as BindingIdentity
+    return (await exchanges.find(client, vhost, source))?.type === 'topic' ? group : []
+  }
+  return (await mapConcurrently(groups, selectIfTopic)).flat()
+}
+
+/**
+ * Imports the result of `selectBindingsToImport`: `POST /api/definitions`. The caller still creates all bindings as usual,
+ * which reports any error and covers an import that was refused or skipped.
+ */
+export async function importTopicBindings(client: HttpClient, bindings: readonly BindingIdentity[]): Promise<void> {
+  const selected = await selectBindingsToImport(client, bindings)
+  for (const binding of selected) assertWritable(binding.arguments)
+  if (selected.length > 0) await bulk.create(client, 'bindings', selected).catch(ignoreStatus(400, 403, 404, 405))
+}
