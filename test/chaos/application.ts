@@ -84,11 +84,19 @@ export class Application {
     return {confirmed, delivered}
   }
 
-  /** Waits until `isComplete` holds and the deliveries have paused, or until none has come for a long time. */
+  /** Whether a consumer of a queue has received a message. */
+  hasReceived = (queue: string, id: string): boolean =>
+    this.#consumers.some((consumer) => consumer.queue === queue && consumer.workload.deliveries.has(id))
+
+  /**
+   * Waits until `isComplete` holds and the deliveries have paused, or until none has come for a long time. The consumers
+   * share this process, so `isComplete` is not called while they are busy.
+   */
   async awaitDeliveries(isComplete: () => boolean, countDeliveries: () => number): Promise<void> {
     let count = -1
     let changedAt = Date.now()
-    while (Date.now() - changedAt < (isComplete() ? quietMs : idleTimeoutMs)) {
+    const isIdleFor = (ms: number) => Date.now() - changedAt >= ms
+    while (!isIdleFor(idleTimeoutMs) && !(isIdleFor(quietMs) && isComplete())) {
       await sleep(500)
       if (countDeliveries() !== count) [count, changedAt] = [countDeliveries(), Date.now()]
     }
@@ -100,7 +108,7 @@ export class Application {
     this.startConsumers(this.plan.queues.map(({name}) => name))
     await this.awaitDeliveries(
       () => countLost(tally(this.history, this.moves)) === 0,
-      () => [...this.history.delivered.values()].flat().length,
+      () => this.#consumers.reduce((sum, {workload}) => sum + workload.deliveryCount, 0),
     )
     await this.stop()
     const result = tally(this.history, this.moves)

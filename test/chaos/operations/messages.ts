@@ -12,13 +12,8 @@ import {waitFor} from '../wait.js'
 function checkMove(round: Round, definitions: Definitions, expected: Map<string, string[]>) {
   const {tested} = round
   const total = [...expected.values()].flat().length
-  const countArrived = () => {
-    const {delivered} = tested.history
-    return [...expected].flatMap(([queue, ids]) => {
-      const arrived = new Set(delivered.get(queue))
-      return ids.filter((id) => arrived.has(id))
-    }).length
-  }
+  const countArrived = () =>
+    [...expected].flatMap(([queue, ids]) => ids.filter((id) => tested.hasReceived(queue, id))).length
   const checkArrived = async (count: number) => {
     tested.startConsumers([...expected.keys()])
     await tested.awaitDeliveries(() => countArrived() >= count, countArrived)

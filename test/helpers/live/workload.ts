@@ -48,6 +48,8 @@ export class Workload {
   readonly confirmed = new Set<string>()
   /** The number of deliveries, by ID. */
   readonly deliveries = new Map<string, number>()
+  /** The number of deliveries in all. */
+  deliveryCount = 0
   readonly #returned = new Set<string>()
   readonly #confirmTimes: number[] = []
   #nextId = 0
@@ -193,6 +195,7 @@ export class Workload {
         if (!message) return resolve()
         const id = message.content.toString()
         this.deliveries.set(id, (this.deliveries.get(id) ?? 0) + 1)
+        this.deliveryCount++
         this.#lastDeliveryTime = performance.now()
         if (isStream) this.#streamOffset = message.properties.headers?.['x-stream-offset'] + 1
         try {
