@@ -4,7 +4,6 @@ import type {CheckResult} from './check_result.js'
 import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
 import type {Io} from './io.js'
-import {finishCheck} from './nagios.js'
 import {Redactor} from './redactor.js'
 import {foldText} from './terminal.js'
 
@@ -162,12 +161,14 @@ export class Printer {
    * @throws ToolError (69) if the check has failed; for Nagios, AlreadyReported (1 to 3) unless it is OK
    */
   async printCheck({status, summary, metrics = [], ...result}: CheckResult): Promise<void> {
-    if (this.isNagios)
+    if (this.isNagios) {
+      const {finishCheck} = await import('./nagios.js')
       return finishCheck(this.#io, {
         status,
         summary,
         metrics: typeof metrics === 'function' ? await metrics() : metrics,
       })
+    }
     const hasPassed = status === 'OK' || status === 'WARNING'
     const {layout = 'bare', object = {result: hasPassed ? 'ok' : 'error'}} = result
     if (this.isObjectFormat) {
