@@ -49,6 +49,8 @@ export interface FaultReport {
 const runTimeoutMs = 600_000
 /** Longer than the TTL of a lease and than the statistics interval. */
 const checkTimeoutMs = 20_000
+/** What each message a second adds to that: the shovels of a migration must catch up with the publishers. */
+const checkTimeoutPerRateMs = 300
 /** rmqctl finds clients in the statistics, which refresh every five seconds. */
 const warmUpMs = 6000
 
@@ -252,7 +254,8 @@ export class Round {
   }
 
   async #check(label: string, check: Check): Promise<void> {
-    for (const problem of await pollProblems(checkTimeoutMs, check)) this.problems.push(`${label}: ${problem}`)
+    const timeoutMs = checkTimeoutMs + this.plan.publishRate * checkTimeoutPerRateMs
+    for (const problem of await pollProblems(timeoutMs, check)) this.problems.push(`${label}: ${problem}`)
   }
 
   /** Returns a check that the definitions on all clusters are as they are now. */
