@@ -556,7 +556,9 @@ const definitions: Record<string, Case | Case[]> = {
     {
       label: 'new vhost',
       args: '{file}',
+      isGlobal: true,
       file: {
+        rmqctl: {vhost: '{vhost}'},
         ...newQueue,
         users: [{name: '{vhost}-new'}],
         vhosts: [{name: '{vhost}-new'}],
@@ -568,6 +570,7 @@ const definitions: Record<string, Case | Case[]> = {
     {
       label: 'new vhost',
       args: '{file}',
+      isGlobal: true,
       file: {vhosts: [{name: '{vhost}-new', default_queue_type: 'quorum'}]},
       since: '3.10.8',
       leaves: ['/vhosts/{vhost}-new', {metadata: {default_queue_type: 'quorum'}}],

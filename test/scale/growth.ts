@@ -155,6 +155,13 @@ export const exceptions: readonly Exception[] = [
     reason: 'they are asked about all objects of the virtual host',
   },
   {
+    commands: ['apply {file} -p {vhost}', 'apply {file} --replace', 'convert_queues source'],
+    growth: 'cluster',
+    before: '4.2',
+    reason:
+      'with Mnesia, only an import creates a topic binding safely, and the broker then collects garbage everywhere',
+  },
+  {
     commands: ['import_definitions', 'apply {file} (new vhost)'],
     growth: 'cluster',
     reason: 'after an import, the broker runs the garbage collector on all its processes. See add_vhost',
