@@ -10,14 +10,15 @@ import {ignoreStatus} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {keyOf} from '../../model/topology.js'
 
-const decisions = new WeakMap<HttpClient, boolean>()
+const decisions = new WeakMap<HttpClient, Promise<boolean>>()
 
-/** Whether the broker uses Mnesia, and the user may import definitions. */
-async function shouldImport(client: HttpClient): Promise<boolean> {
-  const decision =
-    decisions.get(client.unguarded) ??
-    (session.isAdministrator(await session.whoami(client)) && !(await listFlags(client)).some(isKhepriEnabled))
+/** Whether the broker uses Mnesia, and the user may import definitions. Cached per client. */
+function shouldImport(client: HttpClient): Promise<boolean> {
+  const decide = async () =>
+    session.isAdministrator(await session.whoami(client)) && !(await listFlags(client)).some(isKhepriEnabled)
+  const decision = decisions.get(client.unguarded) ?? decide()
   decisions.set(client.unguarded, decision)
+  decision.catch(() => decisions.delete(client.unguarded))
   return decision
 }
 

@@ -89,7 +89,10 @@ describe('a classic queue on another node, before 3.13', () => {
     ['while the temporary exchange has the only binding', /^POST \/definitions/],
   ])('leaves the replacement for the next run if it stops %s', async (_, request) => {
     broker.on(/^GET \/users\/guest\/permissions/, () => [200, [{vhost: '/', configure: '.*', write: '.*', read: '.*'}]])
-    broker.on(request, stopNode)
+    // An import of only bindings gives the temporary exchange its own.
+    broker.on(request, (body) => {
+      if (!body.bindings || body.exchanges) stopNode()
+    })
     expect(await replaceExchange()).toMatchObject({exitCode: 3})
     const deletions = broker.writes.filter((write) => write.startsWith('DELETE /exchanges'))
     expect(deletions).toEqual(request.test('PUT /exchanges') ? [] : ['DELETE /exchanges/events'])

@@ -97,6 +97,8 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
     broker.addQueue('other')
     // On a cluster, only the listing has the count of a quorum queue.
     broker.on(/^GET \/nodes/, () => [200, [{name: 'rabbit@one', running: true}]])
+    // With Mnesia, it also reads the type of each bound exchange.
+    broker.on(/^GET \/feature-flags/, () => [200, [{name: 'khepri_db', state: 'enabled'}]])
     const [few, many] = [await countRequests('few', 1), await countRequests('many', 4)]
     expect(many.costly).toEqual(few.costly)
     // Three of them take the place of listings, as long as there are at most 20 queues.
