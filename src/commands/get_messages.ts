@@ -16,7 +16,7 @@ import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {type DeliveryLimitPlan, requeuesAtTail} from '../operations/messages/move/delivery_limit.js'
 import {findReordering, type Peek, planPeek, withPeeks} from '../operations/messages/peek.js'
-import {listAmqp10Notes} from '../operations/state/amqp10.js'
+import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
@@ -179,7 +179,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.printer.formatterName
     const isBackup = ackMode === 'remove' && format.startsWith('json') && !isLossy
-    if (isBackup) for (const note of await listAmqp10Notes(this.client, vhost)) this.warn(`${note}.`)
+    if (isBackup) await warnOfAmqp10Clients(this.client, vhost)
     const remainingCount = await backUpMessages(client, this.context, {
       vhost,
       name: this.args.queue,

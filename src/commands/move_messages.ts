@@ -13,6 +13,7 @@ import {
   openExchangeDestination,
   openQueueDestination,
 } from '../operations/messages/move/source_destination.js'
+import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import {fetchMovableCount} from '../operations/state/counts.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
@@ -71,6 +72,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const source = await fetchMoveSource(this.client, {vhost, name}, isLossAllowed)
     await finishEarlierMoves(this.client, source, toVhost)
     const total = Math.min(await fetchMovableCount(this.client, source), count)
+    if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     const destinationRef = {vhost: toVhost, name: to}
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = toExchange ? openExchangeDestination : openQueueDestination

@@ -7,6 +7,7 @@ import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {formatRequeueResult, requeueDeadLetters, requeueRequirements} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
+import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import {fetchMovableCount} from '../operations/state/counts.js'
 
 export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> {
@@ -52,6 +53,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     const source = await fetchMoveSource(this.client, {vhost, name: this.args.queue}, isLossAllowed)
     await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
+    if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {result, given, hasPeeked} = await requeueDeadLetters(client, this.context, source, {
         total,

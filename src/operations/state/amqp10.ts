@@ -1,11 +1,16 @@
 import {isAmqp10Client, listAllProtocols} from '../../client/api/connections/index.js'
+import {hasStatistics} from '../../client/api/statistics.js'
 import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, ignoreError} from '../../lib/errors.js'
 
+const consequence =
+  'the broker converts their messages to AMQP 0-9-1 for rmqctl, which drops subject, to and other properties, and changes the types of IDs'
+
 /**
  * Warns, in sentences without a full stop, of what AMQP 0-9-1 shovels and gets do to AMQP 1.0 messages:
  * `GET /api[/vhosts/{vhost}]/connections`. The API does not report the protocol of a message, only those of the clients.
+ * If it does not report those either, the warning says so.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param newest the newest cluster that the clients will publish to
@@ -13,8 +18,17 @@ import {HttpError, ignoreError} from '../../lib/errors.js'
 export async function listAmqp10Notes(client: HttpClient, vhost?: string, newest = client): Promise<string[]> {
   if (!(await nodeSupports(newest, 'nativeAmqp10'))) return []
   const connections = await listAllProtocols(client, ['vhost', 'protocol'], vhost).catch(ignoreError(HttpError))
-  return [...new Set(connections?.filter(isAmqp10Client).map(({vhost}) => vhost))].map(
-    (name) =>
-      `vhost '${name}' has AMQP 1.0 clients: the broker converts their messages to AMQP 0-9-1 for rmqctl, which drops subject, to and other properties, and changes the types of IDs`,
-  )
+  const isUnknown =
+    !connections || (connections.some(({protocol}) => protocol === undefined) && !(await hasStatistics(client)))
+  if (isUnknown)
+    return [
+      `the API does not show whether ${vhost === undefined ? 'the cluster' : `vhost '${vhost}'`} has AMQP 1.0 clients: if so, ${consequence}`,
+    ]
+  const vhostNames = new Set(connections.filter(isAmqp10Client).map((connection) => connection.vhost))
+  return [...vhostNames].map((name) => `vhost '${name}' has AMQP 1.0 clients: ${consequence}`)
+}
+
+/** Prints the result of `listAmqp10Notes` for a virtual host. */
+export async function warnOfAmqp10Clients(client: HttpClient, vhost: string): Promise<void> {
+  for (const note of await listAmqp10Notes(client, vhost)) client.warn(`${note}.`)
 }

@@ -8,7 +8,6 @@ import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
-import {listAmqp10Notes} from '../../state/amqp10.js'
 import {fetchDepth, fetchRejectedCount} from '../../state/counts.js'
 import {generateMoveName} from '../../temporary.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
@@ -69,7 +68,6 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   const {source, queue, route, total, signal} = options
   const result: MoveResult = {moved: 0, rejected: 0, isStarved: false, wasDisrupted: false}
   if (total === 0) return result
-  for (const note of await listAmqp10Notes(client, source.vhost)) io.warn(`Warning: ${note}.`)
   const initialDepths = {
     source: await fetchDepth(client, source),
     destination: queue && options.mayRequeue ? await fetchDepth(client, queue) : undefined,
