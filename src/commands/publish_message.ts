@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
-import {ToolError, UsageError} from '../lib/errors.js'
+import {AlreadyReported, exitCodes, ToolError, UsageError} from '../lib/errors.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
 
@@ -59,12 +59,17 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const publications = new Publications(concurrency)
     this.#publications = publications
     const {errors} = publications
-    const removeHook = this.context.shutdown.addHook(async () => {
+    const interrupt = async () => {
       const isSending = () => this.client.changes.inFlight.size > 0
       await publications.interrupt(isSending)
       const next = isSending() ? ' The next one may have been published too.' : ''
       this.io.error(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
       await restorer.close()
+    }
+    let interruption: Promise<void> | undefined
+    const removeHook = this.context.shutdown.addHook(() => {
+      interruption = interrupt()
+      return interruption
     })
     let unroutableCount = 0
     try {
@@ -74,13 +79,17 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
         await publications.add(line, async () => {
           if (!(await restorer.publish(queue, message))) unroutableCount++
         })
-        if (errors.length > 0) break
+        if (publications.hasStopped) break
       }
     } catch (error) {
       errors.push(error)
     }
     await publications.settle()
-    await restorer.close()
+    if (!interruption) await restorer.close()
+    if (interruption) {
+      await interruption
+      throw new AlreadyReported(exitCodes.partial)
+    }
     removeHook()
     const {count: publishedCount, summary} = publications
     if (errors.length > 0) {

@@ -27,15 +27,18 @@ export class Publications {
     this.#limit = limit
   }
 
+  /** Whether `add` starts no more messages, after an error or an interruption. */
+  get hasStopped(): boolean {
+    return this.#isInterrupted || this.errors.length > 0
+  }
+
   /**
    * Starts to publish a message, and waits until there is room for the next.
    *
    * @param line its line number, if it is from a file of messages
    */
   async add(line: number | undefined, publish: () => Promise<void>): Promise<void> {
-    // The process is about to exit.
-    if (this.#isInterrupted) await new Promise(() => {})
-    if (this.errors.length > 0) return
+    if (this.hasStopped) return
     this.#startedAt ??= clock.now()
     const publication = this.#track(line ?? 0, publish).finally(() => this.#inFlight.delete(publication))
     this.#inFlight.add(publication)

@@ -36,6 +36,7 @@ export class MessageRestorer {
   readonly #unconfirmed = new Map<messages.Message, string | undefined>()
   readonly #checkLock = new Mutex()
   readonly #publisher: HttpClient
+  readonly #controller = new AbortController()
   #closing: Promise<void> | undefined
   readonly #client: HttpClient
   readonly #vhost: string
@@ -48,7 +49,7 @@ export class MessageRestorer {
     this.#isLossAllowed = isLossAllowed
     const guard = repeatAfterDelay(client, () => this.#checkLock.run(() => this.#checkAgain()), clock.now())
     this.#publisher = client.withGuard(async (hasWritten) => {
-      if (this.#closing) await waitForExit()
+      this.#controller.signal.throwIfAborted()
       if (this.#unconfirmed.size > 0) await guard(hasWritten)
     })
   }
@@ -160,17 +161,18 @@ export class MessageRestorer {
   async #openTemporaryRoute(queue: string): Promise<string> {
     const vhost = this.#vhost
     if (!(await queues.exists(this.#client, vhost, queue))) throw queues.notFoundError(vhost, queue)
-    if (this.#closing) await waitForExit()
+    this.#controller.signal.throwIfAborted()
     const route = TemporaryRoute.toQueue(this.#client, undefined, {vhost, name: queue}, toExchangeName(queue))
     this.#temporaryRoutes.push(route)
     return (await route).exchange
   }
 
   /**
-   * Deletes the temporary exchanges. Once this is called, for example by a shutdown hook, `publish` sends no more
-   * messages.
+   * Deletes the temporary exchanges. Once this is called, for example by a shutdown hook, `publish` rejects instead of
+   * sending.
    */
   close(): Promise<void> {
+    this.#controller.abort()
     this.#closing ??= this.#closeRoutes()
     return this.#closing
   }
@@ -196,7 +198,5 @@ function listKeys(message: messages.Message): string[] {
 /** The name is deterministic, so that the next run deletes an exchange left behind by a killed one. */
 const toExchangeName = (queue: string) =>
   `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
-
-const waitForExit = () => new Promise<never>(() => {})
 
 const originKey = (exchange: string, queue: string) => JSON.stringify([exchange, queue])
