@@ -6,13 +6,13 @@ import {isSameJson, type JsonObject, omitFields, toCanonicalJson} from '../../..
 import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
 import {supports} from '../../../model/capabilities.js'
 import type {Context} from '../../../output/context.js'
-import {describeForeignUri} from '../../state/link_uris.js'
 import {globalParameter, kindOf, parameter, user} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
 import {ItemFilter} from '../plan/item_filter.js'
 import {isInternalItem} from '../plan/live_state.js'
 import {Access, type AccessOptions} from './access.js'
+import {listOverreaches, vhostOf} from './confinement.js'
 import type {DesiredItem, DesiredState, NamePredicate} from './desired_state.js'
 import {type DefinitionsDocument, readDocuments} from './documents.js'
 import {findExcludedKind, isNameField} from './exclusions.js'
@@ -375,22 +375,14 @@ class DesiredStateBuilder {
     if (fields.length > 0) this.#desired.overrides.push({file: desiredItem.file, target: desiredItem, fields})
   }
 
-  /** Returns how an object reaches beyond `onlyVhost`, as a clause, or else `undefined`. */
-  #describeOverreach({kind, item}: DesiredItem): string | undefined {
-    const {onlyVhost, isValidationOnly} = this.#options
-    if (onlyVhost === undefined) return undefined
-    if (vhostOf(kind, item) !== onlyVhost) return `it does not belong to vhost ${quote(onlyVhost)}`
-    const mayBeUnresolved = isValidationOnly || !this.#filter.matches(kind, item)
-    return mayBeUnresolved && toCanonicalJson(item).includes('${') ? undefined : describeForeignUri(item, onlyVhost)
-  }
-
   /** @throws ToolError (65) if any document had a problem */
   async build(): Promise<DesiredState> {
     const {absent, present} = this.#desired
-    for (const each of [...present.values(), ...absent.values()]) {
-      const reason = this.#describeOverreach(each)
-      if (reason) this.#problems.push(`${await each.where()}: --vhost does not allow ${describeItem(each)}: ${reason}.`)
-    }
+    const {onlyVhost, isValidationOnly = false} = this.#options
+    const mayBeUnresolved = ({kind, item}: DesiredItem) => isValidationOnly || !this.#filter.matches(kind, item)
+    if (onlyVhost !== undefined)
+      for (const problem of await listOverreaches(this.#desired, onlyVhost, mayBeUnresolved))
+        this.#problems.push(problem)
     for (const [key, absentItem] of absent) {
       const presentItem = present.get(key)
       if (presentItem)
@@ -464,10 +456,6 @@ const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSett
 
 /** Only the names of queues, exchanges and bindings must match `rmqctl.owns`. */
 const isTopology = ({category}: Kind) => ['queues', 'exchanges', 'bindings'].includes(category)
-
-/** Returns `undefined` for users and global parameters. */
-const vhostOf = (kind: Kind, item: JsonObject) =>
-  isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
 
 const lacksVhost = (category: Category, items: unknown) =>
   !clusterWideCategories.includes(category) &&

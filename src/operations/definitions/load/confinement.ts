@@ -1,0 +1,32 @@
+import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {describeForeignUri} from '../../state/link_uris.js'
+import {isInVhost, type Kind} from '../kinds/kind.js'
+import type {DesiredItem, DesiredState} from './desired_state.js'
+import {describeItem, quote} from './naming.js'
+
+/** Returns the virtual host that an object is or belongs to, or `undefined` for users and global parameters. */
+export const vhostOf = (kind: Kind, item: JsonObject) =>
+  isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
+
+/**
+ * Lists the objects that belong or connect to anything but one virtual host, as sentences with their locations.
+ *
+ * @param mayBeUnresolved whether an object will not be applied, so that its URIs may still have references
+ */
+export function listOverreaches(
+  {present, absent}: DesiredState,
+  vhost: string,
+  mayBeUnresolved: (desiredItem: DesiredItem) => boolean,
+): Promise<string[]> {
+  const describeOverreach = (desiredItem: DesiredItem) => {
+    const {kind, item} = desiredItem
+    if (vhostOf(kind, item) !== vhost) return `it does not belong to vhost ${quote(vhost)}`
+    const isUnresolved = mayBeUnresolved(desiredItem) && toCanonicalJson(item).includes('${')
+    return isUnresolved ? undefined : describeForeignUri(item, vhost)
+  }
+  const problems = [...present.values(), ...absent.values()].flatMap((each) => {
+    const reason = describeOverreach(each)
+    return reason ? each.where().then((at) => `${at}: --vhost does not allow ${describeItem(each)}: ${reason}.`) : []
+  })
+  return Promise.all(problems)
+}
