@@ -28,14 +28,14 @@ export const countSpareMembers = (members: readonly string[], online: readonly s
   online.length - Math.floor(members.length / 2) - 1
 
 const hasLostQuorum = ({type, members, online}: Availability): boolean =>
-  type === 'quorum' && Array.isArray(members) && Array.isArray(online) && countSpareMembers(members, online) < 0
+  type === 'quorum' && members !== undefined && online !== undefined && countSpareMembers(members, online) < 0
 
 /**
  * Whether a quorum queue is electing a leader: it is `down` for a few seconds although a majority of its members is
  * online.
  */
 export const isElecting = (queue: Availability): boolean =>
-  queue.type === 'quorum' && queue.state === 'down' && Array.isArray(queue.online) && !hasLostQuorum(queue)
+  queue.type === 'quorum' && queue.state === 'down' && queue.online !== undefined && !hasLostQuorum(queue)
 
 /** Corrects the state of an unavailable queue that still reports `running`. */
 export const withOutageState = (queue: Queue): Queue =>

@@ -103,8 +103,7 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
   const queues = await fetchSettledQueues(client, {isNeeded: problems.length === 0 && !options.allowsLoss})
   const usesKhepri = (await features.listFlags(client)).some(features.isKhepriEnabled)
   const isUsable = ({online}: QueueState, node: string) =>
-    nodeNames.includes(node) &&
-    (node === exempt || problems.length > 0 || !Array.isArray(online) || online.includes(node))
+    nodeNames.includes(node) && (node === exempt || problems.length > 0 || !online || online.includes(node))
   const versionObstacle = options.targetVersion && findSingleStepObstacle(listVersions(states), options.targetVersion)
   return {
     cluster: await overview.getClusterName(client),

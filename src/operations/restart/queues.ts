@@ -42,8 +42,8 @@ export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]
       if (!totalsByKey.has(keyOf(queue)) && (queue.exclusive || queue.auto_delete)) return []
       const statistics: Partial<Queue> = statisticsByKey.get(keyOf(queue)) ?? {}
       // Old versions have the members of a stream only in its statistics.
-      const members = [queue.members, statistics.members].find(Array.isArray)
-      const online = [queue.online, statistics.online].find(Array.isArray)
+      const members = queue.members ?? statistics.members
+      const online = queue.online ?? statistics.online
       return {
         ...queue,
         ...(messages !== undefined && {messages}),

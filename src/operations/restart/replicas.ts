@@ -11,7 +11,7 @@ import {keyOf} from '../../model/topology.js'
 import {listVersions, type NodeState} from './nodes.js'
 import {countRequiredMirrors, describeQueue, hasSingleCopy, needsQuorum, type QueueState} from './queues.js'
 
-const isReported = (members: unknown): members is string[] => Array.isArray(members) && members.length > 0
+const isReported = (members: string[] | undefined): members is string[] => members !== undefined && members.length > 0
 
 /**
  * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses with
@@ -111,7 +111,7 @@ export class ReplicaMonitor {
 
   #findOfflineMember(queue: QueueState, nodeNames: readonly string[]): string | undefined {
     const {members, online} = queue
-    if (!isReported(members) || !Array.isArray(online)) return `${describeQueue(queue)} does not report its members`
+    if (!isReported(members) || !online) return `${describeQueue(queue)} does not report its members`
     const offline = members.filter(
       (node) => nodeNames.includes(node) && this.#isRelevant(node) && !online.includes(node),
     )

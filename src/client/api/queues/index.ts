@@ -30,7 +30,7 @@ import {noStatistics} from '../statistics.js'
 import {assertSupported, nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 import {awaitCounts, hasCounts, list} from './listing.js'
-import {hasOwnCounts, isNotFoundConclusive, queryQueue} from './single.js'
+import {hasOwnCounts, isNotFoundConclusive, normalizeQueue, queryQueue} from './single.js'
 import {listUnavailable} from './unavailable.js'
 
 export type {Queue}
@@ -59,7 +59,7 @@ export async function find(
   const usesStatistics = selectFields('queues', fields, 'statistics').length > 0
   if (usesStatistics || !hasCounts(fields)) {
     const query = {columns: fields.join(), ...(!usesStatistics && noStatistics)}
-    const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404))
+    const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).then(normalizeQueue, ignoreStatus(404))
     const record = queue ? undefined : await findAfterNotFound(client, vhost, name)
     if (record && !isAvailable(record)) throw new QueueUnavailable(record)
     return queue

@@ -21,6 +21,7 @@ import {
   hasFoundUnresponsive,
   hasOwnCounts,
   isNotFoundConclusive,
+  normalizeQueue,
   queryQueue,
   queueTimeoutMs,
   recheckTimeoutMs,
@@ -81,7 +82,7 @@ async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'na
   if (isComplete && isAvailable(report) && !(await awaitCounts(client, [report], fields))) return [report]
   const request: QueueRequest = async (columns, query, sender = client) => {
     const response = sender.get<Queue>(path`/queues/${queue.vhost}/${queue.name}`, toQuery(columns, query), queueShape)
-    return [(await response.catch(ignoreStatus(404))) ?? []].flat()
+    return [(await response.then(normalizeQueue, ignoreStatus(404))) ?? []].flat()
   }
   return listWithStatistics(client, request, fields)
 }
@@ -111,12 +112,15 @@ export const createRequest =
   async (columns, sourceQuery, sender = client) => {
     const query = toQuery(columns, sourceQuery)
     // The rows are sorted later, and sorting takes 3.10.8 up to half of the request's time.
-    if (prefix === undefined) return sender.list<Queue>(path, {...query, sort: ''}, queueShape)
+    if (prefix === undefined)
+      return (await sender.list<Queue>(path, {...query, sort: ''}, queueShape)).map(normalizeQueue)
     const pattern = `^${escapePattern(prefix)}${name === undefined ? '' : '$'}`
     const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
     const {items} = await sender.get<{items: Queue[]}>(path, {...query, ...filter}, {items: 'list'})
     // The broker's name filter is case-insensitive.
-    return items.filter((queue) => (name === undefined ? queue.name.startsWith(prefix) : queue.name === name))
+    return items
+      .filter((queue) => (name === undefined ? queue.name.startsWith(prefix) : queue.name === name))
+      .map(normalizeQueue)
   }
 
 const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const

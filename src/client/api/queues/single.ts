@@ -42,7 +42,7 @@ export async function queryQueue(
 ): Promise<Queue | undefined> {
   const columns = [...new Set([...fields, ...availabilityFields])].join()
   const request = (sender: HttpClient, query: object) =>
-    sender.get<Queue>(path`/queues/${vhost}/${name}`, {columns, ...query}).catch(ignoreStatus(404))
+    sender.get<Queue>(path`/queues/${vhost}/${name}`, {columns, ...query}).then(normalizeQueue, ignoreStatus(404))
   const withState = (state: string, queue?: Queue) => ({...queue, vhost, name, state}) as Queue
   const unresponsive = getOrCompute(unresponsiveQueues, client.unguarded, () => new Set())
   const key = keyOf({vhost, name})
@@ -59,6 +59,13 @@ export async function queryQueue(
     if (record) unresponsive.add(key)
     return record && withState('unresponsive', record)
   }
+}
+
+/** Removes `members` and `online` from a queue in a response, unless they are lists. A queue without them may have `''`. */
+export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): T {
+  for (const field of ['members', 'online'] as const)
+    if (queue?.[field] !== undefined && !Array.isArray(queue[field])) delete queue[field]
+  return queue
 }
 
 /**

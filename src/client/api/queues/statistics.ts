@@ -14,7 +14,7 @@ import {
   trendQuery,
 } from '../statistics.js'
 import * as vhosts from '../vhosts.js'
-import {queryQueue} from './single.js'
+import {normalizeQueue, queryQueue} from './single.js'
 
 export interface MonitoredQueue extends Partial<Queue> {
   vhost: string
@@ -74,7 +74,9 @@ export async function listFirstPage(
 export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
   const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
   const queues = await vhosts.listVisible<MonitoredQueue>(client, 'queues', vhost, query)
-  return queues.filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))
+  return queues
+    .map(normalizeQueue)
+    .filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))
 }
 
 /** Fetches the columns and samples of a queue that a query selects: `GET /api/queues/{vhost}/{name}`. */
@@ -96,7 +98,7 @@ const replyTimeoutMs = 2000
 export async function addDetails(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   const query = {...trendQuery, columns: queueColumns}
   const [statistics, report] = await Promise.all([
-    ignoreNotFound(getStatistics<Partial<MonitoredQueue>>(client, queue, query)),
+    ignoreNotFound(getStatistics<Partial<MonitoredQueue>>(client, queue, query).then(normalizeQueue)),
     queue.type === 'classic' ? queryQueue(client, queue, totalFields, replyTimeoutMs) : undefined,
   ])
   const detailed = {...statistics, ...queue, ...report}

@@ -43,7 +43,7 @@ export async function listUnavailable(
   // 3.13.7 lists the members on a drained node as online, although they are stopped.
   const withoutDrained = ({online, ...queue}: Queue): Queue => ({
     ...queue,
-    ...(Array.isArray(online) && {online: online.filter((node) => !drainedNodes.includes(node))}),
+    ...(online && {online: online.filter((node) => !drainedNodes.includes(node))}),
   })
   return queues.map(withoutDrained).filter((queue) => !isAvailable(queue) || isSuspect?.(queue))
 }

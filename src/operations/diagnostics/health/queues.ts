@@ -47,7 +47,7 @@ export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({
   // `online` includes the members on drained nodes.
   const stopped = nodes.filter((node) => node.running === false || node.being_drained).map(({name}) => name)
   const atRisk = queues.filter(isAvailable).filter(({type, members, online, arguments: args}) => {
-    if (type !== 'quorum' || !Array.isArray(members) || !Array.isArray(online)) return false
+    if (type !== 'quorum' || !members || !online) return false
     if (members.length === 1 && (nodes.length < 2 || Number(args['x-quorum-initial-group-size']) === 1)) return false
     const usable = online.filter((node) => !stopped.includes(node))
     return countSpareMembers(members, usable) <= 0
