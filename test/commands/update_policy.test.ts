@@ -89,6 +89,16 @@ describe('update_policy', () => {
   })
 
   it.each([
+    [3, 'Note: the new length limit dead-letters the oldest messages of "orders" in vhost "/".\n'],
+    [10, ''],
+  ])('names a queue of 10 messages if a limit of %i dead-letters some', async (limit, stderr) => {
+    const route = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'parked'}
+    broker.addQueue('orders', createMessages(10), route)
+    broker.addQueue('parked')
+    expect(await update(`max-length=${limit}`)).toMatchObject({exitCode: 0, stderr})
+  })
+
+  it.each([
     ['default', 2],
     ['never', 0],
   ])('for a federated exchange with the cleanup mode %s, exits with %i', async (mode, exitCode) => {

@@ -51,6 +51,18 @@ export function findChangeRisks(before: VhostState, after: VhostState, name: str
   return toQueueRisks(before, name, hazards)
 }
 
+/** Whether a queue certainly exceeds a lower length limit that it gets, and dead-letters its oldest messages as a result. */
+export function deadLettersExcess(before: VhostState, after: VhostState, name: string): boolean {
+  const {messages, bytes} = before.volume(name)
+  if (messages === 0 || after.findQueue(name) !== before.findQueue(name)) return false
+  const usage = {'max-length': messages, 'max-length-bytes': bytes}
+  const isNewlyExceeded = (from: Retention, to: Retention) =>
+    lengthLimits.some((each) => to.limit(each) < Number(usage[each]) && to.limit(each) < from.limit(each))
+  return listRetentionPairs(before, after, name, false).every(
+    ([from, to]) => to.dropsOldest && to.deadLetterExchange !== undefined && isNewlyExceeded(from, to),
+  )
+}
+
 /** A count that was 0 seconds ago is no proof, and the consumers of a queue show that more messages are on the way. */
 function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   const {queue} = state.queueState(name)

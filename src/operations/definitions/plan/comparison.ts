@@ -110,7 +110,9 @@ export async function compare(
     withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
   const plan = withoutSecrets({...draft, changes: changes.map(complete), recoveries, risks}, desired.secrets)
   const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
-  const notes = [...new Set([...desired.notes, ...argumentNotes, ...shovels.notes, ...journalNotes])]
+  const notes = [
+    ...new Set([...desired.notes, ...argumentNotes, ...(analysis.notes ?? []), ...shovels.notes, ...journalNotes]),
+  ]
   return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}
 }
 

@@ -9,9 +9,11 @@ import {clock} from '../../../lib/clock.js'
 import {countBy, groupBy} from '../../../lib/collections.js'
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
+import {formatList} from '../../../lib/text.js'
 import {predictBehaviour} from '../../../model/behaviour/compare.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
+import {deadLettersExcess} from '../../../model/risks/changes.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {listBlockedUsers} from '../../recreate/block_clients.js'
@@ -23,6 +25,7 @@ import {listDefaultExchangePublishers} from '../../state/clients.js'
 import {measureRisks} from '../../state/risks.js'
 import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
+import {quote} from '../load/naming.js'
 import {fetchLinkRisks} from './links.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
 import {
@@ -45,7 +48,10 @@ import {
   toRiskObject,
 } from './risks.js'
 
-type Analysis = Pick<Plan, 'changes' | 'risks'>
+interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
+  /** Effects that lose no messages, as sentences without a full stop. */
+  notes?: string[]
+}
 
 /** What a command has already read about a virtual host, in order to work out the desired state. */
 export interface LoadedVhost {
@@ -72,6 +78,7 @@ export async function analyseChanges(
   return {
     changes: sortByKindAndName(analyses.flatMap((each) => each.changes)),
     risks: [...analyses.flatMap((each) => each.risks), ...(await fetchLinkRisks(client, changes))],
+    notes: analyses.flatMap((each) => each.notes ?? []),
   }
 }
 
@@ -110,8 +117,18 @@ async function analyseVhost(
     const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, users))
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
   }
-  const {risks} = await measureRisks(client, before, (state) => findPlanRisks(state, changes), since)
-  return {changes, risks: [...risks, ...clientRisks]}
+  const {risks, state} = await measureRisks(client, before, (each) => findPlanRisks(each, changes), since)
+  return {changes, risks: [...risks, ...clientRisks], notes: describeExcess(state, planned)}
+}
+
+/** Names the queues that dead-letter messages because a policy lowers their length limit. */
+function describeExcess(before: VhostState, changes: readonly Change[]): string[] {
+  if (!changes.some(({kind}) => isPolicyKind(kind))) return []
+  const after = predictState(before, changes)
+  const names = before.queues.map(({name}) => name).filter((name) => deadLettersExcess(before, after, name))
+  if (names.length === 0) return []
+  const subject = `${formatList(names.map(quote), 5)} in vhost ${quote(before.facts.vhost)}`
+  return [`the new length limit dead-letters the oldest messages of ${subject}`]
 }
 
 /** A quorum queue that a killed run has half deleted looks unavailable. The recovery checks it, and discards nothing. */
