@@ -111,6 +111,23 @@ describe('shovel_status', () => {
     })
   }
 
+  it('shows the state and the ends of each shovel on one short line in a terminal', async () => {
+    arrange([running, starting])
+    const terminal = withStreams({stdout: {isTTY: true}})
+    expect((await terminal.runAs('rmqctl', {NO_COLOR: '1'}, '-q', 'shovel_status')).stdout).toBe(
+      `vhost  name  state     source_queue  destination_exchange
+/      b     starting  -             -
+/      s ä   running   q1            x
+`,
+    )
+  })
+
+  it('explains why the broker responds with 500', async () => {
+    get().reply(500, '')
+    const stderr = expect.stringContaining('one has probably crashed on a message with binary properties')
+    expect(await run('-q', 'shovel_status')).toMatchObject({exitCode: 69, stdout: '', stderr})
+  })
+
   it('aligns the cells of pretty_table with their columns', async () => {
     arrange([running, starting])
     const {stdout} = await run('-q', 'shovel_status', '--formatter', 'pretty_table')

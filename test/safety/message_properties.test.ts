@@ -64,6 +64,10 @@ const encodeMessage = (body: Buffer) => [
   encodeMap(0x78, encodeSymbol('x-sum'), fields.footer),
 ]
 
+/** Printable in Latin-1, so that the broker quotes it, and not UTF-8. */
+const uuid = Buffer.from('\x98hunter2\xe9 hunter2', 'latin1')
+const messageWithUuid = [encodeMap(0x74, encodeString('id'), uuid), encodeDescriptor(0x75), encodeBinary('a body')]
+
 describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
   const connect = async (vhost: string) => {
     const socket = await amqp10.openAmqp10(broker.amqpPort, 'test', vhost)
@@ -114,14 +118,26 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
   it('stop a move if they have a UUID as an application property, which is not printed', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('from'), declare('to')])
-    const uuid = Buffer.from('\x98hunter2, hunter2', 'latin1')
-    const message = [encodeMap(0x74, encodeString('id'), uuid), encodeDescriptor(0x75), encodeBinary('a body')]
-    await amqp10.sendAmqp10(await connect(vhost), '/queues/from', message)
+    await amqp10.sendAmqp10(await connect(vhost), '/queues/from', messageWithUuid)
     const {exitCode, stderr} = await rmqctl('move_messages', 'from', 'to')
     expect(exitCode, stderr).toBe(3)
     expect(stderr).not.toContain('hunter2')
     expect((await amqp10.receiveAmqp10(await connect(vhost), '/queues/from')).includes(uuid)).toBe(true)
   })
+
+  it.runIf(broker.version === '4.2.5')(
+    'break the listing of shovels with a UUID, but not doctor',
+    async ({isolatedVhost}) => {
+      const {vhost, segment, rmqctl, declare} = isolatedVhost
+      await Promise.all([declare('from'), declare('to')])
+      await amqp10.sendAmqp10(await connect(vhost), '/queues/from', messageWithUuid)
+      await rmqctl('declare_shovel', 'crashing', '--src-queue', 'from', '--dest-queue', 'to')
+      await expect.poll(async () => (await callApi(broker, 'GET', `/shovels/${segment}`)).status).toBe(500)
+      // The shovel is `starting` for a moment every five seconds, which doctor waits out.
+      const {stdout} = await rmqctl('doctor')
+      expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/crashing.* may not be running: the broker fails to list/)
+    },
+  )
 
   it.runIf(isVersionAtLeast('4.2.5'))('cannot use the shovel protocol local instead', async ({isolatedVhost}) => {
     const {vhost, segment, declare} = isolatedVhost

@@ -55,16 +55,30 @@ export function parseTermination(reason: string): Termination {
   return {cause: reason.includes('noproc') ? 'channelClosed' : 'other'}
 }
 
+/** The broker cannot encode a `reason` that is not UTF-8, and then fails the whole listing (seen on 4.2.5). */
+export class ShovelStatesUnavailable extends ToolError {
+  constructor() {
+    const detail = 'one has probably crashed on a message with binary properties. The log of the broker names it.'
+    super({summary: 'the broker fails to list the states of shovels (500)', detail}, 'unavailable')
+  }
+}
+
 /**
  * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. A `reason` can quote a message.
  *
  * @param vhost must exist and be accessible; by default, those of all virtual hosts and the static ones are listed
  * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
+ * @throws ShovelStatesUnavailable (69)
  */
 export async function listVerbatim(client: HttpClient, vhost?: string): Promise<Shovel[]> {
   return client
     .list<Shovel>(vhosts.toListPath('shovels', vhost), {}, {name: 'string', vhost: 'string?', node: 'string'})
-    .catch(translateStatus({404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management')}))
+    .catch(
+      translateStatus({
+        404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management'),
+        500: () => new ShovelStatesUnavailable(),
+      }),
+    )
 }
 
 /** Like `listVerbatim`, with reasons that are safe to print: `GET /api/shovels[/{vhost}]`. */

@@ -1,6 +1,7 @@
 import * as federation from '../../client/api/federation.js'
 import * as shovels from '../../client/api/shovels.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {ignoreError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {filterByVhost, findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
 
@@ -41,14 +42,19 @@ export const withLinks = (
   hidden: [...new Set([...snapshot.hidden, ...hidden])].sort(),
 })
 
-/** Includes the shovels that are only defined, with the state `not started`. */
+/** Includes the shovels that are only defined, with the state `not started`, or `unknown` if the listing fails. */
 async function listAllShovels(
   client: HttpClient,
   vhost: string | undefined,
   hidden: string[],
 ): Promise<Snapshot['shovels']> {
   const resource = 'shovels that have not started'
-  const statuses = await shovels.list(client, vhost)
+  const statuses = await shovels.list(client, vhost).catch(ignoreError(shovels.ShovelStatesUnavailable))
+  if (!statuses) {
+    const defined = await findIfVisible('shovels', shovels.listUnstarted(client, [], vhost), [])
+    if (!defined || (defined.length === 0 && vhost === undefined)) hidden.push('shovels')
+    return (defined ?? []).map((shovel) => ({...shovel, state: 'unknown'}))
+  }
   const unstarted = await findIfVisible(resource, shovels.listUnstarted(client, statuses, vhost), hidden)
   if (!unstarted) hidden.push(resource)
   return [...statuses, ...(unstarted ?? []).map((shovel) => ({...shovel, state: 'not started'}))]

@@ -2,10 +2,12 @@ import {withoutValues} from '../../../client/exit_reason.js'
 import {healthRule} from '../cluster_view.js'
 
 /** A shovel or link that is still `starting` after several seconds cannot connect. */
-const failedStates = new Set(['not started', 'starting', 'terminated', 'error', 'shutdown'])
+const failedStates = new Set(['not started', 'starting', 'terminated', 'error', 'shutdown', 'unknown'])
 
 function describeState(state: string, reason?: string): string {
   if (state === 'not started') return 'is defined, but runs on no node: delete it and declare it again'
+  if (state === 'unknown')
+    return 'may not be running: the broker fails to list the states of shovels, probably because one has crashed. See its log'
   return state === 'starting' ? 'is still connecting' : `is not running${reason ? ` (${reason})` : ''}`
 }
 
