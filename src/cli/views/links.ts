@@ -9,6 +9,13 @@ type Shovel = shovels.Shovel
 /** A shovel or a federation link. The set of fields varies between links. */
 type LinkRecord = Record<string, Term>
 
+/** What a terminal shows of a shovel or a federation link by default. All fields would take 200 columns. */
+const summaryFields = [
+  ...['vhost', 'name', 'upstream', 'state', 'status', 'exchange', 'queue'],
+  ...['source', 'destination'].flatMap((side) => [`${side}_queue`, `${side}_exchange`, `${side}_address`]),
+  ...['termination_reason', 'error'],
+]
+
 /**
  * Converts links to rows, each with only its own columns. The human-readable formatters need the same columns in all
  * rows.
@@ -16,7 +23,10 @@ type LinkRecord = Record<string, Term>
 export function toLinkRows(links: readonly LinkRecord[], format: FormatterName): Row[] {
   const rows = links.map((link) => MapRow.from(sortEntries(link)))
   if (format !== 'aligned' && format !== 'pretty_table') return rows
-  const names = [...new Set(links.flatMap((link) => Object.keys(link)))].sort(compareBytes)
+  const names =
+    format === 'aligned'
+      ? summaryFields.filter((name) => links.some((link) => (link[name] ?? '') !== ''))
+      : [...new Set(links.flatMap((link) => Object.keys(link)))].sort(compareBytes)
   return links.map((link) => names.map((name) => [name, link[name] ?? null]))
 }
 

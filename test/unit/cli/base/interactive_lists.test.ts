@@ -98,7 +98,7 @@ describe('a list on a terminal', () => {
       whoami()
       return (await runAs(tool, plain, '-q', 'federation_status')).stdout
     }
-    expect(await list('rmqctl')).toMatch(/^nxdomain +prices /m)
+    expect(await list('rmqctl')).toMatch(/^\/ +office +error +prices +nxdomain$/m)
     expect(await list('rabbitmqctl')).toContain('exchange => <<"prices">>')
   })
 
