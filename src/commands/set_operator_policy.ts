@@ -1,7 +1,6 @@
 import {ActionCommand} from '../cli/base/action.js'
-import {parsePolicy, policyArgs, policyFlags} from '../cli/flags/policies.js'
+import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/policies.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies/index.js'
 
 export default class SetOperatorPolicy extends ActionCommand<typeof SetOperatorPolicy> {
   static override summary = 'Create or replace an operator policy'
@@ -23,6 +22,6 @@ export default class SetOperatorPolicy extends ActionCommand<typeof SetOperatorP
 
   protected override async perform() {
     const policy = await parsePolicy(this.client, this.io, this.args, this.flags)
-    await policies.set(this.client, 'operator-policies', this.flags.vhost, this.args.name, policy)
+    await setPolicy(this, 'operator-policies', {vhost: this.flags.vhost, name: this.args.name}, policy)
   }
 }

@@ -1,7 +1,6 @@
 import {ActionCommand} from '../cli/base/action.js'
-import {parsePolicy, policyArgs, policyFlags} from '../cli/flags/policies.js'
+import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/policies.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies/index.js'
 
 export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   static override summary = 'Create or replace a policy'
@@ -24,6 +23,6 @@ export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
 
   protected override async perform() {
     const policy = await parsePolicy(this.client, this.io, this.args, this.flags)
-    await policies.set(this.client, 'policies', this.flags.vhost, this.args.name, policy)
+    await setPolicy(this, 'policies', {vhost: this.flags.vhost, name: this.args.name}, policy)
   }
 }

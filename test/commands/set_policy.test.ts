@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 import {testAction} from '../helpers/base_commands.js'
 import {testInvalidJson} from '../helpers/json_arguments.js'
 import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const put = (vhost = 'orders', name = 'limit') => management().put(`/api/policies/${vhost}/${name}`)
 const list = () => management().get('/api/policies/orders')
@@ -94,6 +94,21 @@ describe('set_policy', () => {
       }
     })
   }
+
+  it.each([
+    ['*', '{"max-length":1}', "the pattern is a regular expression, not a wildcard: write '.*' for all names"],
+    ['^q', '{"max-lenght":1}', 'max-lenght looks like max-length'],
+  ])(
+    'names the mistake in %s %s before the error of the broker, except as rabbitmqctl',
+    async (pattern, json, note) => {
+      const args = ['set_policy', '-q', '-p', 'orders', 'limit', pattern, json]
+      const error = 'Error:\nValidation failed\n'
+      put().reply(400, {error: 'bad_request', reason: 'Validation failed'})
+      expect(await run(...args)).toEqual({exitCode: 69, stdout: '', stderr: `Note: ${note}.\n${error}`})
+      put().reply(400, {error: 'bad_request', reason: 'Validation failed'})
+      expect(await runAs('rabbitmqctl', {}, ...args)).toEqual({exitCode: 69, stdout: '', stderr: error})
+    },
+  )
 
   testInvalidJson(['-q', 'set_policy', 'limit', '^q'])
   testInvalidJson(['set_policy', 'limit', '^q', '--formatter', 'json'])

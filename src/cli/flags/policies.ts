@@ -1,7 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import * as policies from '../../client/api/policies/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
+import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {NamedPolicy, Policy} from '../../model/policy.js'
 import {type Columns, displayAs, fields} from '../../output/columns.js'
@@ -40,6 +42,32 @@ export async function parsePolicy(
 ): Promise<Policy> {
   const settings = await parseObjectArgument(client, io, definition, 'The definition of a policy')
   return {pattern, definition: settings, priority, 'apply-to': applyTo}
+}
+
+/**
+ * Creates or replaces a policy. If the broker rejects it, a note first names the likely mistake, except in compatibility
+ * mode. The error is that of rabbitmqctl.
+ */
+export async function setPolicy(
+  {client, io}: {client: HttpClient; io: Io},
+  kind: policies.PolicyKind,
+  {vhost, name}: {vhost: string; name: string},
+  policy: Policy,
+): Promise<void> {
+  try {
+    await policies.set(client, kind, vhost, name, policy)
+  } catch (error) {
+    const isRejection = error instanceof ToolError && error.message.startsWith('Validation failed')
+    if (isRejection && !io.options.isCompatibilityMode)
+      for (const mistake of await findMistakes(policy)) io.warn(`Note: ${mistake}.`)
+    throw error
+  }
+}
+
+async function findMistakes({pattern, definition}: Policy): Promise<string[]> {
+  const {findTypos} = await import('../../operations/definitions/load/typos.js')
+  const hint = `the pattern is a regular expression, not a wildcard: write '.*' for all names`
+  return [...(pattern.startsWith('*') ? [hint] : []), ...findTypos({name: 'policy'}, {definition})]
 }
 
 /** The definition is printed as a JSON string. */

@@ -8,7 +8,7 @@ import {exchangeTypes, policySettings, queueArguments, queueTypes, userTags} fro
  * Finds values that closely resemble ones that RabbitMQ knows, such as `max-lenght`, and returns a clause for each.
  * Plugins add their own values, so these are warnings, not errors.
  */
-export function findTypos({name}: Kind, item: JsonObject): string[] {
+export function findTypos({name}: Pick<Kind, 'name'>, item: JsonObject): string[] {
   const findNearMatches = (values: readonly unknown[], knownValues: readonly string[]) =>
     values.flatMap((value) => {
       const isSimilar = (candidate: string) =>
