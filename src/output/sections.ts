@@ -7,8 +7,12 @@ export type Line = string | readonly Field[]
 /** Creates a line with one field. */
 export const field = (...labelAndValue: Field): Line => [labelAndValue]
 
+export const isUnknown = ([, value]: Field): boolean => (value ?? '') === ''
+
 export const formatLine = (line: Line): string =>
-  typeof line === 'string' ? line : line.map(([label, value]) => `${label}: ${value ?? ''}`).join(', ')
+  typeof line === 'string'
+    ? line
+    : line.map(([label, value]) => `${label}: ${isUnknown([label, value]) ? 'unknown' : value}`).join(', ')
 
 export interface Section {
   heading: string

@@ -104,21 +104,21 @@ const banner = `Status of node ${one} ...\n`
 const old = `Runtime
 
 OS PID: 4321
-OS: 
+OS: unknown
 Uptime (seconds): 27
 Is under maintenance?: false
 RabbitMQ version: 3.10.8
 RabbitMQ release series support status: supported
 Node name: ${one}
 Erlang configuration: Erlang/OTP 25
-Crypto library: 
+Crypto library: unknown
 Erlang processes: 399 used, 1048576 limit
 Scheduler run queue: 1
 Cluster heartbeat timeout (net_ticktime): 60
 
 Plugins
 
-Enabled plugin file: 
+Enabled plugin file: unknown
 Enabled plugins:
 
  * cowlib
@@ -127,7 +127,7 @@ Enabled plugins:
 Data directory
 
 Node data directory: /var/lib/rabbit
-Raft data directory: 
+Raft data directory: unknown
 
 Config files
 
@@ -146,7 +146,7 @@ Memory
 
 Total memory used: 0.1398 gb
 Calculation strategy: rss
-Memory high watermark setting: , computed to: 10.1106 gb
+Memory high watermark setting: unknown, computed to: 10.1106 gb
 
 code: 0.0357 gb (25.55 %)
 binary: 0.0 gb (0.0 %)
@@ -154,7 +154,7 @@ queue_procs: 0.0 gb (0.0 %)
 
 File Descriptors
 
-Total: , limit: 19903
+Total: unknown, limit: 19903
 Sockets: 3, limit: 17910
 
 Free Disk Space
@@ -296,7 +296,7 @@ describe('status', () => {
       expect(stdout).toContain('Enabled plugin file: /etc/enabled\n')
       expect(stdout).toContain('series support status: see https://www.rabbitmq.com/release-information\n')
       expect(stdout).toContain('\nConnection count: 2\n')
-      expect(below(stdout, 'File Descriptors')).toBe('Total: , limit: 19903')
+      expect(below(stdout, 'File Descriptors')).toBe('Total: unknown, limit: 19903')
       expect(stderr).not.toMatch(/plugins|Raft|tags/)
     })
 
@@ -328,7 +328,7 @@ describe('status', () => {
     expect(exitCode).toBe(0)
     expect(stdout).toContain(`RabbitMQ version: 3.10.7\n`)
     expect(stdout).toContain('Is under maintenance?: unknown\n')
-    expect(stdout).toContain('Erlang configuration: \n')
+    expect(stdout).toContain('Erlang configuration: unknown\n')
     expect(below(stdout, 'Listeners')).toContain('port: 5673')
     expect(below(stdout, 'Listeners')).not.toContain('port: 5672')
     expect(stderr).toContain(
@@ -358,7 +358,7 @@ describe('status', () => {
     mockNode(silentNode).persist()
     const {exitCode, stdout, stderr} = await run('status')
     expect(exitCode).toBe(0)
-    expect(stdout).toContain('Uptime (seconds): \n')
+    expect(stdout).toContain('Uptime (seconds): unknown\n')
     expect(stdout).toContain('Total memory used: (not available)\n')
     expect(stdout).toContain('Free disk space: (not available)\n')
     expect(stderr).toContain('its statistics (check that rabbitmq_management_agent runs on the node)')
@@ -387,7 +387,7 @@ describe('status', () => {
     const {exitCode, stdout, stderr} = await run('status')
     expect(exitCode).toBe(0)
     expect(below(stdout, 'Alarms')).toBe(`Memory alarm on node ${one}`)
-    expect(stdout).toContain('\nConnection count: \n')
+    expect(stdout).toContain('\nConnection count: unknown\n')
     for (const heading of ['Config files', 'Listeners'])
       expect(stdout).toContain(`${heading}\n\n(unknown: statistics are disabled by`)
     expect(stderr).toContain('management_agent.disable_metrics_collector')

@@ -1,7 +1,7 @@
 import type {Term} from '../../lib/erlang/term.js'
 import {bold, type Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
-import {type Field, formatLine, formatSections, type Line, type Section} from '../../output/sections.js'
+import {formatLine, formatSections, isUnknown, type Line, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
 
 /** The status of a node or a cluster, in its three output forms. */
@@ -34,10 +34,9 @@ function printSections(io: Io, sections: readonly Section[]): void {
   io.print(`${formatSections(sections, bold(io.stdout), line)}\n`)
 }
 
-/** Omits lines without a value, such as `OS: `, and lists them in one note. */
+/** Omits lines without a value, such as `OS: unknown`, and lists them in one note. */
 function printInteractive(io: Io, sections: readonly Section[]): void {
-  const omitEmpty = (lines: readonly Line[]) =>
-    lines.filter((line) => findMissingLabel(line) === undefined).map(markUnknownValues)
+  const omitEmpty = (lines: readonly Line[]) => lines.filter((line) => findMissingLabel(line) === undefined)
   const missing = sections.flatMap(({lines}) => lines).flatMap((line) => findMissingLabel(line) ?? [])
   printSections(
     io,
@@ -47,8 +46,6 @@ function printInteractive(io: Io, sections: readonly Section[]): void {
     io.warn('', `Not reported by the management API: ${missing.join(', ')}. Use --via to query the node directly.`)
 }
 
-const isUnknown = ([, value]: Field) => (value ?? '') === ''
-
 /** Returns a line up to its last label, if the value of that label is unknown. */
 function findMissingLabel(line: Line): string | undefined {
   if (typeof line === 'string') return undefined
@@ -56,6 +53,3 @@ function findMissingLabel(line: Line): string | undefined {
   if (!last || !isUnknown(last)) return undefined
   return line.length > 1 ? `${formatLine(line.slice(0, -1))}, ${last[0]}` : last[0]
 }
-
-const markUnknownValues = (line: Line): Line =>
-  typeof line === 'string' ? line : line.map((field) => (isUnknown(field) ? [field[0], 'unknown'] : field))

@@ -37,7 +37,6 @@ export function toStatusSections(values: StatusValues, unit: string): Section[] 
   ]
 }
 
-const orEmpty = (value: string | number | undefined) => `${value ?? ''}`
 const formatListItem = (text: string) => ` * ${text}`
 
 function formatRuntime(values: StatusValues): Line[] {
@@ -56,7 +55,7 @@ function formatRuntime(values: StatusValues): Line[] {
     `Node name: ${values.node.name}`,
     field('Erlang configuration', values.erlangVersion),
     field('Crypto library', values.cryptoLibrary),
-    `Erlang processes: ${orEmpty(proc_used)} used, ${orEmpty(proc_total)} limit`,
+    `Erlang processes: ${proc_used ?? 'unknown'} used, ${proc_total ?? 'unknown'} limit`,
     field('Scheduler run queue', run_queue),
     field('Cluster heartbeat timeout (net_ticktime)', net_ticktime),
   ]
