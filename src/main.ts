@@ -90,7 +90,12 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
       const event = {id: tool.name, argv: [...argv], Command: undefined}
       return await withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
     }
-    invocation = await findCommand(context, commandLine, await loadProgram(tool))
+    const loaded = await loadProgram(tool)
+    if (!tool.isCompatibilityMode && argv.length === 1 && argv[0] === '--version') {
+      context.io.print(`rmqctl ${loaded.manifest.config.version}\n`)
+      return exitCodes.success
+    }
+    invocation = await findCommand(context, commandLine, loaded)
     // RabbitMQ's CLI tools have no such command, but a link named after one of them can have its own completion script.
     if (!invocation.command && tool.isCompatibilityMode && rawArgv[0] === 'completion' && rawArgv.length === 2)
       return await main([...rawArgv, '--for', tool.name], {...mainOptions, program: 'rmqctl'})

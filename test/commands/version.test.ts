@@ -9,7 +9,7 @@ const {version} = JSON.parse(readFileSync(new URL('../../package.json', import.m
 const brokerVersion = '4.3.6'
 
 describe('version', () => {
-  for (const argv of [['version'], ['-q', 'version'], ['-s', 'version'], ['--version'], ['diagnostics', 'version']]) {
+  for (const argv of [['version'], ['-q', 'version'], ['-s', 'version'], ['diagnostics', 'version']]) {
     it(`prints both versions, as ${argv.join(' ')}`, async () => {
       mockOverview()
       const stdout = `rmqctl ${version}\nRabbitMQ ${brokerVersion}\n`
@@ -23,6 +23,15 @@ describe('version', () => {
       expect(await runAs(tool, {}, 'version')).toEqual({exitCode: 0, stdout: `${brokerVersion}\n`, stderr: ''})
     })
   }
+
+  it('prints only its own version for --version, without a request', async () => {
+    expect(await run('--version')).toEqual({exitCode: 0, stdout: `rmqctl ${version}\n`, stderr: ''})
+  })
+
+  it('prints the version of the broker for rabbitmqctl --version', async () => {
+    mockOverview()
+    expect(await runAs('rabbitmqctl', {}, '--version')).toMatchObject({exitCode: 0, stdout: `${brokerVersion}\n`})
+  })
 
   it('prints an object as JSON', async () => {
     mockOverview()
@@ -52,7 +61,7 @@ describe('version', () => {
   it('prints its own version without a broker and without settings', async () => {
     management().get('/api/overview').query(true).reply(401, {error: 'not_authorized', reason: 'Login failed'})
     for (const env of [{}, {RMQCTL_PROFILE: 'missing'}]) {
-      const {exitCode, stdout, stderr} = await runAs('rmqctl', env, '--version')
+      const {exitCode, stdout, stderr} = await runAs('rmqctl', env, 'version')
       expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: `rmqctl ${version}\n`})
       expect(stderr).toMatch(/^Note: the version of the broker is unknown: /)
     }
