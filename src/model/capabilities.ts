@@ -22,7 +22,18 @@ export interface Feature extends VersionRange {
 }
 
 /** The versions on which the tests run. docs/reference/compatibility.md marks all other series as untested. */
-export const testedVersions = ['3.6.15', '3.8.19', '3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3']
+export const testedVersions = [
+  '3.6.15',
+  '3.8.19',
+  '3.9.9',
+  '3.10.8',
+  '3.12.13',
+  '3.13.7',
+  '4.0.5',
+  '4.1.3',
+  '4.2.5',
+  '4.3',
+]
 
 /** What a version either has or refuses, ordered by first version. docs/reference/compatibility.md is generated from it. */
 export const features = {

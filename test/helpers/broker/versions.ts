@@ -21,7 +21,15 @@ export const debianSuites: Partial<Record<BrokerVersion, string>> = {
 }
 
 /** The versions that are installed from conda-forge. */
-export const condaVersions: readonly BrokerVersion[] = ['3.6.15', '3.8.19', '3.12.13', '3.13.7', '4.1.3', '4.2.5']
+export const condaVersions: readonly BrokerVersion[] = [
+  '3.6.15',
+  '3.8.19',
+  '3.9.9',
+  '3.12.13',
+  '3.13.7',
+  '4.1.3',
+  '4.2.5',
+]
 
 /** Whether a version, such as `4.3.6`, equals the given version or belongs to the given series, such as `4.3`. */
 export const matchesVersion = (versionOrSeries: BrokerVersion, version: string) =>

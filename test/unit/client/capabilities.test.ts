@@ -60,8 +60,8 @@ describe('the table of capabilities', () => {
   })
 
   it('sorts versions numerically, and knows the tested series', () => {
-    const sorted = sortVersions(['5.0.0', '3.10.25', '3.9.1', '4.3.9'])
-    expect(sorted).toEqual(['3.9.1', '3.10.25', '4.3.9', '5.0.0'])
+    const sorted = sortVersions(['5.0.0', '3.10.25', '3.7.1', '4.3.9'])
+    expect(sorted).toEqual(['3.7.1', '3.10.25', '4.3.9', '5.0.0'])
     expect(sorted.filter(isTested)).toEqual(['3.10.25', '4.3.9'])
   })
 
