@@ -3,7 +3,6 @@ import * as Flags from '@oclif/core/flags'
 import * as policies from '../../client/api/policies/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
-import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {NamedPolicy, Policy} from '../../model/policy.js'
 import {type Columns, displayAs, fields} from '../../output/columns.js'
@@ -57,8 +56,7 @@ export async function setPolicy(
   try {
     await policies.set(client, kind, vhost, name, policy)
   } catch (error) {
-    const isRejection = error instanceof ToolError && error.message.startsWith('Validation failed')
-    if (isRejection && !io.options.isCompatibilityMode)
+    if (error instanceof policies.PolicyRejected && !io.options.isCompatibilityMode)
       for (const mistake of await findMistakes(policy)) io.warn(`Note: ${mistake}.`)
     throw error
   }

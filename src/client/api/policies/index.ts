@@ -3,7 +3,7 @@ import {HttpError, ignoreError, ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {type NamedPolicy, type Policy, withoutMirroring} from '../../../model/policy.js'
 import {listPolicyFeatures} from '../../../model/required_features.js'
-import {emptyIfUnsupported, ParameterNotFound, rejectionError, VhostNotFound} from '../../broker_errors.js'
+import {emptyIfUnsupported, ParameterNotFound, VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {AlreadyApplied} from '../../http/guards.js'
 import {path} from '../../http/path.js'
@@ -71,11 +71,19 @@ export async function removeMirroring(client: HttpClient, kind: PolicyKind): Pro
 export const listInVhost = (client: HttpClient, kind: PolicyKind, vhost: string | undefined) =>
   vhosts.listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
 
+/** The broker's validation error (69). Like rabbitmqctl, it prints the reason below `Error:`. */
+export class PolicyRejected extends ToolError {
+  constructor(reason: string) {
+    super(reason, 'unavailable', {layout: 'block'})
+  }
+}
+
 /**
  * Creates or replaces a policy: `PUT /api/policies/{vhost}/{name}` or `PUT /api/operator-policies/{vhost}/{name}`.
  *
  * @throws VhostNotFound (65)
- * @throws ToolError (69) with the broker's message if it rejects the policy, or if operator policy changes are disabled
+ * @throws PolicyRejected (69)
+ * @throws ToolError (69) if operator policy changes are disabled
  */
 export async function set(
   client: HttpClient,
@@ -88,7 +96,7 @@ export async function set(
   try {
     await client.put(path`/${kind}/${vhost}/${name}`, policy)
   } catch (error) {
-    if (HttpError.is(error, 400)) throw rejectionError(error.reason)
+    if (HttpError.is(error, 400)) throw new PolicyRejected(error.reason)
     if (HttpError.is(error, 405)) throw changesForbiddenError()
     if (HttpError.is(error, ...unknownVhostStatuses)) await listInVhost(client, kind, vhost)
     throw error
