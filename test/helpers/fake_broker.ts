@@ -2,7 +2,9 @@ import type {ReceivedMessage} from '../../src/client/api/messages/index.js'
 import type {JsonObject} from '../../src/lib/json.js'
 import {listMatching} from '../../src/model/effective_policy.js'
 import type {NamedPolicy} from '../../src/model/policy.js'
-import {management, notFound} from './management.js'
+import {notFound, origin} from './management.js'
+import {hasDefaultMock} from './network.js'
+import {fakeServers} from './nock_sockets.js'
 
 type Fields = Record<string, unknown>
 type Reply = [status: number, body?: object]
@@ -62,15 +64,7 @@ export class FakeBroker {
   readonly #hooks: [RegExp, Hook][] = []
 
   constructor(readonly version = '4.2.5') {
-    for (const method of ['GET', 'PUT', 'POST', 'DELETE'])
-      management()
-        .persist()
-        .intercept(/^\/api\//, method)
-        .optionally()
-        .reply(async (request: Request) => {
-          const text = await request.text()
-          return this.#handle(method, new URL(request.url), text ? JSON.parse(text) : {})
-        })
+    fakeServers.set(origin, (method, url, body) => (hasDefaultMock(url) ? undefined : this.#handle(method, url, body)))
   }
 
   get writes(): string[] {

@@ -1,9 +1,9 @@
 import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import nock from 'nock'
 import {onTestFinished} from 'vitest'
 import {notFound} from './management.js'
+import {fakeServers} from './nock_sockets.js'
 
 type Fields = Record<string, unknown>
 type Reply = [status: number, body?: object]
@@ -59,19 +59,11 @@ export class FakeCluster {
     writeFileSync(this.program, `#!/bin/sh\n${script}\n`, {mode: 0o755})
     onTestFinished(() => rmSync(this.#directory, {recursive: true}))
     for (const [index, node] of this.nodes.entries())
-      for (const method of ['GET', 'PUT', 'POST', 'DELETE'])
-        nock(`http://mq${index + 1}:15672`)
-          .persist()
-          .intercept(/^\/api\//, method)
-          .optionally()
-          .reply(async (request: Request) => {
-            const text = await request.text()
-            this.#handleCalls()
-            // A node that is shutting down or drained has no management listener, so a reverse proxy responds.
-            if (!isRunning(node) || node.isDrained) return [502, 'Bad Gateway', {'content-type': 'text/html'}]
-            const [status, body] = this.#handle(node, method, new URL(request.url), text ? JSON.parse(text) : {})
-            return [status, body, {vary: 'origin'}]
-          })
+      fakeServers.set(`http://mq${index + 1}:15672`, (method, url, body) => {
+        this.#handleCalls()
+        // A node that is shutting down or drained has no management listener, so a reverse proxy responds.
+        return !isRunning(node) || node.isDrained ? [502, 'Bad Gateway'] : this.#handle(node, method, url, body)
+      })
   }
 
   get events(): string[] {

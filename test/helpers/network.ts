@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
 
-import {activateNock, restoreNock} from './nock_sockets.js'
+import {activateNock, fakeServers, nockTraffic, restoreNock} from './nock_sockets.js'
 
 // nock responds to an unmatched request with 501, which a test might not notice, so these requests are collected.
 const unmatchedRequests: string[] = []
@@ -15,6 +15,11 @@ export const omittedQueues: object[] = []
 /** Whether a query is the one that rmqctl uses to find unavailable queues. */
 const isUnavailableQueuesQuery = ({columns, disable_stats, enable_queue_totals}: Record<string, unknown>) =>
   disable_stats === 'true' && enable_queue_totals === undefined && /\bonline\b/.test(String(columns))
+
+/** Whether `mockNetwork` responds to a request. */
+export const hasDefaultMock = ({pathname, searchParams}: URL): boolean =>
+  pathname.startsWith('/api/whoami%') ||
+  (/\/queues(\/[^/]*)?$/.test(pathname) && isUnavailableQueuesQuery(Object.fromEntries(searchParams)))
 
 // Importing nock activates it, but the test files of a worker share the process, and some use real sockets.
 nock.restore()
@@ -38,6 +43,7 @@ export function blockNetwork(): void {
   afterEach(() => {
     const pendingMocks = nock.pendingMocks()
     nock.cleanAll()
+    fakeServers.clear()
     expect(unmatchedRequests.splice(0), 'requests without a mock').toEqual([])
     expect(pendingMocks, 'requests that were never made').toEqual([])
   })
@@ -107,16 +113,21 @@ export function useSettledStatistics(): void {
  * the mocks that were added first.
  */
 export async function withHealthyBroker<T>(runCommand: () => Promise<T>): Promise<T> {
-  const interceptors = hosts.flatMap((host) =>
-    [...healthyBroker, ...(isSettled ? settledBroker : [])].map(([path, query, body, status = 200]) => {
-      const interceptor = nock(`http://${host}:15672/api`).persist().get(path).query(query).optionally()
+  const interceptors: nock.Interceptor[] = []
+  const pendingOrigins = new Set(hosts.map((host) => `http://${host}:15672`))
+  const addMocks = (origin: string) => {
+    if (!pendingOrigins.delete(origin)) return
+    for (const [path, query, body, status = 200] of [...healthyBroker, ...(isSettled ? settledBroker : [])]) {
+      const interceptor = nock(`${origin}/api`).persist().get(path).query(query).optionally()
       interceptor.reply(status, body, {vary: 'origin'})
-      return interceptor
-    }),
-  )
+      interceptors.push(interceptor)
+    }
+  }
+  nockTraffic.on('request', addMocks)
   try {
     return await runCommand()
   } finally {
+    nockTraffic.off('request', addMocks)
     for (const interceptor of interceptors) nock.removeInterceptor(interceptor)
   }
 }
