@@ -184,8 +184,8 @@ describe('doctor', () => {
       const queueFindings = found.findings.filter(({objects: [object]}) =>
         [object?.vhost, object?.name].includes(unhealthy),
       )
-      // From 4.3.3 on, only administrators may list the limits of all users.
-      const expected = [...hidden, ...(isVersionAtLeast('4.3') ? ['user limits'] : [])].sort()
+      // From 4.3.3 on, only administrators may list the limits of all users. --vhost reads those of connected users.
+      const expected = [...hidden, ...(isVersionAtLeast('4.3') && !vhost ? ['user limits'] : [])].sort()
       expect({tag, vhost, hidden: found.hidden}).toEqual({tag, vhost, hidden: expected})
       // Rates can be zero for a moment, so one may be missing.
       expect(queueFindings.length).toBeGreaterThan(1)

@@ -27,7 +27,8 @@ it.each(['queues', 'exchanges', 'bindings', 'consumers', 'policies', 'operator_p
   async (noun) => {
     const {exitCode, stdout, stderr} = await run(`list_${noun}`, '--all-vhosts', '--silent')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: expect.stringMatching(/^Note: .*'monitor'.*'hidden'/)})
-    expect(stdout).toMatch(noun === 'consumers' ? /^$/ : /^(visible\t.*\n)+$/)
+    // The statistics may still have the consumers of a virtual host that another file has deleted.
+    if (noun !== 'consumers') expect(stdout).toMatch(/^(visible\t.*\n)+$/)
   },
 )
 
