@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {trustJournalFlag} from '../cli/flags/trust_journal.js'
 import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.js'
-import {AlreadyReported, NothingChanged, TimedOut, ToolError, UsageError} from '../lib/errors.js'
+import {AlreadyReported, NothingChanged, ResponseOverdue, TimedOut, ToolError, UsageError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.js'
@@ -106,6 +106,12 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     return restartRequirements
   }
 
+  protected override async preflight() {
+    await super.preflight().catch((error) => {
+      throw error instanceof ResponseOverdue ? frozenNodeError(error) : error
+    })
+  }
+
   protected override reportInterruption() {}
 
   protected override async preview() {
@@ -139,7 +145,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   async #plan(): Promise<RestartPlan> {
     const plan = await planRestart(this.client, this.#options).catch((error) => {
       if (error instanceof LeaseHeldError) throw new NothingChanged(`${error.message}.`)
-      if (error instanceof TimedOut) throw new NothingChanged(`a node may be frozen, because ${error.message}`)
+      if (error instanceof TimedOut) throw frozenNodeError(error)
       throw error
     })
     plan.upgradeBlockers = prependCommandFlags(plan.upgradeBlockers, this.connectionArgs)
@@ -193,3 +199,6 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     })
   }
 }
+
+/** The requests that involve all nodes wait for one that is frozen. */
+const frozenNodeError = ({message}: TimedOut) => new NothingChanged(`a node may be frozen, because ${message}`)

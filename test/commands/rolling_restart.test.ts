@@ -337,6 +337,16 @@ Notes:
       expect(cluster.events).toEqual([])
     })
 
+    it('refuses to begin if the first listing of the nodes gets no response', async () => {
+      cluster.onRequest = (request) => {
+        if (!request.endsWith('/nodes')) return undefined
+        vi.advanceTimersByTime(60_000)
+        return [504]
+      }
+      expect(await restartAll()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('a node may be frozen')})
+      expect(cluster.events).toEqual([])
+    })
+
     it('synchronises mirrors, whatever the queue itself and the statistics report', async () => {
       cluster.addQueue('orders', 'classic', {
         ...allMirrors,
