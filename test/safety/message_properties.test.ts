@@ -159,7 +159,18 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
 })
 
 describe.concurrent('a correlation_id that is not UTF-8', () => {
-  it.for([
+  const failsGet = broker.version !== '3.10.8'
+
+  it.skipIf(failsGet)('stops a backup, which would have replacement characters', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await declare('q')
+    await publishBinaryId(broker, vhost, 'q', 'binary')
+    const outcome = await rmqctl('get_messages', '--remove', '--formatter=json_stream', 'q')
+    expect(outcome).toMatchObject({exitCode: 65, stderr: expect.stringContaining('correlation_id may contain binary')})
+    expect(await drainQueue(broker, vhost, 'q')).toEqual(['binary'])
+  })
+
+  it.runIf(failsGet).for([
     ['ack_requeue_true', ['0', '1', 'binary']],
     ['ack_requeue_false', []],
     ['reject_requeue_false', []],
@@ -173,39 +184,45 @@ describe.concurrent('a correlation_id that is not UTF-8', () => {
     expect(await drainQueue(broker, vhost, 'q')).toEqual(remaining)
   })
 
-  it.for(['--remove', '--reject'])('loses no message with get_messages %s', async (flag, {isolatedVhost}) => {
-    const {vhost, rmqctl, declare} = isolatedVhost
-    await declare('q')
-    await fillQueue(broker, vhost, 'q', 5)
-    await publishBinaryId(broker, vhost, 'q', 'binary')
-    const flags = [flag, '--allow-data-loss', '--count=9', '--formatter=json_stream']
-    const {exitCode, stdout, stderr} = await rmqctl('get_messages', ...flags, 'q')
-    const printed = stdout.match(/(?<="payload":")\w+/g) ?? []
-    expect([...printed, ...(await drainQueue(broker, vhost, 'q'))]).toEqual(['0', '1', '2', '3', '4', 'binary'])
-    expect(stderr).toMatch(/3 messages were removed, then: .*requeued.*not UTF-8/s)
-    expect(exitCode).toBe(69)
-  })
+  it.runIf(failsGet).for(['--remove', '--reject'])(
+    'loses no message with get_messages %s',
+    async (flag, {isolatedVhost}) => {
+      const {vhost, rmqctl, declare} = isolatedVhost
+      await declare('q')
+      await fillQueue(broker, vhost, 'q', 5)
+      await publishBinaryId(broker, vhost, 'q', 'binary')
+      const flags = [flag, '--allow-data-loss', '--count=9', '--formatter=json_stream']
+      const {exitCode, stdout, stderr} = await rmqctl('get_messages', ...flags, 'q')
+      const printed = stdout.match(/(?<="payload":")\w+/g) ?? []
+      expect([...printed, ...(await drainQueue(broker, vhost, 'q'))]).toEqual(['0', '1', '2', '3', '4', 'binary'])
+      expect(stderr).toMatch(/3 messages were removed, then: .*requeued.*not UTF-8/s)
+      expect(exitCode).toBe(69)
+    },
+  )
 
-  it('makes rabbitmqadmin get report the messages that it has removed', async ({isolatedVhost: {vhost, declare}}) => {
-    await declare('q')
-    await fillQueue(broker, vhost, 'q', 2)
-    await publishBinaryId(broker, vhost, 'q', 'binary')
-    const argv = [
-      '--script-name',
-      'rabbitmqadmin',
-      '-V',
-      vhost,
-      'get',
-      'queue=q',
-      'count=3',
-      'ackmode=ack_requeue_false',
-    ]
-    expect(await runRmqctl(broker, argv, asRmqctl)).toMatchObject({
-      exitCode: 1,
-      stderr: expect.stringMatching(/removed up to 3 messages of 'q'.*not UTF-8/),
-    })
-    expect(await drainQueue(broker, vhost, 'q')).toEqual([])
-  })
+  it.runIf(failsGet)(
+    'makes rabbitmqadmin get report the messages that it has removed',
+    async ({isolatedVhost: {vhost, declare}}) => {
+      await declare('q')
+      await fillQueue(broker, vhost, 'q', 2)
+      await publishBinaryId(broker, vhost, 'q', 'binary')
+      const argv = [
+        '--script-name',
+        'rabbitmqadmin',
+        '-V',
+        vhost,
+        'get',
+        'queue=q',
+        'count=3',
+        'ackmode=ack_requeue_false',
+      ]
+      expect(await runRmqctl(broker, argv, asRmqctl)).toMatchObject({
+        exitCode: 1,
+        stderr: expect.stringMatching(/removed up to 3 messages of 'q'.*not UTF-8/),
+      })
+      expect(await drainQueue(broker, vhost, 'q')).toEqual([])
+    },
+  )
 
   it('does not strand messages in the temporary queue of a conversion', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare, namesOf} = isolatedVhost

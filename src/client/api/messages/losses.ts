@@ -24,6 +24,13 @@ function describeAmbiguousNumber(value: Json): string | undefined {
     : undefined
 }
 
+/** 3.10.8 does not describe a property or a header name that is not UTF-8, so its bytes arrive as replacement characters. */
+const describeReplaced = (text: Json): string | undefined =>
+  typeof text === 'string' && text.includes('\ufffd') ? 'may contain binary data' : undefined
+
+const describeReplacedName = (table: Json): string | undefined =>
+  isObject(table) && Object.keys(table).some(describeReplaced) ? 'a header name may contain binary data' : undefined
+
 type ValueCheck = (value: Json) => string | undefined
 
 /** Applies a check recursively to arrays and tables, and returns the first problem. */
@@ -56,9 +63,11 @@ export async function findRestoreBlocker(
   const {headers = {}, ...properties} = getProperties(message)
   const {exchange, routing_key, payload} = message
   for (const [name, value] of Object.entries({...properties, exchange, routing_key})) {
-    const reason = describeUnpublishable(value as Json)
+    const reason = describeUnpublishable(value as Json) ?? describeReplaced(value as Json)
     if (reason) return `its ${name} ${reason}`
   }
+  const nameProblem = findProblem(headers, describeReplacedName)
+  if (nameProblem) return nameProblem
   for (const [name, value] of Object.entries(headers)) {
     // The broker wrote the timestamps in x-death itself, and does not read them.
     const reason =
