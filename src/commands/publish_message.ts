@@ -86,6 +86,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     }
     await publications.settle()
     if (!interruption) await restorer.close()
+    // The signal may have arrived just now. Its hook reports the result, and then ends the process.
     if (interruption) {
       await interruption
       throw new AlreadyReported(exitCodes.partial)
