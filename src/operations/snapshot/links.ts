@@ -52,8 +52,9 @@ async function listAllShovels(
   const statuses = await shovels.list(client, vhost).catch(ignoreError(shovels.ShovelStatesUnavailable))
   if (!statuses) {
     const defined = await findIfVisible('shovels', shovels.listUnstarted(client, [], vhost), [])
-    if (!defined || (defined.length === 0 && vhost === undefined)) hidden.push('shovels')
-    return (defined ?? []).map((shovel) => ({...shovel, state: 'unknown'}))
+    // Otherwise the cause is a static shovel, or one that the user may not see.
+    const suspects = defined && (defined.length > 0 || vhost !== undefined) ? defined : [{name: '(unknown)'}]
+    return suspects.map((shovel) => ({...shovel, state: 'unknown'}))
   }
   const unstarted = await findIfVisible(resource, shovels.listUnstarted(client, statuses, vhost), hidden)
   if (!unstarted) hidden.push(resource)
