@@ -98,9 +98,12 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
       Object.entries(values).flatMap(([name, value]) => (message.includes(value) ? [name] : []))
     expect(listFound(await receive('kept'), {body, ...fields})).toEqual(['body', ...Object.keys(fields)])
     const moved = await receive('to')
-    const kept = ['body', 'annotation', 'correlationId', 'contentType', 'groupId', 'stringProperty']
+    const unconverted = broker.version === '4.0.5' ? ['replyTo'] : []
+    const kept = ['body', 'annotation', ...unconverted, 'correlationId', 'contentType', 'groupId', 'stringProperty']
     expect(listFound(moved, {body, ...fields})).toEqual([...kept, ...test.alsoKept])
-    expect(listFound(moved, convertedFields)).toEqual(Object.keys(convertedFields))
+    expect(listFound(moved, convertedFields)).toEqual(
+      Object.keys(convertedFields).filter((name) => !unconverted.includes(name)),
+    )
   })
 
   it('are the subject of a warning in the plan of a conversion, and in a backup', async ({isolatedVhost}) => {
