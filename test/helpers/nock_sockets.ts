@@ -10,7 +10,7 @@ import nock from 'nock'
 const realConnectors = {http: net.connect, https: tls.connect}
 
 /** A text body is HTML, and any other is JSON. */
-export type FakeReply = [status: number, body?: object | string]
+type FakeReply = [status: number, body?: object | string]
 
 /** @returns `undefined` to leave a request to nock */
 type FakeServer = (
