@@ -139,7 +139,7 @@ const stateProject = (state: State) => ({
     name: `${state.version} ${state.name}`,
     include: [
       'test/compatibility/commands.test.ts',
-      ...(/^3\.[68]\./.test(state.version) ? ['test/compatibility/migrate.test.ts'] : []),
+      ...(/^3\.[689]\./.test(state.version) ? ['test/compatibility/migrate.test.ts'] : []),
     ],
     provide: {version: state.version, hasDefaultIntervals: true, state},
   },

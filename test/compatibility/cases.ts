@@ -469,7 +469,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   },
   check_upgrade: {
     exitCode: ({state}) =>
-      /^3\.[68]\./.test(state.version) || (isCluster(state) && state.incident !== 'upgraded') ? 69 : 0,
+      /^3\.[689]\./.test(state.version) || (isCluster(state) && state.incident !== 'upgraded') ? 69 : 0,
     shows: (context) => new RegExp(describeIncident(context) || `RabbitMQ ${context.broker.version}`),
   },
   await_online_nodes: {args: '1'},
