@@ -4,7 +4,6 @@ import type {Hooks} from '@oclif/core/interfaces'
 import {loadConfig} from './cli/oclif/config.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp, runPluginCommand} from './cli/oclif/plugins.js'
 import {runCommand} from './cli/oclif/scope.js'
-import {checkCmdQuotes} from './cli/parser/cmd_quotes.js'
 import {parseCommandFlags} from './cli/parser/command_flags.js'
 import {findCommand} from './cli/parser/find_command.js'
 import {
@@ -84,7 +83,7 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   runtime.title = tool.name
   let invocation: Invocation | undefined
   try {
-    if (process.platform === 'win32') checkCmdQuotes(context.io, argv)
+    if (process.platform === 'win32') (await import('./cli/parser/cmd_quotes.js')).checkCmdQuotes(context.io, argv)
     if (tool.name === 'rabbitmqadmin') {
       const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.js')
       const event = {id: tool.name, argv: [...argv], Command: undefined}
