@@ -340,6 +340,8 @@ const capabilities = {
   classicConsumerTimeout: {before: '4.3', source: 'release notes of 4.3.0'},
   /** Connections are listed without statistics too. */
   trackedConnections: {before: '4.3', source: 'rabbit_mgmt_wm_connections.erl'},
+  /** A request for a channel fails with 400 whenever statistics are disabled. */
+  channelsNeedStatistics: {before: '4.3', source: 'seen on 4.3.6'},
   /** Requeueing a message does not count toward its delivery limit. */
   uncountedRequeues: {since: '4.3', source: 'release notes of 4.3.0'},
   /** Replica changes are worded for all Raft-based queue types, and need a stable membership. */

@@ -1,4 +1,5 @@
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
+import {supports} from '../../model/capabilities.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import * as session from './session/index.js'
@@ -24,13 +25,15 @@ export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as
  * Whether management statistics are enabled: `GET /api/channels/none`. They are disabled in the plain Docker image, for
  * example. That request has a hundredth of the cost of `GET /api/overview`, which sums them up whatever its `columns` are.
  * A user without the monitoring tag needs the overview, because the lookup of an unknown channel crashes for it (3.10.8 to
- * 4.3.6).
+ * 4.3.6). So does everyone from 4.3 on, where the lookup works without statistics.
  */
 export async function hasStatistics(client: HttpClient): Promise<boolean> {
-  if (!session.canMonitor(await session.whoami(client)))
-    return !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
-  const lookUp = () => client.getText('/channels/none').catch(ignoreStatus(404))
-  return (await lookUp().then(() => true, ignoreError(StatisticsDisabled))) ?? false
+  if (session.canMonitor(await session.whoami(client))) {
+    const lookUp = () => client.getText('/channels/none').catch(ignoreStatus(404))
+    if (!(await lookUp().then(() => true, ignoreError(StatisticsDisabled)))) return false
+    if (supports((await client.getServingNode()).rabbitmq_version, 'channelsNeedStatistics')) return true
+  }
+  return !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
 }
 
 /**

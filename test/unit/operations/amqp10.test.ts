@@ -36,6 +36,7 @@ describe('listAmqp10Notes', () => {
   it('ignores a connection that is too new to have statistics', async () => {
     mockWhoami(['administrator'])
     management().get('/api/channels/none').reply(404, notFound)
+    management().get('/api/overview').query({columns: 'disable_stats'}).reply(200, {disable_stats: false})
     expect(await listNotes(200, [{vhost: '/'}])).toEqual([])
   })
 })
