@@ -28,7 +28,10 @@ it.each(['queues', 'exchanges', 'bindings', 'consumers', 'policies', 'operator_p
     const {exitCode, stdout, stderr} = await run(`list_${noun}`, '--all-vhosts', '--silent')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: expect.stringMatching(/^Note: .*'monitor'.*'hidden'/)})
     // The statistics may still have the consumers of a virtual host that another file has deleted.
-    if (noun !== 'consumers') expect(stdout).toMatch(/^(visible\t.*\n)+$/)
+    const vhosts: {name: string}[] = await send('GET', '/vhosts')
+    const isCurrent = (row: string) => noun !== 'consumers' || vhosts.some(({name}) => row.startsWith(`${name}\t`))
+    const rows = stdout.split(/(?<=\n)/).filter(isCurrent)
+    expect(rows.join('')).toMatch(noun === 'consumers' ? /^$/ : /^(visible\t.*\n)+$/)
   },
 )
 
