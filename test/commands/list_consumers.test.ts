@@ -68,10 +68,10 @@ describe('list_consumers', () => {
     })
   }
 
-  it('omits consumers of streams, as rabbitmqctl does', async () => {
-    get(keys).reply(200, [consumer('s', '1'), consumer('q', '2'), consumer('gone since', '3')])
+  it('omits consumers of streams and of deleted queues, as rabbitmqctl does', async () => {
+    get(keys).reply(200, [consumer('s', '1'), consumer('q', '2'), consumer('deleted', '3')])
     types({q: 'classic', s: 'stream'})
-    expect(await run('-s', ...argv, 'queue_name')).toMatchObject({stdout: 'gone since\nq\n'})
+    expect(await run('-s', ...argv, 'queue_name')).toMatchObject({stdout: 'q\n'})
   })
 
   it('prints the columns in the order of rabbitmqctl', async () => {
@@ -85,7 +85,7 @@ describe('list_consumers', () => {
     get(`${keys},exclusive,channel_details.connection_name,channel_details.user`).reply(200, [
       consumer('q', 't', {exclusive: true, channel_details: {name: 'c (1)', connection_name: 'c', user: 'u'}}),
     ])
-    types({})
+    types({q: 'classic'})
     const columns = ['exclusive', 'channel_details.name', 'channel_details.connection_name', 'channel_details.user']
     const outcome = await run('-s', ...argv, ...columns)
     expect(outcome).toEqual({exitCode: 0, stdout: 'true\tc (1)\tc\tu\n', stderr: ''})

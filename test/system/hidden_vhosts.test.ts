@@ -27,11 +27,7 @@ it.each(['queues', 'exchanges', 'bindings', 'consumers', 'policies', 'operator_p
   async (noun) => {
     const {exitCode, stdout, stderr} = await run(`list_${noun}`, '--all-vhosts', '--silent')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: expect.stringMatching(/^Note: .*'monitor'.*'hidden'/)})
-    // The statistics may still have the consumers of a virtual host that another file has deleted.
-    const vhosts: {name: string}[] = await send('GET', '/vhosts')
-    const isCurrent = (row: string) => noun !== 'consumers' || vhosts.some(({name}) => row.startsWith(`${name}\t`))
-    const rows = stdout.split(/(?<=\n)/).filter(isCurrent)
-    expect(rows.join('')).toMatch(noun === 'consumers' ? /^$/ : /^(visible\t.*\n)+$/)
+    expect(stdout).toMatch(noun === 'consumers' ? /^$/ : /^(visible\t.*\n)+$/)
   },
 )
 

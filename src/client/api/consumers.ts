@@ -25,7 +25,8 @@ export interface Consumer {
 
 /**
  * Lists the consumers of a virtual host: `GET /api/consumers/{vhost}`, and `GET /api/queues/{vhost}` for the queue
- * types. Like rabbitmqctl, omits consumers of streams and returns an empty array for an unknown virtual host.
+ * types. Like rabbitmqctl, omits consumers of streams and returns an empty array for an unknown virtual host. It also omits
+ * the consumers of deleted queues, which can remain in the statistics.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param fields the response fields to request; must include `queue.name`
@@ -38,8 +39,8 @@ export async function list(client: HttpClient, vhost: string | undefined, fields
   if (consumers.length === 0 && session.isAdministrator(await session.whoami(client))) return []
   const keyOf = (queue: Consumer['queue']) => `${vhost ?? queue.vhost}\0${queue.name}`
   const listed = await queues.list(client, vhost, vhost === undefined ? ['vhost', 'name', 'type'] : ['name', 'type'])
-  const streams = new Set(listed.filter(({type}) => type === 'stream').map(keyOf))
-  return consumers.filter(({queue}) => !streams.has(keyOf(queue)))
+  const queueKeys = new Set(listed.filter(({type}) => type !== 'stream').map(keyOf))
+  return consumers.filter(({queue}) => queueKeys.has(keyOf(queue)))
 }
 
 const consumerShape = {queue: 'object', channel_details: 'object'} as const
