@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
-import {management, mockAlarms, mockDisabledStatistics, mockOverview, origin} from '../helpers/management.js'
+import {management, mockAlarms, mockOverview, mockRefusedChannelLookup, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const [one, two, three] = ['rabbit@one', 'rabbit@two', 'rabbit@three'] as const
@@ -133,7 +133,7 @@ describe('cluster_status with a node that has not reported', () => {
 
 describe('cluster_status without statistics', () => {
   function arrangeWithoutStatistics() {
-    mockDisabledStatistics()
+    mockRefusedChannelLookup()
     mockOverview('4.2.5')
     arrange({...old, rabbitmq_version: '4.2.5', listeners: undefined}, [{name: one, type: 'disc', running: true}])
     management()

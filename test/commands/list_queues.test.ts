@@ -10,6 +10,7 @@ import {
   mockWhoami,
   notFound,
   specialChars,
+  statisticsProbe,
 } from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
 import {mockQueueSources} from '../helpers/queue_sources.js'
@@ -219,12 +220,10 @@ describe('list_queues', () => {
     it('is omitted if it is declared during the wait for another', async () => {
       const queues = [old, fresh]
       mockQueueSources(queues, [old, fresh], [old, {...fresh, consumers: 0}])
-      management()
-        .get('/api/channels/none')
-        .reply(404, () => {
-          queues.push({...fresh, name: 'later'})
-          return notFound
-        })
+      statisticsProbe().reply(200, () => {
+        queues.push({...fresh, name: 'later'})
+        return [{name: 'rabbit@one', uptime: 60_000}]
+      })
       expect(await list()).toMatchObject({stdout: 'fresh\t2\t0\nold\t5\t1\n'})
     })
 

@@ -15,11 +15,21 @@ export const mockOverview = (version = '4.3.6', times = 1) =>
     .times(times)
     .reply(200, {node: 'rabbit@one', rabbitmq_version: version})
 
-/** Mocks the request with which a command finds out that statistics are disabled. */
-export const mockDisabledStatistics = (times = 1) =>
+/** Intercepts the request with which a command finds out that statistics are enabled, on the newest version. */
+export const statisticsProbe = () => management().get('/api/nodes').query({columns: 'name,uptime'})
+
+/** Mocks the requests with which a command finds out that statistics are disabled, on the newest version. */
+export function mockDisabledStatistics(times = 1): void {
+  statisticsProbe()
+    .times(times)
+    .reply(200, [{name: 'rabbit@one'}])
+  management().get('/api/overview').query({columns: 'disable_stats'}).times(times).reply(200, {disable_stats: true})
+}
+
+/** Like `mockDisabledStatistics`, for RabbitMQ 4.2 and earlier. */
+export const mockRefusedChannelLookup = () =>
   management()
     .get('/api/channels/none')
-    .times(times)
     .reply(400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'})
 
 /** Mocks the request for the current user's tags. */

@@ -78,7 +78,7 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
     {columns: 'node,rabbitmq_version', disable_stats: 'true'},
     {node: 'rabbit@one', rabbitmq_version: '4.3.6'},
   ],
-  ['/overview', {columns: 'disable_stats'}, {disable_stats: false}],
+  ['/nodes', {columns: 'name,uptime'}, [{name: 'rabbit@one', uptime: 60_000}]],
   ['/whoami', {}, {name: 'guest', tags: ['administrator']}],
   ['/channels/none', {}, {error: 'Object Not Found', reason: 'Not Found'}, 404],
   ['/overview', {columns: 'object_totals', disable_stats: 'true'}, {object_totals: {queues: 0, exchanges: 7}}],

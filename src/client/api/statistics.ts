@@ -22,16 +22,22 @@ export const noStatistics = {disable_stats: 'true'} as const
 export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
 /**
- * Whether management statistics are enabled: `GET /api/channels/none`. They are disabled in the plain Docker image, for
- * example. That request has a hundredth of the cost of `GET /api/overview`, which sums them up whatever its `columns` are.
- * A user without the monitoring tag needs the overview, because the lookup of an unknown channel crashes for it (3.10.8 to
- * 4.3.6). So does everyone from 4.3 on, where the lookup works without statistics.
+ * Whether management statistics are enabled on the serving node. They are disabled in the plain Docker image, for example.
+ * It is not cached, because another node may serve the next request.
+ *
+ * `GET /api/overview` states it, but sums up all statistics whatever its `columns` are. So a user with the monitoring tag
+ * sends a request with a hundredth of that cost: `GET /api/channels/none`, or from 4.3 on `GET /api/nodes`. For other users,
+ * the lookup of an unknown channel crashes (3.10.8 to 4.3.6).
  */
 export async function hasStatistics(client: HttpClient): Promise<boolean> {
   if (session.canMonitor(await session.whoami(client))) {
-    const lookUp = () => client.getText('/channels/none').catch(ignoreStatus(404))
-    if (!(await lookUp().then(() => true, ignoreError(StatisticsDisabled)))) return false
-    if (supports((await client.getServingNode()).rabbitmq_version, 'channelsNeedStatistics')) return true
+    if (supports((await client.getServingNode()).rabbitmq_version, 'channelsNeedStatistics')) {
+      const lookup = client.getText('/channels/none').catch(ignoreStatus(404))
+      return (await lookup.then(() => true, ignoreError(StatisticsDisabled))) ?? false
+    }
+    // A node that has just started has no uptime either.
+    const nodes = await client.list<{uptime?: number}>('/nodes', {columns: 'name,uptime'})
+    if (nodes.some(({uptime}) => uptime !== undefined)) return true
   }
   return !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
 }

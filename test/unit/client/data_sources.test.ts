@@ -7,8 +7,8 @@ import {FakeBroker} from '../../helpers/fake_broker.js'
 import {
   management,
   mockConnections,
-  mockDisabledStatistics,
   mockOverview,
+  mockRefusedChannelLookup,
   mockWhoami,
   origin,
 } from '../../helpers/management.js'
@@ -137,7 +137,7 @@ describe('a connection that is not in the statistics', () => {
     [false, '::1\t1\n::1\t2\n', expect.stringContaining('other protocols')],
   ])('is listed without statistics; the AMQP ports are known: %s', async (isKnown, stdout, stderr) => {
     mockOverview('4.2.5')
-    mockDisabledStatistics()
+    mockRefusedChannelLookup()
     mockTracked(tracked(1), tracked(2, 1883))
     mockConnections().reply(200, [tracked(1), tracked(2, 1883)])
     if (isKnown) {

@@ -6,8 +6,8 @@ import {
   mockDisabledStatistics,
   mockOverview,
   mockWhoami,
-  notFound,
   origin,
+  statisticsProbe,
 } from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/network.js'
 import {createSettings} from '../../helpers/settings.js'
@@ -35,8 +35,7 @@ describe('listAmqp10Notes', () => {
 
   it('ignores a connection that is too new to have statistics', async () => {
     mockWhoami(['administrator'])
-    management().get('/api/channels/none').reply(404, notFound)
-    management().get('/api/overview').query({columns: 'disable_stats'}).reply(200, {disable_stats: false})
+    statisticsProbe().reply(200, [{name: 'rabbit@one', uptime: 60_000}])
     expect(await listNotes(200, [{vhost: '/'}])).toEqual([])
   })
 })
