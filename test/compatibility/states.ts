@@ -27,11 +27,11 @@ export const states: readonly State[] = [
   ...onVersions(clusterVersions, {name: 'killed', incident: 'killed'}),
   ...onVersions(clusterVersions, {name: 'drained', incident: 'drained'}),
   ...onVersions(['3.13.7'], {name: 'mixed', incident: 'upgraded'}),
-  ...onVersions(clusterVersions, {
+  ...onVersions([...clusterVersions, '4.3'], {
     name: 'no-collector',
     statisticsSetting: 'management_agent.disable_metrics_collector',
   }),
-  ...onVersions(['4.2.5'], {name: 'no-statistics', statisticsSetting: 'management.disable_stats'}),
+  ...onVersions(['4.2.5', '4.3'], {name: 'no-statistics', statisticsSetting: 'management.disable_stats'}),
   ...onVersions(['4.2.5'], {name: 'oauth', user: 'oauth'}),
   ...onVersions(['3.13.7'], {name: 'http-backend', user: 'http-backend'}),
   ...onVersions(['4.2.5'], {name: 'monitoring', user: 'monitoring'}),
