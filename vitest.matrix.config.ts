@@ -10,7 +10,7 @@ const suites: Record<string, readonly BrokerVersion[]> = {
   safety: matrixVersions,
   cluster: matrixVersions,
   integration: matrixVersions,
-  parity: matrixVersions,
+  parity: [...matrixVersions, '3.12.13', '4.1.3'],
   system: matrixVersions,
   scale: ['3.10.8', '3.13.7', '4.2.5', '4.3'],
 }
@@ -79,7 +79,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'parity/entrypoints': ['3.13.7', '4.2.5', '4.3'],
 
   'system/access': ['3.10.8'],
-  'system/ansible': ['3.10.8'],
+  'system/ansible': ['3.10.8', '4.2.5'],
   'system/compile_cache': ['3.10.8'],
   'system/credentials': ['4.2.5'],
   'system/describe_queue': ['3.10.8', '4.2.5'],
