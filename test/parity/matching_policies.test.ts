@@ -19,8 +19,9 @@ const put = async (path: string, body: object) =>
 const policy = (name: string, pattern: string, target: string, definition: object, priority = 0) =>
   put(`/policies/${v}/${encodeURIComponent(name)}`, {pattern, definition, priority, 'apply-to': target})
 
+/** Bypasses the statistics, which may still have the previous policy. */
 const fetchEffectivePolicy = async (name: string): Promise<string | undefined> =>
-  (await callApi(broker, 'GET', `/queues/${v}/${encodeURIComponent(name)}`)).body.policy
+  (await callApi(broker, 'GET', `/queues/${v}/${encodeURIComponent(name)}?disable_stats=true`)).body.policy
 
 const types = ['classic', 'quorum', 'stream']
 
@@ -100,18 +101,9 @@ describe('list_policies_that_match', () => {
   it('orders policies of equal priority as the broker does', async () => {
     for (const name of ['tie b', 'tie a', 'tie c']) await policy(name, 'queue', 'all', {'max-length-bytes': 1}, 20)
     const name = `quorum ${queue}`
-    await waitForBroker('apply one of them', async () =>
-      Boolean((await fetchEffectivePolicy(name))?.startsWith('tie ')),
-    )
-    let first: string | undefined
-    let names: (string | undefined)[] = []
-    await waitForBroker('keep the same policy while rmqctl runs', async () => {
-      first = await fetchEffectivePolicy(name)
-      const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
-      names = stdout.split('\n').map((line) => line.split('\t')[1])
-      return first === (await fetchEffectivePolicy(name))
-    })
-    expect(names[0]).toBe(first)
+    const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
+    const names = stdout.split('\n').map((line) => line.split('\t')[1])
+    expect(names[0]).toBe(await fetchEffectivePolicy(name))
     expect(names.slice(0, 3).sort()).toEqual(['tie a', 'tie b', 'tie c'])
     for (const tie of ['a', 'b', 'c']) await callApi(broker, 'DELETE', `/policies/${v}/tie%20${tie}`)
   })
