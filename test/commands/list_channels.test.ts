@@ -89,6 +89,7 @@ describe('list_channels', () => {
   it('reports that a user with limited permissions may not see all', async () => {
     get('name').reply(200, [])
     mockWhoami(['management'])
+    management().get('/api/overview').query({columns: 'disable_stats'}).reply(200, {disable_stats: false})
     const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
     expect(await run('diagnostics', 'list_channels', 'name')).toEqual({exitCode: 0, stdout: banner, stderr})
   })

@@ -1,6 +1,7 @@
 import {expect, onTestFinished, vi} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
+import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {rejectAll} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {clusterPollOptions} from '../safety/nodes.js'
@@ -427,7 +428,8 @@ const clients: Record<string, Case | Case[]> = {
 async function connectClient({broker, vhost}: CaseContext): Promise<void> {
   const connection = await consume(broker, vhost, 'target', vhost)
   onTestFinished(() => connection.close().catch(() => {}))
-  await awaitListed(broker, '/connections?disable_stats=true', 'vhost', vhost)
+  const path = meetsMinVersion('4.3', broker.version) ? `/connections/username/${vhost}` : '/connections'
+  await awaitListed(broker, `${path}?disable_stats=true`, 'vhost', vhost)
 }
 
 const diagnostics: Record<string, Case | Case[]> = {

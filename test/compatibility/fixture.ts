@@ -55,6 +55,9 @@ export async function startFixture(state: State) {
   const broker = incident === 'upgraded' ? last : first
   const consumer = await consume(first, sharedVhost, 'busy')
   if (!statisticsSetting) await awaitStatistics(broker, incident === 'upgraded' ? 3 : 1)
+  // With this setting, RabbitMQ 4.3 lists a client with some of its fields, which must not pass for a result.
+  else if (statisticsSetting === 'management.disable_stats' && meetsMinVersion('4.3', version))
+    await vi.waitUntil(async () => (await sendRequest(broker, 'GET', '/channels')).length > 0, clusterPollOptions)
   const {credentials} = login
   let target: ReturnType<typeof startBroker> | undefined
 

@@ -68,6 +68,22 @@ export async function assertStatistics(client: HttpClient, subject: string): Pro
   if (!(await hasStatistics(client))) throw new StatisticsDisabled(subject)
 }
 
+/**
+ * Calls `assertStatistics` if a list is empty, or if no item has one of the requested fields. Some endpoints respond
+ * like that without statistics, such as `GET /api/stream/connections`, and from 4.3 on `GET /api/channels`.
+ *
+ * @throws StatisticsDisabled (69)
+ */
+export async function assertFieldsReported(
+  client: HttpClient,
+  items: readonly object[],
+  fields: readonly string[],
+  subject: string,
+): Promise<void> {
+  const isMissing = (field: string) => !items.some((item) => field.replace(/\..*/, '') in item)
+  if (fields.some(isMissing)) await assertStatistics(client, subject)
+}
+
 /** The rate and history of a metric, from one of the API's `*_details` fields. */
 export interface MetricDetails {
   /** Per second, over the last few seconds. */

@@ -7,6 +7,7 @@ import {FakeBroker} from '../../helpers/fake_broker.js'
 import {
   management,
   mockConnections,
+  mockDisabledStatistics,
   mockOverview,
   mockRefusedChannelLookup,
   mockWhoami,
@@ -186,4 +187,24 @@ it('counts the consumers for a deletion after the wait for a new queue', async (
     .reply(200, () => (sleeps.length > 0 ? [{queue: {name: 'q'}}] : []))
   const listed = await withHealthyBroker(() => listQueuesWithCounts(client, 'orders', ['messages', 'consumers']))
   expect(listed).toMatchObject([{consumers: 1}])
+})
+
+describe('a list that succeeds without statistics', () => {
+  const name = '[::1]:1 -> [::1]:5672'
+  const connection = {name, node: 'n', vhost: '/', user: 'u', protocol: 'AMQP 0-9-1', type: 'network'}
+
+  it.each([
+    ['list_channels user', '/channels', []],
+    ['list_channels user consumer_count', '/channels', [{name: `${name} (1)`, node: 'n', user: 'u'}]],
+    ['list_connections user state', '/connections', [connection]],
+    ['streams list_stream_connections user frame_max', '/stream/connections', [connection]],
+  ])('is refused by %s', async (line, path, items) => {
+    mockDisabledStatistics()
+    management().get(`/api${path}`).query(true).reply(200, items)
+    expect(await run('-s', ...line.split(' '))).toEqual({
+      exitCode: 69,
+      stdout: '',
+      stderr: expect.stringContaining('management.disable_stats'),
+    })
+  })
 })

@@ -12,7 +12,7 @@ import type {HttpClient} from '../../http/client.js'
 import {isLoopback} from '../../http/options.js'
 import {path} from '../../http/path.js'
 import {toPartialFailure} from '../../http/unknown_outcomes.js'
-import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
+import {assertFieldsReported, assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
 import {countNodes, nodeSupports} from '../versions.js'
 import {listFromStatistics} from './statistics.js'
 import {findOtherProtocolPorts, listTracked, type TrackedConnection} from './tracked.js'
@@ -150,8 +150,12 @@ const fetchConnections = (client: HttpClient, fields: string[], vhost?: string) 
 export async function list(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
   const connections = await fetchConnections(client, [...fields, 'protocol', 'type'], vhost)
   const [statisticsField] = selectFields('connections', fields, 'firstStatistics', 'statistics')
-  if (statisticsField && connections.every(isUnreported))
+  // With `management.disable_stats`, RabbitMQ 4.3 still reports the fields of the first statistics.
+  const [changingField] = selectFields('connections', fields, 'statistics')
+  if (statisticsField && (connections.length === 0 || connections.some(isUnreported)))
     await assertStatistics(client, `the field ${statisticsField} of connections`)
+  else if (changingField)
+    await assertFieldsReported(client, connections, [changingField], `the field ${changingField} of connections`)
   const otherPorts = connections.some(isUnreported) ? await findOtherProtocolPorts(client) : []
   if (!otherPorts) client.warn('without statistics, the list may include connections of other protocols than AMQP.')
   return connections.filter((each) => (isUnreported(each) ? !otherPorts?.includes(each.port ?? 0) : isAmqpClient(each)))
@@ -301,6 +305,7 @@ export async function closeForUser(client: HttpClient, username: string, {header
  * Lists the connections of a protocol: `GET /api/connections`.
  *
  * @param protocol tested against the protocol name and version, such as `MQTT 3.1.1`
+ * @throws StatisticsDisabled (69)
  */
 export async function listByProtocol(
   client: HttpClient,
@@ -308,8 +313,8 @@ export async function listByProtocol(
   fields: string[],
   vhost?: string,
 ): Promise<Connection[]> {
+  await assertStatistics(client, 'the protocols of connections')
   const connections = await fetchConnections(client, fields, vhost)
-  if (connections.every(isUnreported)) await assertStatistics(client, 'the protocols of connections')
   return connections.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
 }
 

@@ -6,7 +6,7 @@ import type {ResponseShape} from '../../http/validate.js'
 import * as overview from '../overview.js'
 import {listVhostsIfAllReadable} from '../session/access.js'
 import * as session from '../session/index.js'
-import {hasStatistics} from '../statistics.js'
+import {assertFieldsReported, hasStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 
 /** With no more columns, a list fits into one response even for several hundred thousand items. */
@@ -24,6 +24,8 @@ interface StatisticsRequest {
  * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}` for
  * all virtual hosts. A wide list of a large cluster is split by virtual host. The broker builds the whole list for each
  * of those requests, but caches it unless there is `sampling`.
+ *
+ * @throws StatisticsDisabled (69) for channels
  */
 export async function listFromStatistics<T extends {vhost: string}>(
   client: HttpClient,
@@ -33,6 +35,11 @@ export async function listFromStatistics<T extends {vhost: string}>(
 ): Promise<T[]> {
   const list = (listPath: string, columns: readonly string[]) =>
     client.list<T>(listPath, {columns: [...new Set(columns)].join(), ...sampling}, shape)
+  const listAll = async (columns: readonly string[]) => {
+    const items = await list(`/${resource}`, columns)
+    if (resource === 'channels') await assertFieldsReported(client, items, columns, resource)
+    return items
+  }
   const listInVhost = async (name: string) => list(path`/vhosts/${name}/${resource}`, fields)
   if (vhost !== undefined) {
     // A monitoring user sees the clients of a virtual host without permissions only in the list of all.
@@ -42,11 +49,11 @@ export async function listFromStatistics<T extends {vhost: string}>(
     if (!items && session.canMonitor(await session.whoami(client)) && !(await vhosts.exists(client, vhost))) return []
     // Without statistics, only that list has the tracked connections.
     if (items && (items.length > 0 || (await hasStatistics(client)))) return items
-    return (await list(`/${resource}`, [...fields, 'vhost'])).filter((item) => item.vhost === vhost)
+    return (await listAll([...fields, 'vhost'])).filter((item) => item.vhost === vhost)
   }
   const isLarge = !sampling && fields.length > maxNarrowColumns && (await overview.isLarge(client, 'connections'))
   const names = isLarge && (await hasStatistics(client)) && (await listVhostsIfAllReadable(client))
-  if (!names) return list(`/${resource}`, fields)
+  if (!names) return listAll(fields)
   const listIfExists = async (name: string) => (await listInVhost(name).catch(ignoreStatus(404))) ?? []
   return (await mapConcurrently(names, listIfExists)).flat()
 }

@@ -10,7 +10,7 @@ import {type Connection, markDuplicateNames} from '../connections/index.js'
 import {listInVhostOrAll} from '../lookup.js'
 import {fetchPolicyRules} from '../policies/rules.js'
 import * as queues from '../queues/index.js'
-import {assertStatistics} from '../statistics.js'
+import {assertFieldsReported} from '../statistics.js'
 import {assertSupported} from '../versions.js'
 import {toListPath} from '../vhosts.js'
 import {parseMaxAgeMs} from './arguments.js'
@@ -111,7 +111,7 @@ async function list<T extends Partial<StreamClient>>(
   const items = await listInVhostOrAll(vhost, async (name) =>
     client.list<T>(`/stream${toListPath(resource, name)}`, query, shape as ResponseShape<T>),
   ).catch(translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}))
-  if (items.length === 0) await assertStatistics(client, 'stream clients')
+  await assertFieldsReported(client, items, fields, 'stream clients')
   return items
 }
 
