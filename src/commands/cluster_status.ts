@@ -14,7 +14,7 @@ export default class ClusterStatus extends StatusCommand<typeof ClusterStatus> {
   static override guides = ['clustering', 'cluster-formation']
   static override limitation =
     'the Erlang version is shown only for the serving node, and so is the maintenance status before 3.11.19'
-  static override access = 'the monitoring tag; on 3.10 the administrator tag to see feature flags'
+  static override access = 'the monitoring tag; before 3.13 the administrator tag to see feature flags'
   static override flags = {...timeout, ...watchFlag}
   static override defaultTimeout = 60
 

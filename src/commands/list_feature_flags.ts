@@ -10,7 +10,7 @@ export default class ListFeatureFlags extends ListCommand<typeof ListFeatureFlag
   static override examples = ['<%= config.bin %> <%= command.id %> name state stability']
   static override section = 'Feature flags'
   static override guides = ['feature-flags']
-  static override access = 'the management tag; on 3.10 the administrator tag'
+  static override access = 'the management tag; before 3.13 the administrator tag'
   static override args = columnArgs
   static override columns = {
     ...fields<FeatureFlag>(fromAtoms)('name', 'state', 'stability', 'provided_by'),

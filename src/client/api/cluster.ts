@@ -122,7 +122,7 @@ export async function getStatus(client: HttpClient): Promise<ClusterStatus> {
   const [overview, members, flags] = await Promise.all([
     client.get<ClusterStatus>('/overview', {columns}, {listeners: 'list?'}),
     health.withAlarms(client, nodes.list(client, fields)),
-    // 3.10.8 shows feature flags only to administrators.
+    // Before 3.13, only administrators see feature flags.
     listFlags(client).catch(ignoreStatus(401)),
   ])
   return {...overview, nodes: members, feature_flags: flags}
