@@ -77,6 +77,9 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'scale/simulated': ['4.2.5'],
 
   'parity/entrypoints': ['3.13.7', '4.2.5', '4.3'],
+  // test/data/catalogue.json has the commands of these versions.
+  'parity/node_commands': matrixVersions,
+  'parity/usage_errors': matrixVersions,
 
   'system/access': ['3.10.8'],
   'system/ansible': ['3.10.8', '4.2.5'],

@@ -25,7 +25,9 @@ writeFileSync(inRoot('docs/reference/data-sources.md'), dataSourcesPage())
 writeFileSync(inRoot('docs/internals/chaos-results.md'), chaosPage(readRecords()))
 
 const readJson = (file: string) => JSON.parse(readFileSync(inRoot(file), 'utf8'))
-const projects = suiteProjects.map(({test}) => ({name: test.name, version: test.provide.version}))
+const projects = suiteProjects
+  .map(({test}) => ({name: test.name, version: test.provide.version}))
+  .filter(({version}) => matrixVersions.includes(version))
 const missing = projects.filter(({name}) => !existsSync(inRoot(resultsFile(name))))
 if (missing.length > 0) {
   console.error('Kept docs/internals/parity.md and faults.md, which change only after a full npm run test:matrix.')

@@ -47,7 +47,7 @@ const cases: ParityCase[] = [
     args: ['add_vhost', `${namePrefix}_v`, '--default-queue-type', 'bogus'],
     differs: {
       reason: 'rmqctl validates the input before printing the banner, as 4.3 does',
-      on: ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
+      on: ['3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5'],
       exitCode: 65,
       stdout: '',
       stderr: /Default queue type must be one of/,

@@ -119,12 +119,12 @@ describe('side by side: close_connection', () => {
   }
 
   const warning = 'Warning: the management API cannot send this reason verbatim; clients receive "schön ???? ?".\n'
-  const failsBeyondLatin1 = inject('version') === '3.13.7'
+  const failsBeyondLatin1 = ['3.12.13', '3.13.7'].includes(inject('version'))
 
   it.runIf(failsBeyondLatin1)(
     'sends the client the Latin-1 characters of a reason that makes rabbitmqctl fail',
     async () => {
-      recordDifference('rabbitmqctl 3.13.7 fails if the reason is not Latin-1')
+      recordDifference('rabbitmqctl 3.12 and 3.13 fail if the reason is not Latin-1')
       const [one, other] = [await Client.open(), await Client.open()]
       const expected = await runRabbitmqctl(broker, ['close_connection', await pidOf(other.name), 'schön ключ 🐰'])
       expect(expected.exitCode).toBe(69)

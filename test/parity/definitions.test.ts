@@ -3,13 +3,13 @@ import {chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, s
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
-
 import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {compareOutcomes} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {omitUndefinedQueueTypes} from '../helpers/live/state.js'
 import {createToolLink, normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
 const isOld = version === '3.10.8'
@@ -274,11 +274,17 @@ describe('definitions', () => {
 
   const withMissingVhost = {queues: [{name: 'x', vhost: 'def none', durable: true, auto_delete: false}]}
 
+  /** Later versions notice a missing virtual host only during the import. */
+  const checksVhostsFirst = !isVersionAtLeast('3.13')
+
   it('are partly imported if one fails, and the error reports it', async () => {
     const bad = {name: 'x', vhost: '/', pattern: '(', definition: {'max-length': 1}}
     const partly = 'Some of the definitions may have been imported.\n'
     recordDifference('rmqctl warns about a partial import')
-    for (const definitions of [{vhosts: [{name: 'def-new'}], policies: [bad]}, ...(isOld ? [] : [withMissingVhost])]) {
+    for (const definitions of [
+      {vhosts: [{name: 'def-new'}], policies: [bad]},
+      ...(checksVhostsFirst ? [] : [withMissingVhost]),
+    ]) {
       const rmqctlOutcome = await imported(runRmqctl, definitions)
       if ('vhosts' in definitions)
         expect((await callApi(dedicatedBroker, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
@@ -293,7 +299,7 @@ describe('definitions', () => {
     }
   })
 
-  it.runIf(isOld)('cause an error that names a missing virtual host', async () => {
+  it.runIf(checksVhostsFirst)('cause an error that names a missing virtual host', async () => {
     const rmqctlOutcome = await imported(runRmqctl, withMissingVhost)
     const rabbitmqctlOutcome = await imported(runRabbitmqctl, withMissingVhost)
     expect(rmqctlOutcome).toEqual({...rabbitmqctlOutcome, stderr: normalizeStderr(rabbitmqctlOutcome.stderr)})

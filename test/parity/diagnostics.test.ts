@@ -16,7 +16,6 @@ const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json'], ['--formatter', 'table']]
 
 const isOld = version === '3.10.8'
-const lacksChecks = !isVersionAtLeast('4.2')
 
 /** On 4.x the tools print extra text between the results. */
 const unlessOld = (differs: KnownDifference) => (isOld ? {} : {differs})
@@ -107,28 +106,29 @@ describe('diagnostics of a healthy node', () => {
     {tool, args: ['resolve_hostname', '127.0.0.1', '--offline', '--formatter', 'json', '-n', 'rabbit@localhost']},
   ])
 
-  /** Some versions lack these commands. */
-  const recent = [
-    ['check_if_metadata_store_is_initialized'],
-    ['check_if_metadata_store_is_initialized_with_data'],
-    ['has_reached_target_cluster_size'],
-    ['check_for_quorum_queues_without_an_elected_leader', '.'],
-    ['check_for_quorum_queues_without_an_elected_leader', '^diag ä/b "c"', '--across-all-vhosts'],
+  /** Commands that older versions lack, after the version that added their health check. */
+  const recent: [since: string, ...argv: string[]][] = [
+    ['4.0.6', 'check_if_metadata_store_is_initialized'],
+    ['4.0.6', 'check_if_metadata_store_is_initialized_with_data'],
+    ['4.2.4', 'has_reached_target_cluster_size'],
+    ['4.1', 'check_for_quorum_queues_without_an_elected_leader', '.'],
+    ['4.1', 'check_for_quorum_queues_without_an_elected_leader', '^diag ä/b "c"', '--across-all-vhosts'],
   ]
-  if (lacksChecks) {
-    for (const argv of recent) {
-      it(`reports that ${version} lacks ${argv[0]}`, async () => {
-        expect(await runRmqctl(broker, [...argv, '-q'], {link: createToolLink(tool)})).toEqual({
-          exitCode: 69,
-          stdout: '',
-          stderr: expect.stringMatching(`^Error: RabbitMQ ${version} does not have a health check .*, added in `),
-        })
-      })
+  for (const [since, ...argv] of recent) {
+    if (isVersionAtLeast(since)) {
+      compareOutcomes(
+        broker,
+        variations.map((options) => ({tool, args: [...argv, ...options], normalize: sortJsonKeys})),
+      )
+      continue
     }
-  } else {
-    const each = (argv: string[]) =>
-      variations.map((options) => ({tool, args: [...argv, ...options], normalize: sortJsonKeys}))
-    compareOutcomes(broker, recent.flatMap(each))
+    it(`reports that ${version} lacks ${argv[0]}`, async () => {
+      expect(await runRmqctl(broker, [...argv, '-q'], {link: createToolLink(tool)})).toEqual({
+        exitCode: 69,
+        stdout: '',
+        stderr: expect.stringMatching(`^Error: RabbitMQ ${version} does not have a health check .*, added in `),
+      })
+    })
   }
 
   const isLocal: KnownDifference = {
@@ -140,8 +140,9 @@ describe('diagnostics of a healthy node', () => {
   const formats = [[], ['-s'], ...['json', 'csv', 'erlang'].map((name) => ['--formatter', name])]
   compareOutcomes(
     broker,
-    [[], ['--unit', 'MB'], ['--unit', 'bytes'], ...(isOld ? [] : [['--unit', 'MiB']])].flatMap((unit) =>
-      formats.map((options) => ({tool, args: ['memory_breakdown', ...unit, ...options], normalize: categories})),
+    [[], ['--unit', 'MB'], ['--unit', 'bytes'], ...(isVersionAtLeast('3.13') ? [['--unit', 'MiB']] : [])].flatMap(
+      (unit) =>
+        formats.map((options) => ({tool, args: ['memory_breakdown', ...unit, ...options], normalize: categories})),
     ),
   )
   compareRows(

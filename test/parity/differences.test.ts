@@ -68,7 +68,7 @@ describe('side by side: known differences of every command', () => {
       args: ['enable_feature_flag', 'all', '--opt-in'],
       differs: {
         reason: 'options and usage lines follow newer versions',
-        on: ['3.10.8', '3.13.7'],
+        on: ['3.10.8', '3.12.13', '3.13.7'],
         stdout: 'Enabling all feature flags ...\n',
         stderr: /is not allowed when enabling all feature flags/,
       },

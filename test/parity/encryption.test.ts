@@ -220,14 +220,12 @@ describe('encode and decode', () => {
     ...['string', 'table', 'erlang'].map((format) => quiet(['decode', `<<"${base64}">>`, 'pw', '--formatter', format])),
     quiet(['decode', `<<"${base64}">>`, 'pw', '--cipher', 'aes_128_cbc', '--hash', 'sha256', '--iterations', '1']),
     quiet(['decode', `<<"${base64}">>`, '--', 'pw']),
-    {args: ['-q', 'decode', `<<"${base64}">>`], stdin: 'pw\n'},
-    {args: ['-q', 'decode', `{encrypted, <<"${base64}">>}`], stdin: '  pw \t\nmore\n'},
     {args: ['decode', `<<"${base64}">>`, 'pw', '-s']},
     {
       args: ['decode', `<<"${base64}">>`, 'pw'],
       differs: {
         reason: 'banners follow newer versions',
-        on: ['3.10.8', '3.13.7'],
+        on: ['3.10.8', '3.12.13', '3.13.7'],
         stdout: 'Decrypting an advanced.config (Erlang term) value...\n<<"guest">>\n',
       },
     },
@@ -239,14 +237,20 @@ describe('encode and decode', () => {
       args: ['encode', ...options],
     })),
     {args: ['encode', '--iterations', '0'], stdin: 'foo\npw\n'},
-    ...[['encode', 'foo'], ['encode']].flatMap((args): ParityCase[] => [
-      {args: ['-q', ...args], stdin: ''},
-      ...(hasConfValues ? [{args, stdin: ''}] : []),
-    ]),
-    {args: ['-q', 'encode'], stdin: 'foo\npw\n', normalize: (text) => text.replace(/<<"[\w+/=]{64}">>/, '<<...>>')},
     {args: ['list_ciphers', 'x']},
     {args: ['list_hashes', 'x']},
   ])
+  // rabbitmqctl 3.12.13 never reads stdin if the first argument is an option.
+  if (version !== '3.12.13')
+    compareOutcomes(broker, [
+      {args: ['-q', 'decode', `<<"${base64}">>`], stdin: 'pw\n'},
+      {args: ['-q', 'decode', `{encrypted, <<"${base64}">>}`], stdin: '  pw \t\nmore\n'},
+      ...[['encode', 'foo'], ['encode']].flatMap((args): ParityCase[] => [
+        {args: ['-q', ...args], stdin: ''},
+        ...(hasConfValues ? [{args, stdin: ''}] : []),
+      ]),
+      {args: ['-q', 'encode'], stdin: 'foo\npw\n', normalize: (text) => text.replace(/<<"[\w+/=]{64}">>/, '<<...>>')},
+    ])
   if (hasConfValues) describeTraces()
   describeMasks()
 })

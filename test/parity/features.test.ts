@@ -17,7 +17,8 @@ import {
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
-const isOld = version === '3.10.8'
+/** 3.13 also added the options for experimental flags. */
+const hasDeprecatedFeatures = isVersionAtLeast('3.13')
 const hasOptIn = isVersionAtLeast('4.0')
 
 const json = ['--formatter', 'json']
@@ -42,13 +43,15 @@ describe('feature flags', () => {
     {args: ['enable_feature_flag', 'bogus', ...json]},
     // Usage and options are those of the newest version.
     ...(hasOptIn ? [{args: ['enable_feature_flag', '']}] : []),
-    ...[...(isOld ? [] : ['--experimental', '-e']), ...(hasOptIn ? ['--opt-in', '-o'] : [])].map((option) => ({
-      args: ['enable_feature_flag', 'all', option],
-    })),
+    ...[...(hasDeprecatedFeatures ? ['--experimental', '-e'] : []), ...(hasOptIn ? ['--opt-in', '-o'] : [])].map(
+      (option) => ({
+        args: ['enable_feature_flag', 'all', option],
+      }),
+    ),
   ])
 })
 
-describe.runIf(isOld)('deprecated features of a version without them', () => {
+describe.skipIf(hasDeprecatedFeatures)('deprecated features of a version without them', () => {
   for (const [tool, args] of [
     ['rabbitmqctl', ['list_deprecated_features']],
     ['rabbitmqctl', ['list_deprecated_features', '--used', ...json]],
@@ -64,7 +67,7 @@ describe.runIf(isOld)('deprecated features of a version without them', () => {
   }
 })
 
-describe.skipIf(isOld)('a broker with injected feature flags', () => {
+describe.runIf(hasDeprecatedFeatures)('a broker with injected feature flags', () => {
   let broker: StartedBroker
   const tool = 'rabbitmq-diagnostics'
 

@@ -1,4 +1,4 @@
-import {describe, expect, inject, it} from 'vitest'
+import {describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {
@@ -12,8 +12,6 @@ import {
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
-
-const isOld = inject('version') === '3.10.8'
 
 const [diagnostics, streams, queues, upgrade, plugins] = [
   'rabbitmq-diagnostics',
@@ -54,7 +52,7 @@ const one: [tool: string, ...argv: string[]][] = [
     name,
     'nosuch',
   ]),
-  ...(isOld ? [] : [[streams, 'list_stream_tracking', 'nosuch'] as [string, string, string]]),
+  ...(isVersionAtLeast('3.13') ? [[streams, 'list_stream_tracking', 'nosuch'] as [string, string, string]] : []),
 ]
 
 /** JSON keys have no order after 3.10.8, and usage lines differ between versions. */

@@ -65,8 +65,8 @@ describe('report', () => {
       }
       const header = (text = '') => text.split('\n')[1]
       const queues = `Listing queues for vhost ${vhost} ...`
-      // rabbitmqctl 3.13.7 prints the columns of mirrors twice.
-      const repeated = version === '3.13.7' ? '\tslave_pids\tsynchronised_slave_pids' : ''
+      // rabbitmqctl 3.12 and 3.13 print the columns of mirrors twice.
+      const repeated = ['3.12.13', '3.13.7'].includes(version) ? '\tslave_pids\tsynchronised_slave_pids' : ''
       expect(header(actual.get(queues)) + repeated).toBe(header(expected.get(queues)))
       expect(actual.get(queues)).toMatch(/^a\/b\ttrue\tfalse\t/m)
       if (version !== '3.10.8') expect([...actual.keys()].join()).toContain('Application environment')

@@ -1,4 +1,4 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {readCommands} from '../../scripts/manifest.js'
 import {callApi} from '../helpers/broker/api.js'
 import {createVhost} from '../helpers/live/requests.js'
@@ -8,7 +8,6 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 
-const version = inject('version')
 const commands = readCommands()
 
 const vhost = 'need ä/"1"'
@@ -67,7 +66,7 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       ['check_if_any_deprecated_features_are_used'],
       ['check_upgrade'],
       ['list_deprecated_features'],
-      ...(version === '3.10.8' ? [] : [['list_feature_flags']]),
+      ...(isVersionAtLeast('3.13') ? [['list_feature_flags']] : []),
       ['await_startup'],
       ['wait', '--pid', `${process.pid}`],
       ['has_reached_target_cluster_size'],
@@ -236,8 +235,8 @@ const excluded = [
   'close_connection',
   'diagnostics:reset_node_auth_attempt_metrics',
   'import_definitions',
-  // On 3.10 it needs another tag.
-  ...(version === '3.10.8' ? ['list_feature_flags'] : []),
+  // Before 3.13 it needs another tag.
+  ...(isVersionAtLeast('3.13') ? [] : ['list_feature_flags']),
   'report',
   'reset_stats_db',
   'restart_federation_link',

@@ -5,9 +5,11 @@ import {waitForBroker} from '../helpers/live/clients.js'
 import {compareOutcomes, compareRows, type ParityCase, pollComparison, stripUsage} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('version') === '3.10.8'
+/** `shovel_status` of 4.1.3 crashes if a shovel is running. */
+const canListShovels = inject('version') !== '4.1.3'
 
 /** delete_shovel of 4.0.5 crashes if the name has non-ASCII characters. */
 const vhost = 'lnk "a"/b'
@@ -137,15 +139,23 @@ describe('side by side: running shovels', () => {
       await callApi(broker, 'DELETE', `/parameters/shovel/${v}/${encodeURIComponent(name)}`)
   })
 
-  compareRows(
-    broker,
-    ['table', 'json', 'json_stream', 'csv', 'erlang', 'string'].flatMap((formatter): ParityCase[] => [
-      {args: ['shovel_status', '--formatter', formatter], ...membersOf(formatter)},
-      {args: ['-q', 'shovel_status', '-s', '--formatter', formatter], ...membersOf(formatter)},
-    ]),
-  )
+  if (canListShovels)
+    compareRows(
+      broker,
+      ['table', 'json', 'json_stream', 'csv', 'erlang', 'string'].flatMap((formatter): ParityCase[] => [
+        {args: ['shovel_status', '--formatter', formatter], ...membersOf(formatter)},
+        {args: ['-q', 'shovel_status', '-s', '--formatter', formatter], ...membersOf(formatter)},
+      ]),
+    )
 
-  it('shovel_status prints the same two shovels, in any order', async () => {
+  it.skipIf(canListShovels)('shovel_status lists the shovel at which rabbitmqctl crashes', async () => {
+    recordDifference('rabbitmqctl 4.1.3 crashes if a shovel is running')
+    const args = ['-s', 'shovel_status']
+    expect((await runRabbitmqctl(broker, args)).exitCode).not.toBe(0)
+    expect(await runRmqctl(broker, args)).toMatchObject({exitCode: 0, stdout: expect.stringContaining('lnk queues')})
+  })
+
+  it.runIf(canListShovels)('shovel_status prints the same two shovels, in any order', async () => {
     await startShovel('lnk ä/restart "x"')
     await shovelsRun()
     const rows = await expectSameObjects(['shovel_status', '--formatter', 'json'])
@@ -163,7 +173,7 @@ describe('side by side: running shovels', () => {
       expect((await runRmqctl(broker, ['restart_shovel', '-p', vhost, 'lnk queues'])).stderr).toContain(
         'has no permissions',
       )
-      expect((await runRabbitmqctl(broker, ['-s', 'shovel_status'])).stdout).toContain('lnk queues')
+      if (canListShovels) expect((await runRabbitmqctl(broker, ['-s', 'shovel_status'])).stdout).toContain('lnk queues')
     } finally {
       await put(`/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
     }

@@ -5,7 +5,13 @@ import {beforeAll, describe, expect, inject, it} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {closeAllConnections, waitForBroker} from '../helpers/live/clients.js'
-import {compareOutcomes, type KnownDifference, type ParityCase, pollComparison} from '../helpers/live/compare.js'
+import {
+  compareOutcomes,
+  joinStringLists,
+  type KnownDifference,
+  type ParityCase,
+  pollComparison,
+} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
@@ -90,7 +96,11 @@ describe('status', () => {
     ['rabbitmqctl', '-s'],
     ['rabbitmqctl', '--formatter', 'table'],
     ['rabbitmqctl', '-n', broker.node],
-    ...['bytes', 'KB', 'mb', 'TB', ...(isOld ? [] : ['gib'])].map((unit) => ['rabbitmqctl', '--unit', unit]),
+    ...['bytes', 'KB', 'mb', 'TB', ...(isVersionAtLeast('3.13') ? ['gib'] : [])].map((unit) => [
+      'rabbitmqctl',
+      '--unit',
+      unit,
+    ]),
     ['rabbitmq-diagnostics'],
   ] as [string, ...string[]][]) {
     it(`${tool} status ${options.join(' ')} prints the same sections, if the API has all their data`, () =>
@@ -119,7 +129,7 @@ describe('status', () => {
         runRabbitmqctl(broker, args),
       ])
       const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({stdout}) =>
-        JSON.parse(stdout.split('\n').at(-2) ?? ''),
+        JSON.parse(joinStringLists(stdout.split('\n').at(-2) ?? '')),
       ) as [Record<string, unknown>, Record<string, unknown>]
       expect(Object.keys(actual)).toEqual(expect.arrayContaining(Object.keys(expected)))
       const moving = [
@@ -267,7 +277,7 @@ describe('environment', () => {
         : value
     const read = (text: string) => {
       // 4.2.5 reverses the digits in the escape of a control character.
-      const line = text.split('\n').at(-2) ?? ''
+      const line = joinStringLists(text.split('\n').at(-2) ?? '')
       return JSON.parse(line.replace(/\\uB100/gi, '\\u001B'), plain)
     }
     expect(read(rmqctlOutcome.stdout)).toEqual(read(rabbitmqctlOutcome.stdout))

@@ -119,8 +119,8 @@ describe('side by side: stream clients', () => {
     'messages_errored',
   ]
   const crashes = {
-    reason: 'from 3.13, the RabbitMQ tool crashes if a cell contains a map',
-    on: ['3.13.7', '4.0.5', '4.2.5', '4.3'],
+    reason: 'from 3.12, the RabbitMQ tool crashes if a cell contains a map',
+    on: ['3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3'],
     exitCode: 0,
     stdout: /#\{name => group ä, x => y\}/,
   }
@@ -156,13 +156,13 @@ describe('side by side: stream clients', () => {
     ]),
   )
 
-  if (isOld) {
+  if (!isVersionAtLeast('3.13')) {
     it('list_stream_tracking reports that the version lacks it', async () => {
       const outcome = await runRmqctl(broker, ['list_stream_tracking', '-p', vhost, stream], {
         link: createToolLink(tool),
       })
       expect(outcome.exitCode).toBe(69)
-      expect(outcome.stderr).toMatch(/RabbitMQ 3\.10\.8 does not have stream offset listings/)
+      expect(outcome.stderr).toContain(`RabbitMQ ${broker.version} does not have stream offset listings`)
     })
   } else {
     compareRows(
@@ -334,7 +334,7 @@ describe('side by side: set_stream_retention_policy', () => {
   })
 
   const others = {reason: 'the API can set retention only through a policy', exitCode: 69, stderr: /only with a policy/}
-  // rabbitmqctl lacks the command from 4.2 on.
+  // rabbitmqctl lacks the command from 4.1 on.
   const cases: ParityCase[] = [
     {args: [command, '-p', vhost, 'kept ä', '24h']},
     {args: [command, '-p', vhost, 'kept ä', '1D', '--formatter', 'json']},
@@ -349,7 +349,7 @@ describe('side by side: set_stream_retention_policy', () => {
     {args: [command, 'one']},
     {args: [command, 'one', '1D', 'more']},
   ]
-  if (!isVersionAtLeast('4.2'))
+  if (!isVersionAtLeast('4.1'))
     compareOutcomes(
       broker,
       cases.map((each) => ({tool, ...each})),

@@ -15,7 +15,6 @@ import {runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
-const isOld = version === '3.10.8'
 const hasAmqp10Plugin = !isVersionAtLeast('4.0')
 const [ports] = await findFreePorts(1)
 const webMqtt = ports?.stream ?? 0
@@ -64,7 +63,7 @@ describe('side by side: list_web_mqtt_connections', () => {
       ]),
     )
   }
-  if (!isOld)
+  if (isVersionAtLeast('3.13.1'))
     compareOutcomes(broker, [
       {args: [command, '--dry-run']},
       {args: [command, 'nosuch']},
@@ -91,8 +90,8 @@ describe('side by side: list_amqp10_connections', () => {
 
   it('prints only the connections of this protocol', async () => {
     const {stdout} = await runRmqctl(broker, ['-s', command, 'conn_name', 'user'])
-    // 3.13.7 has a connection for each session, and appends the number of its channel.
-    const names = version === '3.13.7' ? stdout.replaceAll(' (0)\t', '\t') : stdout
+    // 3.12 and 3.13 have a connection for each session, and append the number of its channel.
+    const names = ['3.12.13', '3.13.7'].includes(version) ? stdout.replaceAll(' (0)\t', '\t') : stdout
     expect(names).toMatch(/^(127\.0\.0\.1:\d+ -> 127\.0\.0\.1:\d+\tguest\n){2}$/)
   })
 })

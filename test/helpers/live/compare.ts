@@ -60,6 +60,13 @@ export function sortJsonKeys(text: string): string {
   }
 }
 
+/** On 4.1.3, joins each list of strings in a JSON document into one string, as a defect of that rabbitmqctl does. */
+export function joinStringLists(text: string): string {
+  if (version !== '4.1.3') return text
+  const stringList = /\["(?:[^"\\]|\\.)*"(?:,"(?:[^"\\]|\\.)*")*\]/g
+  return text.replace(stringList, (list) => JSON.stringify(JSON.parse(list).join('')))
+}
+
 /** Removes the usage section of an error message, which differs between versions. */
 export const stripUsage = (text: string) => text.split('\n\nUsage\n')[0] ?? ''
 
@@ -90,9 +97,10 @@ function expectText(text: string, expected: string | RegExp) {
 
 function expectSame(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rabbitmqctlOutcome: CommandOutcome) {
   const {normalize = identity} = testCase
+  const isJson = testCase.args.includes('json') && !testCase.differs
   const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({exitCode, stdout, stderr}) => ({
     exitCode,
-    stdout: normalize(stdout),
+    stdout: normalize(isJson ? joinStringLists(stdout) : stdout),
     stderr: normalize(normalizeStderr(stderr)),
   })) as [CommandOutcome, CommandOutcome]
   const {reason, exitCode, stdout, stderr} = {...expected, ...findApplicableDifference(testCase)} as CommandOutcome &
