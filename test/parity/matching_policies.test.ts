@@ -19,9 +19,11 @@ const put = async (path: string, body: object) =>
 const policy = (name: string, pattern: string, target: string, definition: object, priority = 0) =>
   put(`/policies/${v}/${encodeURIComponent(name)}`, {pattern, definition, priority, 'apply-to': target})
 
-/** Bypasses the statistics, which may still have the previous policy. */
-const fetchEffectivePolicy = async (name: string): Promise<string | undefined> =>
-  (await callApi(broker, 'GET', `/queues/${v}/${encodeURIComponent(name)}?disable_stats=true`)).body.policy
+/** Bypasses the statistics, which may still have the previous policy. Up to 4.0, only a listing can. */
+async function fetchEffectivePolicy(name: string): Promise<string | undefined> {
+  const {body} = await callApi(broker, 'GET', `/queues/${v}?disable_stats=true&columns=name,policy`)
+  return body.find((each: {name: string}) => each.name === name)?.policy
+}
 
 const types = ['classic', 'quorum', 'stream']
 
