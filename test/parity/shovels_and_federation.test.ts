@@ -8,7 +8,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('version') === '3.10.8'
-/** `shovel_status` of 4.1.3 crashes if a shovel is running. */
+/** `shovel_status` of 4.1.3 omits all shovels. */
 const canListShovels = inject('version') !== '4.1.3'
 
 /** delete_shovel of 4.0.5 crashes if the name has non-ASCII characters. */
@@ -148,18 +148,14 @@ describe('side by side: running shovels', () => {
       ]),
     )
 
-  it.skipIf(canListShovels)('shovel_status lists the shovel at which rabbitmqctl crashes', async () => {
-    recordDifference('rabbitmqctl 4.1.3 crashes if a shovel is running')
-    const args = ['-s', 'shovel_status']
-    expect((await runRabbitmqctl(broker, args)).exitCode).not.toBe(0)
-    expect(await runRmqctl(broker, args)).toMatchObject({exitCode: 0, stdout: expect.stringContaining('lnk queues')})
-  })
-
-  it.runIf(canListShovels)('shovel_status prints the same two shovels, in any order', async () => {
+  it('shovel_status prints the same two shovels, in any order', async () => {
     await startShovel('lnk ä/restart "x"')
     await shovelsRun()
-    const rows = await expectSameObjects(['shovel_status', '--formatter', 'json'])
-    expect(rows.length).toBe(2)
+    const args = ['shovel_status', '--formatter', 'json']
+    if (canListShovels) return expect(await expectSameObjects(args)).toHaveLength(2)
+    recordDifference('rabbitmqctl 4.1.3 lists no shovels')
+    expect(asObjects((await runRabbitmqctl(broker, args)).stdout)).toEqual([])
+    expect(asObjects((await runRmqctl(broker, args)).stdout)).toHaveLength(2)
   })
 
   it('shovel_status reports which shovels an administrator cannot see', async () => {

@@ -129,7 +129,7 @@ describe('status', () => {
         runRabbitmqctl(broker, args),
       ])
       const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({stdout}) =>
-        JSON.parse(joinStringLists(stdout.split('\n').at(-2) ?? '')),
+        JSON.parse(stdout.split('\n').at(-2) ?? ''),
       ) as [Record<string, unknown>, Record<string, unknown>]
       expect(Object.keys(actual)).toEqual(expect.arrayContaining(Object.keys(expected)))
       const moving = [
@@ -144,7 +144,8 @@ describe('status', () => {
       ]
       for (const [key, value] of Object.entries(expected).filter(([key]) => !moving.includes(key))) {
         const sort = (list: unknown) => (key === 'active_plugins' ? (list as string[]).toSorted() : list)
-        expect([key, sort(actual[key])]).toEqual([key, sort(value)])
+        const normalize = (field: unknown) => JSON.parse(joinStringLists(JSON.stringify({[key]: sort(field)})))
+        expect(normalize(actual[key])).toEqual(normalize(value))
       }
       const kinds = (object: unknown) =>
         Object.fromEntries(Object.entries(object as object).map(([k, v]) => [k, typeof v]))
