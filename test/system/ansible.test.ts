@@ -2,13 +2,12 @@ import {mkdtempSync, rmSync, symlinkSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {fileURLToPath} from 'node:url'
-
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-
 import {runPlaybooks, type TaskOutcomes} from '../helpers/ansible.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {runOnCliServer, startCliServer} from '../helpers/broker/persistent_cli_server.js'
 import {createToolLink, toSortedRows} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const tools = ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-upgrade']
 const persistentCliClient = fileURLToPath(new URL('../helpers/broker/persistent_cli_client.js', import.meta.url))
@@ -97,7 +96,9 @@ describe("Ansible's modules, with the RabbitMQ CLI tools and with links to rmqct
   })
 
   it('make the same changes in the first run', () => {
-    const outcomes = tasks.map((task): [string, string] => [task, task.endsWith('again') ? 'unchanged' : 'changed'])
+    // From 4.0 on, the feature flag is required, so it cannot be disabled first.
+    const isUnchanged = (task: string) => task.endsWith('again') || (task === 'feature flag' && isVersionAtLeast('4.0'))
+    const outcomes = tasks.map((task): [string, string] => [task, isUnchanged(task) ? 'unchanged' : 'changed'])
     expect(plays[0]).toEqual(onBoth(outcomes))
   })
 
