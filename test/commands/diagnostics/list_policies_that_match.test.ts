@@ -21,8 +21,12 @@ function queue(
 ) {
   const record = {vhost: '/', name: decodeURIComponent(name), messages: 0, ...fields}
   const api = management().get(`/api/queues/${vhost}/${name}`).query(true).reply(200, record)
+  // Before 4.2, the metadata of a single queue lacks the policy.
   return record.type === 'classic'
-    ? api.get(`/api/queues/${vhost}/${name}`).query(true).reply(200, record)
+    ? api
+        .get(`/api/queues/${vhost}/${name}`)
+        .query(true)
+        .reply(200, {...record, policy: undefined})
     : api
         .get(`/api/queues/${vhost}`)
         .query(true)

@@ -74,7 +74,7 @@ export async function list(
 
 /** A filtered listing still scans every queue of the virtual host. @returns `undefined` if that is needed anyway */
 async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'name'>, fields: readonly string[]) {
-  const report = await queryQueue(client, queue, [...fields, 'messages'])
+  const report = await queryQueue(client, queue, [...addPolicyFields(fields), 'messages'])
   if (!report) return (await isNotFoundConclusive(client, queue.vhost)) ? [] : undefined
   if (report.state === 'unresponsive') return [report]
   if (!(await hasOwnCounts(client, report))) return undefined
@@ -82,7 +82,9 @@ async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'na
   if (isComplete && isAvailable(report) && !(await awaitCounts(client, [report], fields))) return [report]
   const request: QueueRequest = async (columns, query, sender = client) => {
     const response = sender.get<Queue>(path`/queues/${queue.vhost}/${queue.name}`, toQuery(columns, query), queueShape)
-    return [(await response.then(normalizeQueue, ignoreStatus(404))) ?? []].flat()
+    const record = await response.then(normalizeQueue, ignoreStatus(404))
+    // Before 4.2, a single queue has its current policy only together with its counts.
+    return record ? [{...(report.policy && {policy: report.policy}), ...record}] : []
   }
   return listWithStatistics(client, request, fields)
 }
@@ -129,6 +131,12 @@ const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
 const lifetimeFields = ['exclusive', 'auto_delete']
 const pollIntervalMs = 500
 
+const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
+
+/** Adds the fields from which `withEffectivePolicies` derives those that are requested. */
+const addPolicyFields = (fields: readonly string[]) =>
+  hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
+
 /** Maps queues by `keyOf`. */
 export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
@@ -138,8 +146,8 @@ async function listWithStatistics(
   request: QueueRequest,
   requestedFields: readonly string[],
 ): Promise<Queue[]> {
-  const hasPolicies = requestedFields.some((field) => policyFields.includes(field))
-  const fields = hasPolicies ? [...requestedFields, ...policyFields, 'policy', 'vhost', 'type'] : requestedFields
+  const hasPolicies = hasPolicyFields(requestedFields)
+  const fields = addPolicyFields(requestedFields)
   const statisticsFields = selectFields('queues', fields, 'statistics')
   const currentFields = [...selectFields('queues', fields, 'metadata', 'queue'), ...listOptionalFields(fields)]
   const fetchCurrent = async () => {
