@@ -198,11 +198,9 @@ describe('check_upgrade on a degraded cluster', () => {
 
   it.each(['4.2.5', '4.3.6'])('names the checks that it skips on %s without statistics', async (version) => {
     const broker = createBroker()
-    broker.on(/^GET \/overview/, () => [200, {cluster_name: 'mq', rabbitmq_version: version}])
-    broker.on(/^GET \/channels\/none/, () => [
-      400,
-      {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'},
-    ])
+    broker.on(/^GET \/overview/, () => [200, {cluster_name: 'mq', rabbitmq_version: version, disable_stats: true}])
+    const refusal = {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'}
+    if (version === '4.2.5') broker.on(/^GET \/channels\/none/, () => [400, refusal])
     expect((await run('check_upgrade')).stdout).toMatch(/were\s+not\s+checked:\s+statistics\s+are\s+disabled/)
   })
 

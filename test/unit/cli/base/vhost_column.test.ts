@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {formatterNames} from '../../../../src/output/formatters/index.js'
-import {management} from '../../../helpers/management.js'
+import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
 import {run, withStreams} from '../../../helpers/run.js'
 import {manifest} from '../../../helpers/sources.js'
@@ -34,7 +34,7 @@ const createItem = (protocol: string) => ({
   'apply-to': 'all',
   priority: 0,
   definition: {'ha-mode': 'all'},
-  queue: {name: 'a', vhost},
+  queue: {name: protocol, vhost},
   channel_details: {name: 'a'},
   connection_details: {name: 'a'},
 })
@@ -48,6 +48,7 @@ beforeEach(() => {
     '/api/nodes': [{name: 'rabbit@one', running: true}],
     '/api/connections': protocols.map((protocol) => ({...createItem(protocol), type: 'network'})),
   }
+  management().persist().get('/api/channels/none').optionally().reply(404, notFound)
   management()
     .persist()
     .get(/./)
