@@ -56,6 +56,7 @@ export async function measureStubListing(
   runtimes: readonly NodejsRuntime[],
   size: number,
 ): Promise<string> {
+  await declareQueues(broker, 0, 1)
   const response = await fetch(`${broker.url}${listQueuesPath}`, {
     headers: {'accept-encoding': 'identity', authorization: formatAuthorization(broker)},
   })
