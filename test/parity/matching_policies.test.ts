@@ -19,7 +19,7 @@ const put = async (path: string, body: object) =>
 const policy = (name: string, pattern: string, target: string, definition: object, priority = 0) =>
   put(`/policies/${v}/${encodeURIComponent(name)}`, {pattern, definition, priority, 'apply-to': target})
 
-/** Bypasses the statistics, which may still have the previous policy. Up to 4.0, only a listing can. */
+/** Bypasses the statistics, which may still have the previous policy. Before 4.2, only a listing can. */
 async function fetchEffectivePolicy(name: string): Promise<string | undefined> {
   const {body} = await callApi(broker, 'GET', `/queues/${v}?disable_stats=true&columns=name,policy`)
   return body.find((each: {name: string}) => each.name === name)?.policy
