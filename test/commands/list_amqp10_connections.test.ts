@@ -31,7 +31,7 @@ useSettledStatistics()
 describe('list_amqp10_connections', () => {
   it('lists only AMQP 1.0 connections', async () => {
     mockOverview('4.3.6')
-    mockConnections('name,user').reply(200, [...others, current])
+    mockConnections('name,user,state').reply(200, [...others, current])
     expect(await run(...argv)).toEqual({
       exitCode: 0,
       stdout: `${banner}conn_name\tuser\n${current.name}\talice\n`,
@@ -41,7 +41,7 @@ describe('list_amqp10_connections', () => {
 
   it('prints on 3.10.8 what close_connection accepts', async () => {
     mockOverview('3.10.8')
-    mockConnections('name,node').reply(200, [...others, old])
+    mockConnections('name,node,state').reply(200, [...others, old])
     expect(await run(...argv)).toEqual({
       exitCode: 0,
       stdout: `${banner}pid\n${old.name.replaceAll(' ', '')}\n`,
@@ -51,7 +51,7 @@ describe('list_amqp10_connections', () => {
 
   it('lists a connection with several sessions once', async () => {
     const elsewhere = {...old, node: 'rabbit@two'}
-    mockConnections('name,node').reply(200, [old, old, elsewhere, old])
+    mockConnections('name,node,state').reply(200, [old, old, elsewhere, old])
     const {stdout} = await run('diagnostics', ...argv, 'node,conn_name', '-s')
     expect(stdout).toBe(`rabbit@one\t${old.name}\nrabbit@two\t${old.name}\n`)
   })
@@ -66,7 +66,7 @@ describe('list_amqp10_connections', () => {
     ['ssl', 'ssl', 'false'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
-      mockConnections(`name,${member}`).reply(200, [current])
+      mockConnections(`name,${member},state`).reply(200, [current])
       expect(await run(...argv, column, '--formatter', 'json')).toEqual({
         exitCode: 0,
         stdout: `[\n{"${column}":${json}}\n]\n`,
@@ -76,7 +76,7 @@ describe('list_amqp10_connections', () => {
   }
 
   it('leaves the host empty, since the API has only the address', async () => {
-    mockConnections('name').reply(200, [current])
+    mockConnections('name,state').reply(200, [current])
     expect(await run(...argv, 'host', '-s', '--formatter', 'json')).toEqual({
       exitCode: 0,
       stdout: '[\n{"host":""}\n]\n',
@@ -98,7 +98,7 @@ describe('list_amqp10_connections', () => {
   }
 
   it('prints nothing for no rows, as rabbitmqctl does', async () => {
-    mockConnections('name').reply(200, others)
+    mockConnections('name,state').reply(200, others)
     mockWhoami(['administrator'])
     expect(await run(...argv, 'conn_name')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
@@ -108,7 +108,7 @@ describe('list_amqp10_connections', () => {
   })
 
   it('exits with 77 if the user lacks the permission', async () => {
-    mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
+    mockConnections('name,state').reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...argv, 'conn_name')).toMatchObject({exitCode: 77})
   })
 })

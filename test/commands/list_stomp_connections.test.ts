@@ -18,7 +18,7 @@ useSettledStatistics()
 
 describe('list_stomp_connections', () => {
   it('lists only STOMP connections, without their sessions', async () => {
-    mockConnections('name').reply(200, [{name: 'x', protocol: 'MQTT 5-0'}, {name: 'z'}, connection])
+    mockConnections('name,state').reply(200, [{name: 'x', protocol: 'MQTT 5-0'}, {name: 'z'}, connection])
     expect(await run('list_stomp_connections')).toEqual({
       exitCode: 0,
       stdout: `${banner}session_id\tconn_name\n\t${connection.name}\n`,
@@ -34,7 +34,7 @@ describe('list_stomp_connections', () => {
     ['channels', 'channels', '1'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
-      mockConnections(`name,${member}`).reply(200, [connection])
+      mockConnections(`name,${member},state`).reply(200, [connection])
       expect(await run(...argv, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
     })
   }
@@ -46,7 +46,7 @@ describe('list_stomp_connections', () => {
   })
 
   it('prints nothing for no rows, as rabbitmqctl does', async () => {
-    mockConnections('name').reply(200, [])
+    mockConnections('name,state').reply(200, [])
     mockWhoami(['administrator'])
     expect(await run('diagnostics', 'list_stomp_connections', 'conn_name')).toEqual({
       exitCode: 0,
@@ -57,7 +57,7 @@ describe('list_stomp_connections', () => {
 
   it('refuses an unknown column, and exits with 77 if the user lacks the permission', async () => {
     expect(await run(...argv, 'nosuch')).toMatchObject({exitCode: 64, stdout: ''})
-    mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
+    mockConnections('name,state').reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...argv, 'conn_name')).toMatchObject({exitCode: 77})
   })
 })

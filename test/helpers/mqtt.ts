@@ -36,7 +36,7 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   for (const version of ['3.10.8', '4.3.6']) {
     it(`lists only connections of its protocol, with their clients, on ${version}`, async () => {
       if (hasLegacyColumns) mockOverview(version)
-      mockConnections('name,client_properties').reply(200, [
+      mockConnections('name,client_properties,state').reply(200, [
         ...otherConnections,
         {...connection, protocol: protocols[1]},
       ])
@@ -61,13 +61,13 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
     ['ssl_cipher', 'ssl_cipher', '""'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
-      mockConnections(`name,${field}`).reply(200, [connection])
+      mockConnections(`name,${field},state`).reply(200, [connection])
       expect(await run(...argv, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
     })
   }
 
   it('leaves columns empty that the API lacks, with a warning', async () => {
-    mockConnections('name').reply(200, [connection])
+    mockConnections('name,state').reply(200, [connection])
     expect(await run(...argv, 'prefetch', 'will_msg')).toEqual({
       exitCode: 0,
       stdout: '[\n{"prefetch":"","will_msg":""}\n]\n',
@@ -89,7 +89,7 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   }
 
   it('prints nothing for no rows, as rabbitmqctl does', async () => {
-    mockConnections('name').reply(200, otherConnections)
+    mockConnections('name,state').reply(200, otherConnections)
     mockWhoami(['administrator'])
     expect(await run('diagnostics', command, 'conn_name')).toEqual({
       exitCode: 0,
@@ -105,7 +105,7 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   }
 
   it('exits with 77 if the user lacks the permission', async () => {
-    mockConnections('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
+    mockConnections('name,state').reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...argv, 'conn_name')).toMatchObject({exitCode: 77})
   })
 }

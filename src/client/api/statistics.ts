@@ -26,8 +26,8 @@ export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as
  * It is not cached, because another node may serve the next request.
  *
  * `GET /api/overview` states it, but sums up all statistics whatever its `columns` are. So a user with the monitoring tag
- * sends a request with a hundredth of that cost: `GET /api/channels/none`, or from 4.3 on `GET /api/nodes`. For other users,
- * the lookup of an unknown channel crashes (3.10.8 to 4.3.6).
+ * sends a request that sums up nothing: `GET /api/channels/none`, or from 4.3 on `GET /api/nodes`. For other users, the
+ * lookup of an unknown channel crashes (3.10.8 to 4.3.6).
  */
 export async function hasStatistics(client: HttpClient): Promise<boolean> {
   if (session.canMonitor(await session.whoami(client))) {
@@ -68,9 +68,13 @@ export async function assertStatistics(client: HttpClient, subject: string): Pro
   if (!(await hasStatistics(client))) throw new StatisticsDisabled(subject)
 }
 
+/** Whether no item of a list has one of the requested fields. That includes an empty list. */
+export const lacksField = (items: readonly object[], fields: readonly string[]): boolean =>
+  fields.some((field) => !items.some((item) => field.replace(/\..*/, '') in item))
+
 /**
- * Calls `assertStatistics` if a list is empty, or if no item has one of the requested fields. Some endpoints respond
- * like that without statistics, such as `GET /api/stream/connections`, and from 4.3 on `GET /api/channels`.
+ * Calls `assertStatistics` if a list `lacksField`. Some endpoints respond like that without statistics, such as
+ * `GET /api/stream/connections`, and from 4.3 on `GET /api/connections`.
  *
  * @throws StatisticsDisabled (69)
  */
@@ -80,8 +84,7 @@ export async function assertFieldsReported(
   fields: readonly string[],
   subject: string,
 ): Promise<void> {
-  const isMissing = (field: string) => !items.some((item) => field.replace(/\..*/, '') in item)
-  if (fields.some(isMissing)) await assertStatistics(client, subject)
+  if (lacksField(items, fields)) await assertStatistics(client, subject)
 }
 
 /** The rate and history of a metric, from one of the API's `*_details` fields. */

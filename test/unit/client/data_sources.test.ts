@@ -197,6 +197,7 @@ describe('a list that succeeds without statistics', () => {
     ['list_channels user', '/channels', []],
     ['list_channels user consumer_count', '/channels', [{name: `${name} (1)`, node: 'n', user: 'u'}]],
     ['list_connections user state', '/connections', [connection]],
+    ['list_mqtt_connections user', '/connections', [connection]],
     ['streams list_stream_connections user frame_max', '/stream/connections', [connection]],
   ])('is refused by %s', async (line, path, items) => {
     mockDisabledStatistics()
@@ -206,5 +207,26 @@ describe('a list that succeeds without statistics', () => {
       stdout: '',
       stderr: expect.stringContaining('management.disable_stats'),
     })
+  })
+
+  it.each([
+    ['list_channels user', '4.2.5', '/channels', []],
+    ['list_channels user', '4.3.6', '/channels', [{name: `${name} (1)`, node: 'n', user: 'u'}]],
+    ['list_mqtt_connections user', '4.3.6', '/connections', [{...connection, state: 'running'}]],
+  ])('is ruled out by %s on %s without a request for the setting', async (line, version, path, items) => {
+    let settingRequests = 0
+    const reply = () => {
+      settingRequests++
+      return {disable_stats: false}
+    }
+    management()
+      .get('/api/whoami')
+      .optionally()
+      .reply(200, {name: 'u', tags: ['management']})
+    management().get('/api/connections/username/u').query(true).optionally().reply(200, [])
+    management().get('/api/overview').query({columns: 'disable_stats'}).optionally().reply(200, reply)
+    if (version !== '4.3.6') mockOverview(version)
+    management().get(`/api${path}`).query(true).reply(200, items)
+    expect({...(await run('-s', ...line.split(' '))), settingRequests}).toMatchObject({exitCode: 0, settingRequests: 0})
   })
 })

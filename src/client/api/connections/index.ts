@@ -313,8 +313,9 @@ export async function listByProtocol(
   fields: string[],
   vhost?: string,
 ): Promise<Connection[]> {
-  await assertStatistics(client, 'the protocols of connections')
-  const connections = await fetchConnections(client, fields, vhost)
+  // Only the statistics have the state, so one connection that has it saves the request for their setting.
+  const connections = await fetchConnections(client, [...fields, 'state'], vhost)
+  await assertFieldsReported(client, connections, ['state'], 'the protocols of connections')
   return connections.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
 }
 

@@ -6,7 +6,8 @@ import type {ResponseShape} from '../../http/validate.js'
 import * as overview from '../overview.js'
 import {listVhostsIfAllReadable} from '../session/access.js'
 import * as session from '../session/index.js'
-import {assertFieldsReported, hasStatistics} from '../statistics.js'
+import {assertStatistics, hasStatistics, lacksField} from '../statistics.js'
+import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 
 /** With no more columns, a list fits into one response even for several hundred thousand items. */
@@ -37,7 +38,9 @@ export async function listFromStatistics<T extends {vhost: string}>(
     client.list<T>(listPath, {columns: [...new Set(columns)].join(), ...sampling}, shape)
   const listAll = async (columns: readonly string[]) => {
     const items = await list(`/${resource}`, columns)
-    if (resource === 'channels') await assertFieldsReported(client, items, columns, resource)
+    const mayBeIncomplete = resource === 'channels' && lacksField(items, columns)
+    if (mayBeIncomplete && !(await nodeSupports(client, 'channelsNeedStatistics')))
+      await assertStatistics(client, resource)
     return items
   }
   const listInVhost = async (name: string) => list(path`/vhosts/${name}/${resource}`, fields)
