@@ -221,12 +221,16 @@ describe('apply, when', () => {
   }
 
   it('a replaced queue has a lower limit of its own, needs --allow-data-loss and reports what is lost', async () => {
-    await fill([], {one: {'x-max-length': 100}})
+    await channel.assertQueue('one', {arguments: {'x-max-length': 100}})
+    // A client of the default exchange would be another risk, as soon as the statistics show it.
+    await channel.bindQueue('one', 'amq.fanout', '')
+    for (let count = 0; count < size; count++) channel.publish('amq.fanout', '', Buffer.from('x'), {persistent: true})
+    await channel.waitForConfirms()
     const file = join(directory, 'queues.json')
     const queues = [{name: 'one', type: 'classic', arguments: {'x-max-length': 5}}]
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues}))
     const run = (...options: string[]) =>
-      runRmqctl(broker, ['apply', '--replace', '--disconnect', ...options, '--formatter', 'json', file], asRmqctl)
+      runRmqctl(broker, ['apply', '--replace', ...options, '--formatter', 'json', file], asRmqctl)
     const {stdout, exitCode} = await run()
     const fields = [{path: 'max-length', from: 100, to: 5}]
     expect({exitCode, ...JSON.parse(stdout)}).toMatchObject({exitCode: 2, losses: [{messages: 15, fields}]})
