@@ -58,7 +58,14 @@ const commands = [
 
 describe('diagnostics of a healthy node', () => {
   const cases = commands.flatMap((argv) =>
-    variations.map((options): ParityCase => ({tool, args: [...argv, ...options], normalize: sortJsonKeys})),
+    variations.map(
+      (options): ParityCase => ({
+        tool,
+        args: [...argv, ...options],
+        normalize: sortJsonKeys,
+        hasStringLists: argv[0] === 'log_location',
+      }),
+    ),
   )
   compareOutcomes(broker, cases)
 
@@ -103,7 +110,11 @@ describe('diagnostics of a healthy node', () => {
     {tool, args: ['resolve_hostname', 'nosuchhost.invalid', '--offline']},
     {tool, args: ['resolve_hostname', 'localhost', '-a', 'bogus']},
     {tool, args: ['resolve_hostname', 'localhost', '-a', 'ipv6', '--offline']},
-    {tool, args: ['resolve_hostname', '127.0.0.1', '--offline', '--formatter', 'json', '-n', 'rabbit@localhost']},
+    {
+      tool,
+      args: ['resolve_hostname', '127.0.0.1', '--offline', '--formatter', 'json', '-n', 'rabbit@localhost'],
+      hasStringLists: true,
+    },
   ])
 
   /** Commands that older versions lack, after the version that added their health check. */

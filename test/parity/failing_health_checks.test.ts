@@ -112,7 +112,7 @@ describe('an unhealthy node', () => {
     await waitForBroker('run out of disk', async () => (await check('alarms')).body.alarms?.length === 2)
     for (const argv of [['alarms'], ['check_alarms'], ['check_local_alarms'], ['node_health_check']])
       for (const options of [[], ['--formatter', 'json']])
-        await compare({tool, args: [...argv, ...options], normalize: sortJsonKeys})
+        await compare({tool, args: [...argv, ...options], normalize: sortJsonKeys, hasStringLists: true})
     await broker.rabbitmqctl('set_vm_memory_high_watermark', '0.5')
     await broker.rabbitmqctl('set_disk_free_limit', '1MB')
     await waitForBroker('recover', async () => (await check('alarms')).status === 200)

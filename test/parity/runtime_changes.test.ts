@@ -104,7 +104,7 @@ describe('side by side: cluster_status', () => {
       ['cluster_status', '--dry-run'],
       ['cluster_status', '-t', '9', '-n', broker.node],
       ['cluster_status', 'extra'],
-    ].map((args) => ({args, normalize: normalizeStderr})),
+    ].map((args) => ({args, normalize: normalizeStderr, hasStringLists: true})),
   )
 
   it('prints the same Erlang terms, except for host names and options of the listeners', async () => {

@@ -38,6 +38,8 @@ export interface ParityCase {
   normalize?: (text: string) => string
   /** Text that rmqctl must print, so that two empty lists do not pass as equal. */
   contains?: string
+  /** Whether the JSON output has a list of strings, which rabbitmqctl 4.1.3 joins. */
+  hasStringLists?: boolean
 }
 
 const version = inject('version')
@@ -95,12 +97,18 @@ function expectText(text: string, expected: string | RegExp) {
   else expect(normalizeKeyOrder(text)).toBe(normalizeKeyOrder(expected))
 }
 
+/** Joins the lists of a case that `hasStringLists`, and records the difference. rabbitmqctl joins only some of them. */
+function withJoinedLists({args, hasStringLists}: ParityCase, stdout: string): string {
+  const joined = hasStringLists && args.includes('json') ? joinStringLists(stdout) : stdout
+  if (joined !== stdout) recordDifference('rabbitmqctl 4.1.3 joins a list of strings in JSON into one string')
+  return joined
+}
+
 function expectSame(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rabbitmqctlOutcome: CommandOutcome) {
   const {normalize = identity} = testCase
-  const isJson = testCase.args.includes('json') && !testCase.differs
   const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({exitCode, stdout, stderr}) => ({
     exitCode,
-    stdout: normalize(isJson ? joinStringLists(stdout) : stdout),
+    stdout: normalize(withJoinedLists(testCase, stdout)),
     stderr: normalize(normalizeStderr(stderr)),
   })) as [CommandOutcome, CommandOutcome]
   const {reason, exitCode, stdout, stderr} = {...expected, ...findApplicableDifference(testCase)} as CommandOutcome &
