@@ -11,13 +11,13 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 import {runUntil} from './interruptions.js'
 import {PythonWorker, pythonLibraries} from './python_worker.js'
 import {RandomKiller} from './random_kills.js'
-import {waitForConsumers} from './statistics.js'
+import {waitForConsumers, waitForDefaultExchangePublisher} from './statistics.js'
 import {expectNoLoss, Worker} from './worker.js'
 
 const version = inject('version')
 const isOld = version === '3.10.8'
 afterAll(async () => {
-  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy'])
+  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy', 'late'])
     await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
   await callApi(broker, 'DELETE', '/users/worker')
 })
@@ -181,6 +181,31 @@ describe('convert_queues', {timeout: 600_000}, () => {
       const arrived = new Set(await drainQueue(broker, 'busy', name))
       expect([name, confirmed.filter((id) => !arrived.has(id))]).toEqual([name, []])
     }
+  })
+
+  it('keeps the old queue if a client begins to publish to it after the plan, and blocks that client next time', async () => {
+    await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
+    await createVhost(broker, 'late', ['guest', 'worker'])
+    await send('PUT', '/queues/late/jobs', {durable: true})
+    await send('POST', '/bindings/late/e/amq.topic/q/jobs', {routing_key: 'paid'})
+    const publish = async () => {
+      const connection = await amqp.connect(`amqp://worker:s3cret@127.0.0.1:${broker.amqpPort}/late`)
+      connection.on('error', () => {})
+      onTestFinished(() => connection.close().catch(() => {}))
+      const channel = await connection.createConfirmChannel()
+      channel.sendToQueue('jobs', Buffer.from('0'), {persistent: true})
+      await channel.waitForConfirms()
+      await waitForDefaultExchangePublisher(broker, 'late')
+    }
+    const args = ['convert_queues', '-p', 'late', '--ignore-clients']
+    const {exitCode, output} = await runUntil(broker, args, /^DELETE \/api\/bindings\/late/, publish)
+    expect(output).toContain("user 'worker' has begun to publish through the default exchange")
+    // From 4.0 on, a policy for the new queues has been created by then.
+    expect(exitCode).toBe(isVersionAtLeast('4.0') ? 3 : 2)
+    expect(await send('GET', '/queues/late?columns=name,type')).toEqual([{name: 'jobs', type: 'classic'}])
+    const second = await convert('late', '--ignore-clients', '--disconnect')
+    expect(second).toMatchObject({exitCode: 0, stdout: expect.stringContaining('temporarily blocks clients of worker')})
+    expect(await drainQueue(broker, 'late', 'jobs')).toEqual(['0'])
   })
 
   it('loses nothing if it is killed, and resumes', async ({annotate}) => {

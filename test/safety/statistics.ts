@@ -50,3 +50,19 @@ export async function waitForConsumers(broker: Broker, vhost: string, queues: re
   }
   await expect.poll(listConsumedQueues, {interval: 250}).toEqual(expect.arrayContaining([...queues]))
 }
+
+/** Waits until the statistics show a publish on the default exchange, and on a channel of the virtual host. */
+export async function waitForDefaultExchangePublisher(broker: Broker, vhost: string): Promise<void> {
+  const segment = encodeURIComponent(vhost)
+  const isListed = async () => {
+    const exchange = await sendRequest(broker, 'GET', `/exchanges/${segment}/amq.default`)
+    const channels: {user: string; message_stats?: {publish?: number}}[] = await sendRequest(
+      broker,
+      'GET',
+      `/vhosts/${segment}/channels`,
+    )
+    const isClient = ({user, message_stats: stats}: (typeof channels)[number]) => user !== 'none' && stats?.publish
+    return Boolean(exchange.message_stats?.publish_in) && channels.some(isClient)
+  }
+  await vi.waitFor(async () => expect(await isListed()).toBe(true), clusterPollOptions)
+}

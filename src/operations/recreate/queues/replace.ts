@@ -18,6 +18,7 @@ import {
   toReplacement,
 } from './group.js'
 import {inspectQueues} from './inspect.js'
+import {assertPublishersBlocked} from './publishers.js'
 import {restoreQueues} from './restore.js'
 import {rollBackQueues} from './roll_back.js'
 import {ShovelScheduler} from './shovel_scheduler.js'
@@ -45,6 +46,7 @@ const assertOldQueuesAsPlanned = (group: QueueGroup) =>
 const phases = [
   [inspectQueues, 0],
   [assertOldQueuesAsPlanned, 0],
+  [assertPublishersBlocked, 0],
   [discardUnavailableQueues, 0],
   [createTemporaryQueues, 0.1],
   [drainOldQueues, 0.4],

@@ -12,6 +12,7 @@ import {assertAsPlanned, definitionFields, isReplaced, toPlannedQueue} from './d
 import {drainUntil, isEmptyAndUnused} from './drain.js'
 import {declareQueue, type QueueGroup, type QueueReplacement} from './group.js'
 import {findStaleReplicaRisk, listDownNodes} from './members.js'
+import {createPublisherCheck} from './publishers.js'
 import {loadDestinations} from './restore.js'
 
 /** A queue that looked empty and unbound is not. It is unchanged, and must be replaced with a temporary queue. */
@@ -27,6 +28,7 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
   // A connection can escape the block while a node is unresponsive (seen on 4.2.5).
   await disconnectClients(group.client, group.context.run.journal)
   const findLoss = await loadDestinations(group, 'planned')
+  const checkPublishers = createPublisherCheck(group)
   const isLeaving = (name: string) => isTemporary(name) || members.some(({item}) => item.name === name)
   const chooseNode = await fetchNodeChooser(group.client, group.vhost, isLeaving)
   await group.forEachJournaled(members, toPendingRequest, async (member) => {
@@ -35,7 +37,11 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
       const reason = await findLoss(member)
       if (reason) throw new ToolError(`the new ${reason}. To replace it anyway, add --allow-data-loss.`, 'differs')
     }
-    const tryToDelete = () => assertNoLoss().then(() => deleteIfUnused(group, member))
+    const tryToDelete = async () => {
+      await assertNoLoss()
+      await checkPublishers(member)
+      return deleteIfUnused(group, member)
+    }
     if (!queue) await assertNoLoss()
     else if (hasTempQueue) await drainUntil(group, member, tryToDelete)
     else if (!(await tryToDelete())) throw new TemporaryQueueNeededError(`'${item.name}' is in use.`, 'unavailable')

@@ -119,6 +119,43 @@ describe('replacing a queue', () => {
     expectQueue(quorum)
   })
 
+  describe('with a publisher of the default exchange that the plan did not know', () => {
+    const item = queueItem(classic, quorum)
+
+    /** @param isVisible whether the statistics show the publisher yet */
+    function addPublisher({isVisible = (): boolean => true, isConnected = true} = {}): void {
+      const channel = {vhost: '/', name: 'app (1)', user: 'app', message_stats: {publish: 1}}
+      broker.on(/^GET \/exchanges\/amq.default/, () => [200, {name: '', message_stats: {publish_in: 1}}])
+      broker.on(/^GET .*\/channels$/, () => [200, isVisible() ? [channel] : []])
+      broker.on(/^GET \/connections/, () => [200, isConnected ? [{name: 'app', vhost: '/', user: 'app'}] : []])
+    }
+
+    it('is refused before any message is moved', async () => {
+      addPublisher()
+      expect(await replace(item)).toMatchObject({exit: 'differs', message: expect.stringContaining("user 'app'")})
+      expect(broker.writes).not.toContain(`PUT /queues/${temporaryQueue}`)
+      expectQueue(classic)
+    })
+
+    it('is rolled back if the publisher appears while the messages are moved', async () => {
+      addPublisher({isVisible: () => broker.queues.has(temporaryQueue)})
+      expect(await replace(item)).toMatchObject({exit: 'differs', message: expect.stringContaining("user 'app'")})
+      expect(broker.writes).not.toContain('DELETE /queues/orders')
+      expectQueue(classic)
+    })
+
+    it.each([
+      ['its user is blocked', {}, item, {blockedUsers: ['app']}],
+      ['it has disconnected', {isConnected: false}, item, {}],
+      ['loss is allowed', {}, {...item, allowsLoss: true}, {}],
+    ])('succeeds if %s', async (_, publisher, replacement, options) => {
+      addPublisher(publisher)
+      broker.on(/^(PUT|DELETE) \/(user-limits|connections)/, () => [204])
+      expect(await replace(replacement, options)).toBeUndefined()
+      expectQueue(quorum)
+    })
+  })
+
   it('is rolled back if the new queue would drop messages', async () => {
     expect(await replace(queueItem(classic, {...classic, 'x-max-length': 2}))).toMatchObject({exit: 'differs'})
     expectQueue(classic)

@@ -1,0 +1,40 @@
+import {listTracked} from '../../../client/api/connections/tracked.js'
+import {emissionIntervalMs} from '../../../client/data_sources.js'
+import {clock} from '../../../lib/clock.js'
+import {ToolError} from '../../../lib/errors.js'
+import {listDefaultExchangePublishers} from '../../state/clients.js'
+import {quoteName} from '../journal.js'
+import {hasOldQueue} from './definition.js'
+import type {QueueGroup, QueueReplacement} from './group.js'
+
+/**
+ * Creates a check for clients of the default exchange that the plan did not know, and so has not blocked. The broker
+ * confirms and drops what they publish while a queue is missing. Members share a result until the statistics refresh.
+ *
+ * @returns a function that throws ToolError (2) if there is such a client, unless the member may lose messages
+ */
+export function createPublisherCheck(group: QueueGroup): (member: QueueReplacement) => Promise<void> {
+  let latest: {user: Promise<string | undefined>; expiresAt: number} | undefined
+  return async ({item}) => {
+    if (item.allowsLoss) return
+    if (!latest || clock.now() >= latest.expiresAt)
+      latest = {user: findUnblockedPublisher(group), expiresAt: clock.now() + emissionIntervalMs}
+    const user = await latest.user
+    if (user === undefined) return
+    const cause = `user ${quoteName(user)} has begun to publish through the default exchange`
+    throw new ToolError(`'${item.name}' was not replaced, because ${cause}. Run the command again.`, 'differs')
+  }
+}
+
+/** Runs the check of `createPublisherCheck` for all old queues, so that their messages are not moved in vain. */
+export const assertPublishersBlocked = (group: QueueGroup): Promise<void> =>
+  group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group))
+
+async function findUnblockedPublisher({client, vhost, context}: QueueGroup): Promise<string | undefined> {
+  const blockedUsers = new Set(context.run.journal.blockedUsers.map(({user}) => user))
+  const publishers = (await listDefaultExchangePublishers(client, vhost)).filter(({user}) => !blockedUsers.has(user))
+  if (publishers.length === 0) return undefined
+  // A closed channel can stay in the statistics for seconds.
+  const connections = await listTracked(client, vhost)
+  return publishers.find(({user}) => connections?.some((connection) => connection.user === user) ?? true)?.user
+}
