@@ -68,25 +68,6 @@ export async function assertStatistics(client: HttpClient, subject: string): Pro
   if (!(await hasStatistics(client))) throw new StatisticsDisabled(subject)
 }
 
-/** Whether no item of a list has one of the requested fields. That includes an empty list. */
-export const lacksField = (items: readonly object[], fields: readonly string[]): boolean =>
-  fields.some((field) => !items.some((item) => field.replace(/\..*/, '') in item))
-
-/**
- * Calls `assertStatistics` if a list `lacksField`. Some endpoints respond like that without statistics, such as
- * `GET /api/stream/connections`, and from 4.3 on `GET /api/connections`.
- *
- * @throws StatisticsDisabled (69)
- */
-export async function assertFieldsReported(
-  client: HttpClient,
-  items: readonly object[],
-  fields: readonly string[],
-  subject: string,
-): Promise<void> {
-  if (lacksField(items, fields)) await assertStatistics(client, subject)
-}
-
 /** The rate and history of a metric, from one of the API's `*_details` fields. */
 export interface MetricDetails {
   /** Per second, over the last few seconds. */

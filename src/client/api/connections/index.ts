@@ -12,9 +12,9 @@ import type {HttpClient} from '../../http/client.js'
 import {isLoopback} from '../../http/options.js'
 import {path} from '../../http/path.js'
 import {toPartialFailure} from '../../http/unknown_outcomes.js'
-import {assertFieldsReported, assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
+import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
 import {countNodes, nodeSupports} from '../versions.js'
-import {listFromStatistics} from './statistics.js'
+import {assertFieldsReported, listFromStatistics} from './statistics.js'
 import {findOtherProtocolPorts, listTracked, type TrackedConnection} from './tracked.js'
 
 /** Some fields are absent without statistics, without TLS or for some protocols. */

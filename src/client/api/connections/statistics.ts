@@ -6,7 +6,7 @@ import type {ResponseShape} from '../../http/validate.js'
 import * as overview from '../overview.js'
 import {listVhostsIfAllReadable} from '../session/access.js'
 import * as session from '../session/index.js'
-import {assertStatistics, hasStatistics, lacksField} from '../statistics.js'
+import {assertStatistics, hasStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 
@@ -19,6 +19,25 @@ interface StatisticsRequest {
   fields: readonly string[]
   /** The query parameters that select the period of rates. */
   sampling?: object | undefined
+}
+
+/** Whether no item of a list has one of the requested fields. That includes an empty list. */
+const lacksField = (items: readonly object[], fields: readonly string[]): boolean =>
+  fields.some((field) => !items.some((item) => field.replace(/\..*/, '') in item))
+
+/**
+ * Calls `assertStatistics` if a list `lacksField`. Some endpoints respond like that without statistics, such as
+ * `GET /api/stream/connections`, and from 4.3 on `GET /api/connections`.
+ *
+ * @throws StatisticsDisabled (69)
+ */
+export async function assertFieldsReported(
+  client: HttpClient,
+  items: readonly object[],
+  fields: readonly string[],
+  subject: string,
+): Promise<void> {
+  if (lacksField(items, fields)) await assertStatistics(client, subject)
 }
 
 /**
