@@ -4,12 +4,14 @@ import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
 import fc from 'fast-check'
-import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
-
+import {afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
+import {drainQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {TcpProxy} from '../helpers/tcp_proxy.js'
+import {waitForMessages} from './statistics.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'policy-losses-'))
 afterAll(() => rmSync(directory, {recursive: true}))
@@ -221,22 +223,28 @@ describe('apply, when', () => {
   }
 
   it('a replaced queue has a lower limit of its own, needs --allow-data-loss and reports what is lost', async () => {
-    await channel.assertQueue('one', {arguments: {'x-max-length': 100}})
-    // A client of the default exchange would be another risk, as soon as the statistics show it.
-    await channel.bindQueue('one', 'amq.fanout', '')
-    for (let count = 0; count < size; count++) channel.publish('amq.fanout', '', Buffer.from('x'), {persistent: true})
-    await channel.waitForConfirms()
+    // In the virtual host whose default exchange the other tests use, any publisher would be another risk.
+    const unusedVhost = 'lower-limit'
+    await createVhost(broker, unusedVhost)
+    onTestFinished(() => sendRequest(broker, 'DELETE', `/vhosts/${unusedVhost}`))
+    const publisher = await amqp.connect(`${broker.amqpUrl}/${unusedVhost}`)
+    const publishing = await publisher.createConfirmChannel()
+    await publishing.assertQueue('one', {arguments: {'x-max-length': 100}})
+    await publishing.bindQueue('one', 'amq.fanout', '')
+    for (let count = 0; count < size; count++) publishing.publish('amq.fanout', '', Buffer.from('x'))
+    await publishing.waitForConfirms()
+    await publisher.close()
     const file = join(directory, 'queues.json')
     const queues = [{name: 'one', type: 'classic', arguments: {'x-max-length': 5}}]
-    writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues}))
+    writeFileSync(file, JSON.stringify({rmqctl: {vhost: unusedVhost}, queues}))
     const run = (...options: string[]) =>
       runRmqctl(broker, ['apply', '--replace', ...options, '--formatter', 'json', file], asRmqctl)
     const {stdout, exitCode} = await run()
     const fields = [{path: 'max-length', from: 100, to: 5}]
     expect({exitCode, ...JSON.parse(stdout)}).toMatchObject({exitCode: 2, losses: [{messages: 15, fields}]})
-    expect(await countAll(['one'])).toEqual({one: size})
+    await waitForMessages(broker, unusedVhost, 'one', size)
     expect(await run('--allow-data-loss')).toMatchObject({exitCode: 0})
-    expect(await countAll(['one'])).toEqual({one: 5})
+    expect(await drainQueue(broker, unusedVhost, 'one')).toHaveLength(5)
   })
 
   it('a queue would lose messages that the reviewed plan does not show, changes nothing', async () => {
