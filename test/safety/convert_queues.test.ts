@@ -199,7 +199,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     }
     const args = ['convert_queues', '-p', 'late', '--ignore-clients']
     const {exitCode, output} = await runUntil(broker, args, /^DELETE \/api\/bindings\/late/, publish)
-    expect(output).toContain("user 'worker' has begun to publish through the default exchange")
+    expect(output).toContain("user 'worker' may now publish through the default exchange")
     // From 4.0 on, a policy for the new queues has been created by then.
     expect(exitCode).toBe(isVersionAtLeast('4.0') ? 3 : 2)
     expect(await send('GET', '/queues/late?columns=name,type')).toEqual([{name: 'jobs', type: 'classic'}])

@@ -9,7 +9,7 @@ import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
  * Creates a check for clients of the default exchange that the plan did not know, and so has not blocked. The broker
- * confirms and drops what they publish while a queue is missing. Members share a result until the statistics refresh.
+ * confirms and drops what they publish while a queue is missing. Members share a result for five seconds.
  *
  * @returns a function that throws ToolError (2) if there is such a client, unless the member may lose messages
  */
@@ -21,7 +21,7 @@ export function createPublisherCheck(group: QueueGroup): (member: QueueReplaceme
       latest = {user: findUnblockedPublisher(group), expiresAt: clock.now() + emissionIntervalMs}
     const user = await latest.user
     if (user === undefined) return
-    const cause = `user ${quoteName(user)} has begun to publish through the default exchange`
+    const cause = `user ${quoteName(user)} may now publish through the default exchange`
     throw new ToolError(`'${item.name}' was not replaced, because ${cause}. Run the command again.`, 'differs')
   }
 }
