@@ -2,6 +2,7 @@ import {randomUUID} from 'node:crypto'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import amqp from 'amqplib'
 import {afterAll, describe, expect} from 'vitest'
 import {
   delayResponse,
@@ -18,6 +19,7 @@ import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 import {collectOutcome} from './fault_proxy.js'
 import {it} from './isolated_vhost.js'
+import {waitForDefaultExchangePublisher} from './statistics.js'
 
 const ids = Array.from({length: 10}, (_, id) => `${id}`)
 
@@ -321,6 +323,29 @@ describe.concurrent('after a rate limiter has held it up,', () => {
       // Until the count has refreshed, only a peek finds them. On 3.13 it sends the first to the tail.
       const mayBeReordered = retryAfter === '1' && !isVersionAtLeast('4.0')
       expect(mayBeReordered ? received.sort() : received).toEqual(ids)
+    })
+
+  for (const messageCount of [0, ids.length])
+    it(`a queue with ${messageCount} messages is not replaced if a client now uses the default exchange`, async ({
+      isolatedVhost: {vhost, segment, declare},
+      onTestFinished,
+    }) => {
+      for (const name of ['orders', 'invoices']) await declare(name)
+      await fillQueue(broker, vhost, 'orders', messageCount)
+      const publish = async () => {
+        const connection = await amqp.connect(`${broker.amqpUrl}/${segment}`)
+        connection.on('error', () => {})
+        onTestFinished(() => connection.close().catch(() => {}))
+        const channel = await connection.createChannel()
+        channel.sendToQueue('invoices', Buffer.from('0'))
+        await waitForDefaultExchangePublisher(broker, vhost)
+      }
+      const args = ['-p', vhost, ...apply({queues: [{name: 'orders', type: 'quorum'}]}), '--replace']
+      // The wait outlasts both the result of the last check and the lease, whose renewals it holds up.
+      const {stdout, stderr} = await runWithWait(args, /^DELETE \/api\/queues\/[^/]+\/orders\b/, publish, reject('6'))
+      expect(stdout + stderr).toContain("user 'guest' may now publish through the default exchange")
+      expect(await sendRequest(broker, 'GET', `/queues/${segment}/orders`)).toMatchObject({type: 'classic'})
+      expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids.slice(0, messageCount))
     })
 })
 

@@ -37,10 +37,13 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
       const reason = await findLoss(member)
       if (reason) throw new ToolError(`the new ${reason}. To replace it anyway, add --allow-data-loss.`, 'differs')
     }
+    const isDeletable = async () => {
+      await checkPublishers(member)
+      return isUnused(group, member)
+    }
     const tryToDelete = async () => {
       await assertNoLoss()
-      await checkPublishers(member)
-      return deleteIfUnused(group, member)
+      return deleteIf(group, member, isDeletable)
     }
     if (!queue) await assertNoLoss()
     else if (hasTempQueue) await drainUntil(group, member, tryToDelete)
@@ -66,14 +69,16 @@ async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<bo
   return !isBound && isEmptyAndUnused(group, member)
 }
 
-/** Deletes the old queue if nothing would be lost. @returns whether it is deleted */
-async function deleteIfUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
+/** Deletes the old queue if a condition holds, which is tested again after a delay. @returns whether it is deleted */
+async function deleteIf(
+  group: QueueGroup,
+  member: QueueReplacement,
+  condition: () => Promise<boolean>,
+): Promise<boolean> {
   const {item, queue} = member
   const conditions: queues.DeleteCondition[] = queue?.type === 'classic' ? ['if-empty', 'if-unused'] : []
   const remove = (client: HttpClient) => ignoreNotFound(queues.remove(client, group.vhost, item.name, conditions))
-  const isDeleted = await writeIf(group.client, () => isUnused(group, member), remove).catch(
-    ignoreError(DeleteConditionFailed),
-  )
+  const isDeleted = await writeIf(group.client, condition, remove).catch(ignoreError(DeleteConditionFailed))
   if (isDeleted) member.wasDeleted = true
   return isDeleted === true
 }
