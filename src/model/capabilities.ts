@@ -442,7 +442,7 @@ function isInRange(version: string, {since, before}: VersionRange): boolean {
 }
 
 /**
- * Explains why a feature is missing, such as `RabbitMQ 3.8.19 does not have streams, which came with 3.9`.
+ * Explains why a feature is missing, such as `RabbitMQ 3.8.19 does not have streams, added in 3.9`.
  *
  * @returns `undefined` if every one of the versions has it
  */
