@@ -1,6 +1,7 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
 import * as bindings from '../client/api/bindings/index.js'
+import {createWithoutImport} from '../operations/state/topic_bindings.js'
 
 export default class DeclareBinding extends ActionCommand<typeof DeclareBinding> {
   static override isExtension = true
@@ -24,7 +25,7 @@ export default class DeclareBinding extends ActionCommand<typeof DeclareBinding>
     const binding = await parseBinding(this.args, this.flags)
     await bindings.assertSourceAndDestinationExist(this.client, binding)
     const isNew = !(await bindings.listBetween(this.client, binding)).some((each) => bindings.isSame(each, binding))
-    if (isNew) await bindings.create(this.client, binding)
+    if (isNew) await createWithoutImport(this.client, binding)
     return isNew ? 'The binding was created' : 'The binding already exists'
   }
 }

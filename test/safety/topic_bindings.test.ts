@@ -1,6 +1,6 @@
 import {once} from 'node:events'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {beforeAll, expect, it, onTestFinished} from 'vitest'
+import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 import type {Broker} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
@@ -76,4 +76,91 @@ it('a topic binding routes after an apply that was killed while creating it, and
 
   expect(await runRmqctl(first, command, asRmqctl)).toMatchObject({exitCode: 0})
   await expectRouted(vhost)
+})
+
+it('a topic binding still routes after a trace_tail of its key was killed while binding', async () => {
+  const vhost = 'traced'
+  await createVhost(first, vhost)
+  await sendRequest(first, 'PUT', `/queues/${vhost}/orders`, {durable: true})
+  await sendRequest(first, 'POST', `/bindings/${vhost}/e/amq.topic/q/orders`, {routing_key: 'paid'})
+  await interruptBinding(['trace_tail', '--vhost', vhost, '--exchange', 'amq.topic:paid'])
+  await sleep(handlingTimeMs)
+
+  const queues: {name: string}[] = await sendRequest(first, 'GET', `/queues/${vhost}?columns=name&disable_stats=true`)
+  const tap = queues.find(({name}) => name.startsWith('rmqctl-trace-'))
+  // Otherwise it would expire after a minute.
+  await sendRequest(first, 'DELETE', `/queues/${vhost}/${tap?.name}`)
+  await expectRouted(vhost)
+})
+
+it('trace_tail refuses an administrator who may not read the exchange, although an import would not', async () => {
+  const vhost = 'restricted'
+  await createVhost(first, vhost)
+  await sendRequest(first, 'PUT', `/permissions/${vhost}/guest`, {configure: '.*', write: '.*', read: '^rmqctl-'})
+  const args = ['trace_tail', '--vhost', vhost, '--exchange', 'amq.topic:paid', '--timeout', '1']
+  expect(await runRmqctl(first, args, asRmqctl)).toMatchObject({exitCode: 77})
+  expect(await sendRequest(first, 'GET', `/bindings/${vhost}`)).toEqual([])
+})
+
+describe('after the response to a single binding was lost,', () => {
+  const vhost = 'lost'
+  const warning = `Warning: check that 'amq.topic' in vhost '${vhost}' routes the key`
+  const tenant = {RMQCTL_USERNAME: 'tenant', RMQCTL_PASSWORD: 's3cret'}
+  beforeAll(async () => {
+    await sendRequest(first, 'PUT', '/users/tenant', {password: tenant.RMQCTL_PASSWORD, tags: 'management'})
+    await createVhost(first, vhost, ['guest', 'tenant'])
+    await sendRequest(first, 'PUT', `/queues/${vhost}/orders`, {durable: true})
+  })
+
+  async function runWithLostResponse(args: string[], env = {}) {
+    const proxy = new TcpProxy(first.managementPort)
+    await proxy.open()
+    let hasDropped = false
+    proxy.onRequest = (request, dropResponse) => {
+      if (hasDropped || !request.startsWith('POST /api/bindings')) return
+      hasDropped = true
+      dropResponse()
+    }
+    const outcome = await runRmqctl({...first, url: proxy.url}, args, {...asRmqctl, env}).finally(() => proxy.close())
+    expect(hasDropped, outcome.stdout + outcome.stderr).toBe(true)
+    return outcome
+  }
+
+  const declare = (source: string, key: string) => [
+    'declare_binding',
+    '-p',
+    vhost,
+    source,
+    'orders',
+    '--routing-key',
+    key,
+  ]
+
+  it('declare_binding warns of a topic binding only with Mnesia', async () => {
+    const flags: {name: string; state: string}[] = await sendRequest(first, 'GET', '/feature-flags')
+    const hasKhepri = flags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')
+    const {exitCode, stderr} = await runWithLostResponse(declare('amq.topic', 'a'))
+    expect([exitCode, stderr.includes(warning)], stderr).toEqual([0, !hasKhepri])
+  })
+
+  it('apply warns a user who can neither import nor see the metadata store', async () => {
+    const bindings = [{vhost, source: 'amq.topic', destination: 'orders', routing_key: 'c'}]
+    const outcome = await runWithLostResponse(['apply', writeDefinitionsFile(JSON.stringify({bindings}))], tenant)
+    expect(outcome).toMatchObject({exitCode: 0, stderr: expect.stringContaining(warning)})
+  })
+
+  it('trace_tail warns such a user too', async () => {
+    const args = ['trace_tail', '-p', vhost, '--exchange', 'amq.topic:f', '--timeout', '1']
+    const outcome = await runWithLostResponse(args, tenant)
+    expect(outcome).toMatchObject({exitCode: 0, stderr: expect.stringContaining(warning)})
+  })
+
+  it('declare_binding also warns if it fails', async () => {
+    const outcome = await runWithLostResponse([...declare('amq.topic', 'd'), '--retries', '0'], tenant)
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining(warning)})
+  })
+
+  it('declare_binding does not warn of a direct binding', async () => {
+    expect(await runWithLostResponse(declare('amq.direct', 'e'), tenant)).toMatchObject({exitCode: 0, stderr: ''})
+  })
 })

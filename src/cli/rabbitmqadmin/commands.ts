@@ -9,6 +9,7 @@ import {path} from '../../client/http/path.js'
 import {withNullsAsText} from '../../client/table_values.js'
 import type {JsonObject} from '../../lib/json.js'
 import {listItemFeatures} from '../../model/required_features.js'
+import {warnIfInterrupted} from '../../operations/state/topic_bindings.js'
 import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
 import {AdminUsageError} from './errors.js'
@@ -103,13 +104,18 @@ async function declare(session: AdminSession, args: readonly string[]): Promise<
       client,
       listItemFeatures(noun.endsWith('policy') ? 'policies' : `${noun}s`, item as JsonObject),
     )
-    if (noun === 'binding') await client.post(path, body, {outcomeIfLost: 'undone'})
+    if (noun === 'binding') await declareBinding(client, path, body)
     else if (noun === 'vhost') await declareVhost(client, path, body)
     else if (noun === 'exchange')
       await exchanges.declareWith(client, String(body.vhost), String(body.name), () => client.put(path, body))
     else await client.put(path, item)
   })
   session.log(`${noun} declared`)
+}
+
+function declareBinding(client: HttpClient, path: string, body: AdminRequestBody): Promise<void> {
+  const binding = {vhost: String(body.vhost), source: String(body.source), routing_key: String(body.routing_key)}
+  return warnIfInterrupted(client, binding, (outcomeIfLost) => client.post(path, body, {outcomeIfLost}))
 }
 
 /** A PUT to an existing virtual host would erase its description and tags. */

@@ -1,12 +1,13 @@
-import type {BindingIdentity} from '../../client/api/bindings/index.js'
+import {type BindingIdentity, create} from '../../client/api/bindings/index.js'
 import * as bulk from '../../client/api/definitions/bulk.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {isKhepriEnabled, listFlags} from '../../client/api/features.js'
 import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import type {ChangeOutcome} from '../../client/http/unknown_outcomes.js'
 import {assertWritable} from '../../client/table_values.js'
 import {groupValues} from '../../lib/collections.js'
-import {ignoreStatus} from '../../lib/errors.js'
+import {ignoreError, onStatus, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {keyOf} from '../../model/topology.js'
 
@@ -46,9 +47,57 @@ export async function selectBindingsToImport(
 /**
  * Imports the result of `selectBindingsToImport`: `POST /api/definitions`. The caller still creates all bindings as usual,
  * which reports any error and covers an import that was refused or skipped.
+ *
+ * @returns whether the broker has accepted an import
  */
-export async function importTopicBindings(client: HttpClient, bindings: readonly BindingIdentity[]): Promise<void> {
+export async function importTopicBindings(client: HttpClient, bindings: readonly BindingIdentity[]): Promise<boolean> {
   const selected = await selectBindingsToImport(client, bindings)
   for (const binding of selected) assertWritable(binding.arguments)
-  if (selected.length > 0) await bulk.create(client, 'bindings', selected).catch(ignoreStatus(400, 403, 404, 405))
+  if (selected.length === 0) return false
+  return bulk.create(client, 'bindings', selected).then(
+    () => true,
+    onStatus([400, 403, 404, 405], () => false),
+  )
+}
+
+/** The node that has held up a request may hold up the reads after it too. */
+const lookupTimeoutMs = 2000
+
+/**
+ * Sends a request that creates a binding, and warns if an interruption may have broken it; see `selectBindingsToImport`.
+ * This is for callers that cannot import it, which needs the administrator tag and ignores the user's permissions.
+ *
+ * @param send must pass `outcomeIfLost` as an option of its request
+ */
+export async function warnIfInterrupted(
+  client: HttpClient,
+  {vhost, source, routing_key: key}: Pick<BindingIdentity, 'vhost' | 'source' | 'routing_key'>,
+  send: (outcomeIfLost: () => Promise<ChangeOutcome>) => Promise<unknown>,
+): Promise<void> {
+  let wasInterrupted = false
+  try {
+    await send(async () => {
+      wasInterrupted = true
+      return 'undone'
+    })
+  } catch (error) {
+    wasInterrupted ||= error instanceof UnknownOutcome
+    throw error
+  } finally {
+    if (wasInterrupted && !(await isStoredAtomically(client, vhost, source).catch(ignoreError(ToolError))))
+      client.warn(
+        `check that '${source}' in vhost '${vhost}' routes the key '${key}': with Mnesia, an interrupted request can leave a topic binding that is listed, but does not route.`,
+      )
+  }
+}
+
+/** Creates a binding as `bindings.create` does, with the warning of `warnIfInterrupted`. */
+export const createWithoutImport = (client: HttpClient, binding: BindingIdentity): Promise<void> =>
+  warnIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))
+
+/** Whether the bindings of an exchange are known to be stored in one transaction. Only administrators can see the store. */
+async function isStoredAtomically(client: HttpClient, vhost: string, exchange: string): Promise<boolean> {
+  const reader = client.withResponseTimeout(lookupTimeoutMs)
+  if ((await exchanges.find(reader, vhost, exchange))?.type !== 'topic') return true
+  return session.isAdministrator(await session.whoami(reader)) && (await listFlags(reader)).some(isKhepriEnabled)
 }

@@ -6,6 +6,7 @@ import type {Binding} from '../../../model/topology.js'
 import {ignoreNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
+import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import type {ResponseShape} from '../../http/validate.js'
 import {assertWritable} from '../../table_values.js'
 import * as exchanges from '../exchanges/index.js'
@@ -148,15 +149,20 @@ export async function assertSourceAndDestinationExist(
 /**
  * Binds a queue or an exchange to an exchange: `POST /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. Idempotent.
  *
+ * @param outcomeIfLost by default, the request is sent again if its response is lost
  * @throws InvalidName (65) if a name contains a newline
  * @throws ToolError (65) if an argument is null or binary
  */
-export async function create(client: HttpClient, binding: BindingIdentity): Promise<void> {
+export async function create(
+  client: HttpClient,
+  binding: BindingIdentity,
+  outcomeIfLost = async (): Promise<ChangeOutcome> => 'undone',
+): Promise<void> {
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   assertWritable(binding.arguments)
   await assertSupported(client, listBindingFeatures(binding.arguments))
   const body = {routing_key: binding.routing_key, arguments: binding.arguments}
-  await client.post(toBindingPath(binding), body, {outcomeIfLost: 'undone'})
+  await client.post(toBindingPath(binding), body, {outcomeIfLost})
 }
 
 /**

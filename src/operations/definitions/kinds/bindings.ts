@@ -2,6 +2,7 @@ import * as bindings from '../../../client/api/bindings/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {withNullsAsText} from '../../../client/table_values.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {createWithoutImport} from '../../state/topic_bindings.js'
 import {itemSchema, type Kind, keyOf, listAcrossVhosts} from './kind.js'
 import {formatValue, toMap} from './values.js'
 
@@ -41,7 +42,7 @@ export const binding: Kind = {
   // MQTT and STOMP clients bind their queues to the `amq.*` exchanges.
   isExemptFromPrune: ({source}) => String(source).startsWith('amq.'),
   isImportable: true,
-  create: (client, item) => bindings.create(client, item as bindings.BindingIdentity),
+  create: (client, item) => createWithoutImport(client, item as bindings.BindingIdentity),
   remove: (client, item) => bindings.remove(client, item as bindings.BindingIdentity),
 }
 

@@ -7,6 +7,7 @@ import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.js'
 
 /** The length limit of a tap queue. Beyond it, the oldest copies are dropped. */
 const maxLength = 10_000
@@ -38,7 +39,10 @@ export class TapQueue {
     }
     await queues.declare(this.#client, vhost, name, {durable: true, auto_delete: false, arguments: queueArguments})
     const binding = {vhost, source: exchange, destination: name, destination_type: 'queue'} as const
-    for (const key of keys) await bindings.create(this.#client, {...binding, routing_key: key, arguments: {}})
+    const tapBindings = keys.map((key) => ({...binding, routing_key: key, arguments: {}}))
+    // Deleting a broken binding with the tap would stop the binding of an application from routing.
+    const create = (await importTopicBindings(this.#client, tapBindings)) ? bindings.create : createWithoutImport
+    for (const each of tapBindings) await create(this.#client, each)
   }
 
   /** Fetches and removes up to `count` messages. */

@@ -3,7 +3,7 @@ import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 
 import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {runAs} from '../../../helpers/run.js'
+import {runAs, withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
 
@@ -34,6 +34,15 @@ describe('rabbitmqadmin', () => {
     expect(broker.queues.get('mails')?.arguments).toEqual({'x-queue-type': 'quorum', 'x-max-length': 5})
     expect(await admin('delete queue name=mails')).toEqual({exitCode: 0, stdout: 'queue deleted\n', stderr: ''})
     expect([...broker.queues.keys()]).toEqual(['orders'])
+  })
+
+  it('warns on a terminal if the response to a topic binding is lost', async () => {
+    broker.addExchange('events', 'topic')
+    broker.on(/^POST \/bindings/, () => [504, {}])
+    const args = ['declare', 'binding', 'source=events', 'destination=orders', 'routing_key=paid']
+    const outcome = await withStreams({stderr: {isTTY: true}}).runAs('rabbitmqadmin', {}, ...args)
+    const warning = "Warning: check that 'events' in vhost '/' routes the key 'paid'"
+    expect(outcome).toMatchObject({exitCode: 1, stderr: expect.stringContaining(warning)})
   })
 
   it('publishes a message, and reports if it is unroutable', async () => {
