@@ -27,6 +27,7 @@ export class TemporaryRoute {
   readonly exchange: string
   readonly #declaredExchanges: string[] = []
   readonly #declaredQueues: string[] = []
+  readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
   /** The guard exchange of each queue that may become unroutable, by queue name. */
   readonly #guards = new Map<string, Promise<string>>()
@@ -98,6 +99,7 @@ export class TemporaryRoute {
   ): Promise<string> {
     const name = suffix === undefined ? this.exchange : `${this.exchange}-${suffix}`
     this.#declaredExchanges.push(name)
+    if (type === 'topic') this.#topicExchanges.add(name)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: autoDelete, internal: false, arguments: exchangeArguments}
     await exchanges.declare(this.#client, this.vhost, name, properties)
@@ -145,7 +147,9 @@ export class TemporaryRoute {
 
   #createBinding(source: string, {name, type}: BindingDestination, routingKey = '', args: JsonObject = {}) {
     const binding = {vhost: this.vhost, source, destination: name, destination_type: type}
-    return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args})
+    // A retry would succeed even if the first attempt has broken a topic binding; see `selectBindingsToImport`.
+    const outcomeIfLost = async () => (this.#topicExchanges.has(source) ? 'unknown' : 'undone')
+    return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args}, outcomeIfLost)
   }
 
   /**
