@@ -37,4 +37,5 @@ export const scaleCases: Record<string, Case[]> = {
   get_messages: [{args: 'suorce', exitCode: 65}],
   list_channels: [{args: '-p shop'}],
   list_connections: [{args: '-p shop'}],
+  trace_tail: [{args: '--exchange amq.fanout --timeout 1'}],
 }

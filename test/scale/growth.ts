@@ -155,7 +155,12 @@ export const exceptions: readonly Exception[] = [
     reason: 'they are asked about all objects of the virtual host',
   },
   {
-    commands: ['apply {file} -p {vhost}', 'apply {file} --replace', 'convert_queues source'],
+    commands: [
+      'apply {file} -p {vhost}',
+      'apply {file} --replace',
+      'convert_queues source',
+      'trace_tail --exchange amq.topic --timeout 1',
+    ],
     growth: 'cluster',
     before: '4.2',
     reason:
