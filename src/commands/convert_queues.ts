@@ -4,7 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {abortAndReport} from '../cli/plans/abort.js'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan_runner.js'
-import {parseMatchFlag} from '../cli/views/conditions.js'
+import {compilePattern} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {UsageError} from '../lib/errors.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
@@ -56,7 +56,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
 
   get #selection(): Selection {
     const {queue: names} = this.args
-    const isMatch = parseMatchFlag(this.flags.match)
+    const isMatch = compilePattern(this.flags.match)
     const includesVhost = (name: string) => this.flags['all-vhosts'] || name === this.flags.vhost
     return {
       includesVhost,
@@ -66,7 +66,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   protected override validate() {
-    parseMatchFlag(this.flags.match)
+    compilePattern(this.flags.match)
     if (this.flags['all-vhosts'] && this.args.queue)
       throw new UsageError('--all-vhosts does not accept queue names: use --match')
   }

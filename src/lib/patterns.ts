@@ -160,3 +160,30 @@ function countPaths(source: string, maxRepeats: number): number {
   }
   return countGroup()
 }
+
+/**
+ * Whether a pattern matches every name without being `.*`. An unset shell variable has that effect on `^$PREFIX` and
+ * `a|$B`. A pattern that excludes some names, such as `^[a-z]*$` or `^(?!keep)`, is not a catch-all.
+ *
+ * @param compile returns the predicate for a pattern, in the dialect of its option
+ * @returns `false` for an invalid pattern, which its own parser reports
+ */
+export function isAccidentalCatchAll(
+  pattern: string,
+  compile: (pattern: string) => (name: string) => boolean,
+): boolean {
+  if (pattern === '.*') return false
+  const characters = Array.from({length: 95}, (_, index) => String.fromCharCode(32 + index))
+  const sampleNames = [...characters, 'é', characters.join('')]
+  // The samples lack the names that a negative lookaround excludes, so an empty alternative makes it exclude all.
+  const withTotalExclusions = pattern.replaceAll(/\(\?<?!/g, '$&|')
+  try {
+    return sampleNames.every(compile(withTotalExclusions))
+  } catch {
+    return false
+  }
+}
+
+/** Compiles a JavaScript pattern, the dialect of definitions files and `--only`. @throws SyntaxError */
+export const compileUnicodePattern = (pattern: string): ((name: string) => boolean) =>
+  createMatcher(new RegExp(pattern, 'u'), `the pattern ${JSON.stringify(pattern)}`)

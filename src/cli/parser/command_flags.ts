@@ -6,6 +6,7 @@ import type {CommandClass} from './command_class.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from './flags.js'
 import {type CommandInvocation, lastValue} from './invocation.js'
 import {assertRunsCheck, isNagiosMode} from './nagios_mode.js'
+import {assertDeliberateSelectors} from './selectors.js'
 import {type FlagDefinitions, type Options, parseTokens, resolveFlagName, type Token, tokenize} from './tokenize.js'
 import {isDryRunByVariable} from './variables.js'
 
@@ -48,6 +49,7 @@ export async function parseCommandFlags(
     if (!isCompatibilityMode) assertNodeIsNotCount(options, definitions)
     assertSingleMatch(tokens, options)
     assertArgCount(Class, commandArgs, options)
+    if (Class.effect === 'write' && !isCompatibilityMode) assertDeliberateSelectors(options)
     if (isDryRunByVariable(Class, options, env)) options.set('dry-run', true)
   }
   // Some commands of rabbitmqctl ignore surplus arguments.

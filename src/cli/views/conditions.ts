@@ -74,7 +74,8 @@ function createPatternCondition(column: string, pattern: string): Condition {
   }
 }
 
-export function compilePattern(pattern: string): (text: string) => boolean {
+/** Compiles a pattern of the command line. Without one, every text matches. @throws UsageError if it is invalid */
+export function compilePattern(pattern = '.*'): (text: string) => boolean {
   try {
     return compileBytePattern(pattern)
   } catch (error) {
@@ -181,26 +182,9 @@ export function parseSelection(
   return new Selection([...nameConditions, ...where.map((text) => parseCondition(text, columns))], columns)
 }
 
-/**
- * Parses the value of `--match` into a predicate. Without a value, all names match.
- *
- * @throws UsageError for an invalid pattern, and for one that matches every name by mistake
- */
-export function parseMatchFlag(pattern = '.*'): (name: string) => boolean {
-  const isMatch = compilePattern(pattern)
-  // Such as "^$PREFIX" or "a|$B" in a script where the variable is unset.
-  if (pattern !== '.*' && isMatch(''))
-    throw new UsageError(
-      `--match '${pattern}' matches every name: to select everything, use --match ${shellQuote('.*')}`,
-    )
-  return isMatch
-}
-
 function parseNameCondition(pattern: string, columns: Columns<never>, column: string): Condition {
-  if (columns[column]) {
-    parseMatchFlag(pattern)
-    return createPatternCondition(column, pattern)
-  }
+  if (pattern === '') throw new UsageError("--match '' matches every name: omit it, or give it a pattern")
+  if (columns[column]) return createPatternCondition(column, pattern)
   const [firstColumn = ''] = Object.keys(columns)
   throw new UsageError(
     `--match needs a list with names: use --where, such as --where ${shellQuote(`${firstColumn}~${pattern}`)}`,

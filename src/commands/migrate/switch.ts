@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
-import {parseMatchFlag} from '../../cli/views/conditions.js'
+import {compilePattern} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {findRefusal} from '../../model/risks/exemptions.js'
@@ -38,7 +38,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const {match, all} = this.flags
     if (Number(this.args.queue !== undefined) + Number(match !== undefined) + Number(all) !== 1)
       throw new UsageError('specify exactly one of queue names, --match and --all')
-    parseMatchFlag(match)
+    compilePattern(match)
   }
 
   protected override get step(): MigrationStep {
@@ -111,7 +111,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   #selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
     const {queue: names = []} = this.args
     const {match, vhost} = this.flags
-    const isMatch = parseMatchFlag(match)
+    const isMatch = compilePattern(match)
     const missing = names.find((name) => !links.some((link) => link.name === name))
     if (missing !== undefined)
       throw new ToolError(`'${missing}' in vhost '${vhost}' is not connected: run migrate start.`, 'dataError')

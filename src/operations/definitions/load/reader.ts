@@ -3,7 +3,7 @@ import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ProblemList} from '../../../lib/errors.js'
 import {isSameJson, type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
-import {createMatcher, MatchBudget} from '../../../lib/patterns.js'
+import {createMatcher, isAccidentalCatchAll, MatchBudget} from '../../../lib/patterns.js'
 import {supports} from '../../../model/capabilities.js'
 import type {Context} from '../../../output/context.js'
 import {globalParameter, kindOf, parameter, user} from '../kinds/index.js'
@@ -269,10 +269,14 @@ class DesiredStateBuilder {
   async #readOwns(document: DefinitionsDocument): Promise<NamePredicate | undefined> {
     const pattern = this.#settings.owns?.name
     if (pattern === undefined) return undefined
+    const path = ['rmqctl', 'owns', 'name']
+    const compile = (source: string) =>
+      createMatcher(new RegExp(source, 'u'), `${document.file}: rmqctl.owns.name`, this.#matchBudget)
+    if (isAccidentalCatchAll(pattern, compile))
+      await this.#addProblem(document, path, `${quote(pattern)} matches every name: to own everything, write ".*"`)
     try {
-      return createMatcher(new RegExp(pattern, 'u'), `${document.file}: rmqctl.owns.name`, this.#matchBudget)
+      return compile(pattern)
     } catch {
-      const path = ['rmqctl', 'owns', 'name']
       await this.#addProblem(document, path, `${quote(pattern)} is not a valid regular expression`)
       return undefined
     }

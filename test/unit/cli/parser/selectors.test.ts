@@ -1,0 +1,86 @@
+import {describe, expect, it} from 'vitest'
+import {readCommands} from '../../../../scripts/manifest.js'
+import {selectorFlags} from '../../../../src/cli/parser/selectors.js'
+import {management} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run, runAs, withStreams} from '../../../helpers/run.js'
+
+mockNetwork()
+
+const writingCommands = Object.values(readCommands()).filter(({effect}) => effect === 'write')
+const refusal = {exitCode: 64, stderr: expect.stringContaining('matches every name')}
+const mockVhosts = () =>
+  management()
+    .get('/api/vhosts')
+    .query(true)
+    .reply(200, [{name: 'keep-1', description: 'shop'}, {name: 'tmp'}])
+
+describe('a pattern that selects objects to change', () => {
+  it.each(['^', '$', '^.*', '^.*$', '^.', '.+', 'a|', '^(a|)', '^\\w*', '(?i)', '^(?!keep)a|'])(
+    'is refused if it is %s, as after an unset variable',
+    async (pattern) => {
+      expect(await run('delete_queue', '--match', pattern, '--yes')).toMatchObject(refusal)
+      expect(await run('delete_queue', '--where', `name~${pattern}`, '--yes')).toMatchObject(refusal)
+    },
+  )
+
+  it.each([
+    ['purge_queue', '--where', 'messages=0', '--where', 'policy ~ ^', '--yes'],
+    ['close_connection', 'bye', '--where', 'user~^', '--yes'],
+    ['apply', 'shop.yaml', '--prune', '--only', 'queues/^'],
+    ['apply', 'shop.yaml', '--prune', '--only', 'queues/'],
+    ['queues', 'grow', 'rabbit@two', 'all', '--queue-pattern', '^'],
+    ['streams', 'grow', 'rabbit@two', 'all', '--vhost-pattern', ''],
+  ])('is checked in %s %s %s %s %s', async (...argv) => {
+    expect(await run(...argv)).toMatchObject(refusal)
+  })
+
+  it('is checked before the first line of a batch', async () => {
+    const stdin = 'delete_vhost a\ndelete_queue --where name~^ --yes\n'
+    expect(await withStreams({stdin}).run('batch', '-')).toMatchObject(refusal)
+  })
+
+  it.each([
+    ['^', 65],
+    ['.*', 0],
+    ['^billing', 0],
+  ])('is checked in rmqctl.owns, where %s exits with %d', async (name, exitCode) => {
+    const stdin = JSON.stringify({rmqctl: {owns: {name}}, queues: []})
+    expect(await withStreams({stdin}).run('validate', '-')).toMatchObject({exitCode})
+  })
+
+  it.each([
+    ['name~.*', ['keep-1', 'tmp']],
+    ['name~^[a-z]*$', ['tmp']],
+    ['name~^[^k]', ['tmp']],
+    ['name~^(?!keep-\\d)', ['tmp']],
+    ['description~^$', ['tmp']],
+    ['description~.', ['keep-1']],
+  ])('may be %s', async (condition, names) => {
+    mockVhosts()
+    const {stdout} = await run('delete_vhost', '--where', condition, '--dry-run', '--json')
+    expect(JSON.parse(stdout)).toMatchObject(names.map((name) => ({name})))
+  })
+
+  it('is accepted as it is in compatibility mode', async () => {
+    const argv = ['rebalance', 'all', '--queue-pattern', '^', '--dry-run']
+    expect(await runAs('rabbitmq-queues', {}, ...argv)).toMatchObject({exitCode: 0})
+  })
+
+  it('is checked in every option that takes one', () => {
+    const names = writingCommands
+      .flatMap(({flags}) => Object.entries(flags))
+      .filter(([, {summary = ''}]) => /regular expression/i.test(summary))
+      .map(([name]) => name)
+    // The --pattern of consume_event_stream selects events to print.
+    expect(names.filter((name) => !(name in selectorFlags))).toEqual(['pattern'])
+  })
+})
+
+it.each([
+  ['^[a-z]*$', 'tmp\n'],
+  ['^', 'keep-1\ntmp\n'],
+])('a list is filtered by %s', async (pattern, stdout) => {
+  mockVhosts()
+  expect(await run('list_vhosts', '-s', '--match', pattern)).toMatchObject({exitCode: 0, stdout})
+})
