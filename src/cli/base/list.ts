@@ -54,7 +54,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
   static override flags: FlagInput = timeout
-  static override baseFlags = listFlags
+  /** A command that prints its changes sets none: --match and --limit would narrow the table, but not the changes. */
+  static override baseFlags: FlagInput = listFlags
   static columns: Columns<never> = {}
   /** By default, all columns. */
   static defaultColumns?: string[]

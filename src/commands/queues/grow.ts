@@ -19,6 +19,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
     node: Args.string({required: true, description: 'Node to put replicas on'}),
     strategy: strategyArg('queues'),
   }
+  static override baseFlags = {}
   static override flags = growFlags
   static override columns = replicaChangeColumns
   static override key = ['vhost', 'name']

@@ -20,6 +20,7 @@ export default class GrowToCount extends ListCommand<typeof GrowToCount, replica
     node_count: Args.string({required: true, description: 'Number of replicas that each queue should have'}),
     strategy: strategyArg('queues'),
   }
+  static override baseFlags = {}
   static override flags = growFlags
   static override columns = replicaChangeColumns
   static override key = ['vhost', 'name']

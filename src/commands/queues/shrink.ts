@@ -18,6 +18,7 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
   static override isForAllVhosts = true
   static override verifyWith = 'queues quorum_status'
   static override args = {node: Args.string({required: true, description: 'Node to remove replicas from'})}
+  static override baseFlags = {}
   static override flags = errorsOnlyFlag
   static override columns = replicaChangeColumns
   static override key = ['vhost', 'name']

@@ -84,3 +84,13 @@ it.each([
   mockVhosts()
   expect(await run('list_vhosts', '-s', '--match', pattern)).toMatchObject({exitCode: 0, stdout})
 })
+
+describe('a command that prints a table of its changes', () => {
+  it('has no options of a list, which would filter only the table', () => {
+    expect(writingCommands.filter(({flags}) => flags.sort || flags.watch).map(({id}) => id)).toEqual([])
+  })
+
+  it('refuses --match instead of changing every queue', async () => {
+    expect(await run('queues', 'shrink', 'rabbit@two', '--match', '^tmp')).toMatchObject({exitCode: 64})
+  })
+})
