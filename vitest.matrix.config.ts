@@ -83,7 +83,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
 
   'system/access': ['3.10.8'],
   'system/ansible': ['3.10.8', '4.2.5'],
-  'system/compile_cache': ['3.10.8'],
+  'system/sudo': ['3.10.8'],
   'system/credentials': ['4.2.5'],
   'system/describe_queue': ['3.10.8', '4.2.5'],
   'system/gateway': ['4.2.5'],

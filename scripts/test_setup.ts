@@ -33,6 +33,7 @@ const programs = [
   'icinga2-bin',
   'openssl',
   'python3',
+  'sudo',
   'tmux',
   'zsh',
 ]

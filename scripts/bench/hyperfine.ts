@@ -49,7 +49,6 @@ export function timeCommands<Name extends string>(
     if (prepare)
       for (const name of names) flags.push('--prepare', (prepare[name] ?? ['true']).map(shellQuote).join(' '))
     const roundResults = Array.from({length: roundCount}, (_, round) => {
-      // The second warm-up run fills the compile cache.
       const warmup = `--warmup=${round === 0 ? 2 : 0}`
       const {status} = spawnSync('hyperfine', [...flags, warmup, ...commandArgs], {
         env,

@@ -1,5 +1,3 @@
-import {join} from 'node:path'
-
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {type Timing, timeCommands} from './hyperfine.js'
 import {measurePeakMemoryMb} from './peak_memory.js'
@@ -16,35 +14,29 @@ const listArgs = ['list_queues', 'name', 'messages']
 export async function measureStartup(broker: Broker, runtimes: readonly NodejsRuntime[]): Promise<string> {
   const env = buildEnv(broker.url, broker.directory)
   const script = writeBaselineScript(broker)
-  const coldCacheDirectory = join(broker.directory, 'no_cache')
   await declareQueues(broker, 0, 1)
   const rows = runtimes.map((runtime) => {
     const {file} = runtime
-    const {bare, baseline, coldStart, rmqctl, rabbitmqctl} = timeCommands(
+    const {bare, baseline, rmqctl, rabbitmqctl} = timeCommands(
       {
         bare: [file, '-e', '0'],
         baseline: [file, script],
-        coldStart: ['env', `XDG_CACHE_HOME=${coldCacheDirectory}`, file, program, ...listArgs],
         rmqctl: [file, program, ...listArgs],
         rabbitmqctl: buildRabbitmqctlArgv(broker, ...listArgs),
       },
-      {runs: 20, env, prepare: {coldStart: ['rm', '-rf', coldCacheDirectory]}},
+      {runs: 20, env},
     )
     const formatRatios = (measured: Timing, reference: Timing) =>
       `${formatRatio(measured.median, reference.median)} (${formatRatio(measured.cpu, reference.cpu)})`
     const memory = formatMegabytes(measurePeakMemoryMb([file, program, ...listArgs], env))
     return [
       majorVersion(runtime),
-      ...[bare, baseline, coldStart, rmqctl, rabbitmqctl].map(({median}) => formatAsMs(median)),
-      formatRatios(coldStart, baseline),
+      ...[bare, baseline, rmqctl, rabbitmqctl].map(({median}) => formatAsMs(median)),
       formatRatios(rmqctl, baseline),
       formatRatios(rmqctl, rabbitmqctl),
       memory,
     ]
   })
-  const header = ['Node.js', '`node -e 0`', 'Baseline', 'Cold start', 'rmqctl', 'rabbitmqctl']
-  return formatTable(
-    [...header, 'Cold start : baseline', 'rmqctl : baseline', 'rmqctl : rabbitmqctl', 'rmqctl memory'],
-    rows,
-  )
+  const header = ['Node.js', '`node -e 0`', 'Baseline', 'rmqctl', 'rabbitmqctl']
+  return formatTable([...header, 'rmqctl : baseline', 'rmqctl : rabbitmqctl', 'rmqctl memory'], rows)
 }
