@@ -2,6 +2,7 @@ import type {Stats} from 'node:fs'
 import {access, constants, lstat, readFile, readlink} from 'node:fs/promises'
 import {join, resolve} from 'node:path'
 import {ConfigError} from './errors.js'
+import {shellJoin} from './shell_quote.js'
 
 /** Why a file is not trusted and how to fix that, each as a clause. */
 export interface TrustProblem {
@@ -40,7 +41,7 @@ export async function findTrustProblem(file: string): Promise<TrustProblem | und
     // This is not a directory, so the rest of the path cannot exist.
     if (!stats.isDirectory() && remainingSegments.length > 0) return undefined
     if (await isWritableByOthers(nextPath, stats))
-      return {reason: `others can write to ${nextPath}`, remedy: `run chmod go-w ${nextPath}`}
+      return {reason: `others can write to ${nextPath}`, remedy: suggestProtection(nextPath, stats, uid)}
     path = nextPath
   }
   return undefined
@@ -55,13 +56,18 @@ export async function assertTrusted(file: string, messagePrefix: string): Promis
   if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${problem.remedy}.`)
 }
 
+/** Only its owner can change the mode of a file. */
+const suggestProtection = (path: string, stats: Stats, uid: number) =>
+  stats.uid === uid ? `run chmod go-w ${shellJoin([path])}` : 'use a file in a directory that you own'
+
 const splitPath = (path: string) => path.split('/').filter((name) => name !== '')
 
 /** Whether other users can write to a file, or replace files in a directory. */
 async function isWritableByOthers(path: string, stats: Stats): Promise<boolean> {
   const {mode} = stats
   if ((mode & 0o022) === 0) return false
-  if (!stats.isDirectory()) return true
+  // What others write to a device such as /dev/null does not become its content.
+  if (!stats.isDirectory()) return !stats.isCharacterDevice()
   if ((mode & 0o1000) !== 0) return false
   if ((mode & 0o002) === 0 && (await isUserPrivateGroup(stats))) return false
   return !(await isOnReadOnlyFileSystem(path))

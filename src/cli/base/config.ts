@@ -1,5 +1,5 @@
 import type {Command} from '@oclif/core/command'
-import {rewriteFile} from '../../config/file/writing.js'
+import {assertRewritable, rewriteFile} from '../../config/file/writing.js'
 import {Profiles, readProfiles} from '../../config/profiles.js'
 import {parseToml} from '../../config/toml.js'
 import {termMap} from '../../lib/erlang/term.js'
@@ -50,6 +50,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     this.file = profiles.file
     this.#assertEditable = assertEditable
     assertEditable(profiles)
+    await assertRewritable(profiles.file)
     return profiles
   }
 

@@ -35,7 +35,7 @@ export async function rewriteFile(
   lockTimeoutMs = defaultLockTimeoutMs,
 ): Promise<void> {
   const target = await resolveSymlinks(file)
-  await assertTrusted(file, `The file ${file} is not changed`)
+  await assertRewritable(file)
   const lockDirectory = `${target}.lock`
   try {
     await mkdir(dirname(target), {recursive: true, mode: 0o700})
@@ -52,6 +52,14 @@ export async function rewriteFile(
     if (error instanceof ToolError || code === undefined) throw error
     throw new ConfigError(`The file ${file} cannot be written (${code}).`)
   }
+}
+
+/** @throws ConfigError (78) if other users can modify the file, or if a rewrite would replace a device or a pipe */
+export async function assertRewritable(file: string): Promise<void> {
+  const refusal = `The file ${file} is not changed`
+  await assertTrusted(file, refusal)
+  const stats = await stat(file).catch(() => undefined)
+  if (stats && !stats.isFile()) throw new ConfigError(`${refusal}, because it is not a regular file.`)
 }
 
 /** Returns the final target of a chain of symbolic links. The target need not exist. */

@@ -128,3 +128,20 @@ token_command = ["sh", "-c", "false"]`
     chmodSync(config.file, 0o600)
   })
 })
+
+describe.skipIf(process.platform === 'win32')('the configuration file /dev/null', () => {
+  const env = {RMQCTL_CONFIG: '/dev/null'}
+
+  it('needs no chmod', async () => {
+    const {exitCode, stdout, stderr} = await config.runWith(env, 'check')
+    expect({exitCode, output: stdout + stderr}).toEqual({exitCode: 0, output: expect.not.stringContaining('chmod')})
+  })
+
+  // If the check were missing, a real run as root would replace the device.
+  it('cannot be edited', async () => {
+    expect(await config.runWith(env, 'add', 'prod', 'vhost=a', '--dry-run')).toMatchObject({
+      exitCode: 78,
+      stderr: 'Error: The file /dev/null is not changed, because it is not a regular file.\n',
+    })
+  })
+})
