@@ -26,5 +26,11 @@ export const toConnectionArgs = (options: Options): string[] =>
   names.flatMap((name) => {
     const values = options.get(name) ?? []
     if (typeof values === 'boolean') return [values ? `--${name}` : `--no-${name}`]
-    return values.flatMap((value) => [`--${name}`, value.includes('://') ? stripUserinfo(value) : value])
+    return values.flatMap((value) => [`--${name}`, omitSecrets(name, value)])
   })
+
+/** A URL or a proxy may lack its scheme. The `@` of a user name, a context or a bastion is not a sign of a secret. */
+function omitSecrets(name: string, value: string): string {
+  if (name === 'ssh') return value.replace(/:.*@/s, '@')
+  return name === 'url' || name === 'proxy' || value.includes('://') ? stripUserinfo(value) : value
+}

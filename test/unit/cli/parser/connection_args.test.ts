@@ -16,3 +16,13 @@ describe('the connection options for a suggested command', () => {
     expect(toConnectionArgs(new Map(Object.entries(options))).join(' ')).toBe(argv)
   })
 })
+
+it.each([
+  ['proxy', 'alice:s3cret@proxy:3128', 'proxy:3128'],
+  ['url', 'alice:s3cret@mq:15672', 'mq:15672'],
+  ['ssh', 'alice:s3cret@bastion:22', 'alice@bastion:22'],
+  ['ssh', 'alice@bastion:22', 'alice@bastion:22'],
+  ['kube-context', 'admin@prod', 'admin@prod'],
+])('a suggested command has --%s %s as %s', (name, value, expected) => {
+  expect(toConnectionArgs(new Map([[name, [value]]]))).toEqual([`--${name}`, expected])
+})
