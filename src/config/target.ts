@@ -59,6 +59,7 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
   })
   assertOneRoute(restricted)
   assertSameBroker(restricted)
+  assertViaMatchesTunnel(restricted)
   return restricted
 }
 
@@ -89,20 +90,46 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
 function assertSameBroker(layers: readonly SettingsLayer[]): void {
   const owner = layers.find(hasAddress)
   if (!owner) return
-  const {kubernetes, proxy, url = [defaultUrl]} = owner.values
-  const keys: SettingKey[] = kubernetes === undefined ? ['ssh'] : ['kube_service', 'kube_context']
-  if (isSocksProxy(proxy) || isSocksProxy(findSetting(layers, 'proxy')?.value)) keys.push('proxy')
-  for (const key of keys) {
+  for (const key of listTunnelKeys(layers)) {
     const setting = findSetting(layers, key)
     const isFixed = owner.values[key] !== undefined || (owner.kind === 'profile' && key !== 'kube_context')
     if (!setting || !isFixed || setting.value === owner.values[key]) continue
-    if (kubernetes === undefined && !url.some((text) => isLoopback(parseUrl(text, owner).url.hostname))) continue
+    if (!dependsOnTunnel(layers)) return
     const subject = owner.profile === undefined ? 'the variables' : `the profile ${JSON.stringify(owner.profile)}`
-    const option = kubernetes === undefined ? '--url' : '--kubernetes'
+    const option = owner.values.kubernetes === undefined ? '--url' : '--kubernetes'
     throw setting.layer.createError(
       `${setting.source} would send the settings of ${subject} to another broker: add ${option}.`,
     )
   }
+}
+
+/**
+ * `via` does not use the tunnel, so it would still reach the broker that it was set for. An option is meant for the
+ * effective tunnel, and a variable also for that of the default profile.
+ */
+function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
+  const via = findSetting(layers, 'via')
+  if (!via || via.layer.kind === 'flags') return
+  const viaLayers = via.layer.kind === 'profile' ? [via.layer] : layers.slice(layers.indexOf(via.layer))
+  for (const key of listTunnelKeys(layers)) {
+    const tunnel = findSetting(layers, key)
+    if (tunnel && tunnel.value !== findSetting(viaLayers, key)?.value && dependsOnTunnel(layers))
+      throw tunnel.layer.createError(
+        `${tunnel.source} leads to another broker than ${via.source}: add --via, or set both in one place.`,
+      )
+  }
+}
+
+/** Lists the settings that choose the far end of the target's tunnel. */
+function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
+  const keys: SettingKey[] = findSetting(layers, 'kubernetes') ? ['kube_service', 'kube_context'] : ['ssh']
+  return layers.some(({values}) => isSocksProxy(values.proxy)) ? [...keys, 'proxy'] : keys
+}
+
+/** Whether the address means a different broker behind each tunnel, as a loopback URL and a Kubernetes Service do. */
+function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
+  if (findSetting(layers, 'kubernetes')) return true
+  return findUrls(layers).some(({address}) => isLoopback(address.url.hostname))
 }
 
 /**

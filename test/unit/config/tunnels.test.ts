@@ -255,6 +255,40 @@ describe.skipIf(process.platform === 'win32')('the target with a tunnel', () => 
     expect(requests).toMatchObject([{authorization: basic('alice:s3cret'), 'x-key': 's3cret'}])
   })
 
+  const loopback = {RMQCTL_URL: 'http://localhost:15672'}
+
+  it.each([
+    [loopback, '--ssh staging reset'],
+    [{...loopback, FAILURE: 'Connection refused'}, '--ssh staging delete_vhost orders'],
+    [loopback, '--proxy socks5://staging reset'],
+    [{}, '--proxy socks5://staging reset'],
+    [{RMQCTL_KUBERNETES: 'a/b'}, '--kube-context staging reset'],
+    [{RMQCTL_KUBERNETES: 'a/b'}, '--kube-service staging reset'],
+  ])('does not run the RMQCTL_VIA of %j for %s', async (env, line) => {
+    expect(await rmqctl(line, {...env, RMQCTL_VIA: '/bin/echo'})).toMatchObject({
+      exitCode: 64,
+      stdout: '',
+      stderr: expect.stringContaining('to another broker than RMQCTL_VIA'),
+    })
+  })
+
+  it.each([
+    [{}, {RMQCTL_SSH: 'staging'}],
+    [{kubernetes: 'a/b'}, {RMQCTL_KUBE_CONTEXT: 'staging'}],
+  ])('does not run the via of the profile %j with %j', async (profile, env) => {
+    config.write(stringify({local: {...profile, via: '/bin/echo'}}))
+    expect(await rmqctl('--profile local reset', env)).toMatchObject({exitCode: 78, stdout: ''})
+  })
+
+  it.each([
+    [{...loopback, RMQCTL_SSH: 'staging'}, '--ssh staging reset'],
+    [loopback, '--ssh staging --via /bin/echo reset'],
+    [{RMQCTL_URL: 'http://mq.internal'}, '--ssh bastion reset'],
+    [loopback, '--proxy http://proxy reset'],
+  ])('runs the via that belongs to %j with %s', async (env, line) => {
+    expect(await rmqctl(line, {...env, RMQCTL_VIA: '/bin/echo'})).toMatchObject({stdout: 'rabbitmqctl reset\n'})
+  })
+
   it('is not inherited by a profile that has only via', async () => {
     config.write(stringify({default: {kubernetes: 'a/b'}, other: {via: 'sudo'}}))
     const outcome = await rmqctl('--profile other list_users')
