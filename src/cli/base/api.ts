@@ -9,8 +9,7 @@ import type {Requirements} from '../../operations/preflight.js'
 import {CommandNode} from '../connection/command_node.js'
 import {Connection} from '../connection/connection.js'
 import type {ErrorTexts} from '../errors/error_texts.js'
-import {connectionFlags, isExtensionFlag} from '../parser/flags.js'
-import type {CommandInvocation} from '../parser/invocation.js'
+import {connectionFlags, findOwnFlag} from '../parser/flags.js'
 import {isNagiosMode} from '../parser/nagios_mode.js'
 import {confirmAbsence} from '../removal/if_exists.js'
 import {BaseCommand, type CommandFlags} from './base.js'
@@ -53,9 +52,14 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.statics.limits
   }
 
-  /** Whether the node's CLI tool must not get the command line, even with --via-always. */
-  protected get needsApi(): boolean {
-    return usesExtension(this.invocation)
+  /** The name of an option on the command line that the node's CLI tool would reject or ignore. */
+  protected get ownFlag(): string | undefined {
+    return findOwnFlag(this.ctor, this.invocation.options.keys())
+  }
+
+  /** Whether the node's CLI tool has nothing like this command, so that even --via-always does not apply. */
+  get #isApiOnly(): boolean {
+    return this.invocation.command.entry.isExtension || isNagiosMode(this.invocation.tokens)
   }
 
   /** Whether the node's CLI tool would do something else, such as read a file on its own machine. */
@@ -106,7 +110,13 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected async route(): Promise<'http' | 'via' | 'local'> {
     this.connection ??= new Connection(await this.resolveSettings())
     const {settings, isShared} = this.connection
-    if (this.needsApi) return 'http'
+    if (this.#isApiOnly) return 'http'
+    if (this.ownFlag !== undefined) {
+      if (!settings.isViaAlways) return 'http'
+      throw new UsageError(
+        `the node's CLI tool does not support --${this.ownFlag} here: omit it, or add --no-via-always`,
+      )
+    }
     if (settings.isViaAlways) return 'via'
     if ((settings.hasVia || settings.kubernetes) && !isShared && !this.avoidsVia) this.via.fallbackFor = this.connection
     return 'http'
@@ -207,7 +217,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The ways to avoid a response that is too large, as imperative clauses. */
   protected get sizeAdvice(): string[] {
-    return this.needsApi ? [] : ["use the node's CLI tool with --via and --via-always"]
+    return this.#isApiOnly || this.ownFlag ? [] : ["use the node's CLI tool with --via and --via-always"]
   }
 
   override async finally(): Promise<void> {
@@ -220,11 +230,4 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     const message = `operation ${this.invocation.name} on ${target} timed out. Timeout value used: ${timeout}`
     return new ToolError(message, 'temporary')
   }
-}
-
-/** Whether none of RabbitMQ's CLI tools can run a command line. */
-function usesExtension({command: {Class, entry}, options, tokens}: CommandInvocation): boolean {
-  // --yes also confirms a command on several clusters, and is not passed on.
-  const hasExtensionFlag = [...options.keys()].some((name) => name !== 'yes' && isExtensionFlag(Class.flags?.[name]))
-  return entry.isExtension || hasExtensionFlag || isNagiosMode(tokens)
 }

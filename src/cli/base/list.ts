@@ -124,10 +124,13 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   protected override get sizeAdvice(): string[] {
-    const {isAllVhosts, isNaturalOrder, selection} = this.query
-    // The node's CLI tool lacks these options.
-    const isPlain = !isAllVhosts && isNaturalOrder && !selection
-    return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...(isPlain ? super.sizeAdvice : [])]
+    return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...super.sizeAdvice]
+  }
+
+  /** The node's CLI tool accepts --vhost in a list that spans all virtual hosts, but does not filter by it. */
+  protected override get ownFlag(): string | undefined {
+    const isFiltered = this.query.vhostFilter !== undefined && !this.invocation.tool.isCompatibilityMode
+    return isFiltered ? 'vhost' : super.ownFlag
   }
 
   /** The columns to print. @param requested the columns on the command line, which are ignored with `-V` */

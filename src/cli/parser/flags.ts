@@ -195,6 +195,19 @@ export const listFlags = inHelpGroup('LIST', {
   ...watchFlag,
 })
 
+/**
+ * Returns the first option of a command line that RabbitMQ's CLI tools lack, and without which the command would do
+ * something else. --yes and the connection options have had their effect before a tool runs.
+ */
+export function findOwnFlag(
+  {flags = {}, baseFlags = {}}: CommandDefinition,
+  names: Iterable<string>,
+): string | undefined {
+  const isOwn = (name: string) =>
+    name in watchFlag || isExtensionFlag(flags[name]) || (name in baseFlags && !flags[name])
+  return [...names].find((name) => !(name in yesFlag) && isOwn(name))
+}
+
 /** What the parser needs of a command. */
 export interface CommandDefinition {
   args: ArgInput

@@ -6,6 +6,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 import {dryRunMessage} from '../../../helpers/base_commands.js'
+import {management} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
 
 import {type RecordedInvocation, runVia, spawnVia, writeRecorder} from '../../../helpers/via.js'
 
@@ -309,7 +312,7 @@ describe.skipIf(process.platform === 'win32')('--via', () => {
 })
 
 describe.skipIf(process.platform === 'win32')('a --vhost that the tool would ignore', () => {
-  it.each(['export_definitions -', 'import_definitions', 'export_definitions - --via-always'])(
+  it.each(['export_definitions -', 'import_definitions'])(
     'keeps %s from running on the whole cluster',
     async (line) => {
       const argv = [...line.split(' '), '-p', 'mine', '--url', 'http://127.0.0.1:1', '--via', recorder]
@@ -317,4 +320,41 @@ describe.skipIf(process.platform === 'win32')('a --vhost that the tool would ign
       expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: expect.not.stringContaining('rabbitmqctl')})
     },
   )
+})
+
+describe.skipIf(process.platform === 'win32')('an option that only rmqctl has', () => {
+  mockNetwork()
+
+  it('keeps a list on the API although the tool has a column that the API lacks', async () => {
+    management()
+      .get('/api/queues/%2F')
+      .query(true)
+      .reply(200, [{name: 'tmp'}, {name: 'orders'}])
+    const outcome = await run('--via', 'false', '-s', 'list_queues', 'name', 'pid', '--match', 'tmp')
+    expect(outcome).toMatchObject({exitCode: 0, stdout: 'tmp\t\n'})
+  })
+
+  it.each([
+    ['list_queues', '--match=tmp'],
+    ['list_queues', '--where=messages=0'],
+    ['list_queues', '--sort=name'],
+    ['list_queues', '--reverse'],
+    ['list_queues', '--limit=1'],
+    ['list_queues', '--all-vhosts'],
+    ['list_connections', '--vhost=orders'],
+    ['status', '--watch=1'],
+    ['delete_queue --yes', '--match=tmp'],
+    ['delete_vhost orders', '--if-exists'],
+    ['export_definitions -', '--vhost=orders'],
+  ])('is refused under --via-always: %s %s', async (line, option) => {
+    expect(await run('--via', 'false', '--via-always', ...line.split(' '), option)).toMatchObject({
+      exitCode: 64,
+      stderr: expect.stringContaining(`does not support ${option.split('=')[0]} `),
+    })
+  })
+
+  it('is not confused with an option of the tool that has the same name', async () => {
+    const outcome = await run('--via=false', '--via-always', '--dry-run', 'close_all_connections', '--limit=1', 'bye')
+    expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringContaining('--limit 1')})
+  })
 })
