@@ -21,6 +21,7 @@ import {reportError} from './cli/parser/report_error.js'
 import {identifyTool, type Tool} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
+import {countDelegations, hasRemoteMarker} from './cli/via/delegation.js'
 import {AlreadyReported, exitCodes, ToolError} from './lib/errors.js'
 import {type Context, createContext, type ProcessLike} from './output/context.js'
 import {Shutdown} from './output/signals.js'
@@ -89,6 +90,7 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
       const event = {id: tool.name, argv: [...argv], Command: undefined}
       return await withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
     }
+    if (tool.isCompatibilityMode && (await passOnIfDelegated(context, tool, argv))) return exitCodes.success
     const loaded = await loadProgram(tool)
     if (!tool.isCompatibilityMode && argv.length === 1 && argv[0] === '--version') {
       context.io.print(`rmqctl ${loaded.manifest.config.version}\n`)
@@ -105,6 +107,13 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   } finally {
     await shutdown.cleanUp()
   }
+}
+
+/** Runs the node's real CLI tool if `via` has started rmqctl in its place. @returns whether it has done so */
+async function passOnIfDelegated({env}: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
+  const linkCount = (await countDelegations(env)) + Number(hasRemoteMarker(tool.name, argv))
+  if (linkCount > 0) await (await import('./cli/via/run.js')).runHiddenTool(env, tool.name, argv, linkCount)
+  return linkCount > 0
 }
 
 /** Runs a built-in command or that of a plugin, between the `init` and `finally` hooks. */

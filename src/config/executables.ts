@@ -44,14 +44,17 @@ export function spawnProgram(
 export const withoutOwnVariables = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
   Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_')))
 
-function findExecutable(env: NodeJS.ProcessEnv, program: string): string | undefined {
+const findExecutable = (env: NodeJS.ProcessEnv, program: string): string | undefined => listExecutables(env, program)[0]
+
+/** Lists the paths of all programs with a name, in the order of PATH. */
+export function listExecutables(env: NodeJS.ProcessEnv, program: string): string[] {
   const searchPath = (readVariable(env, 'PATH') ?? '').split(delimiter)
   const directories =
     process.platform === 'win32' ? searchPath.filter(Boolean).map((entry) => entry.replaceAll('"', '')) : searchPath
   const names = process.platform === 'win32' ? addExtensions(env, program) : [program]
   return (isProgramPath(program) ? [''] : directories)
     .flatMap((directory) => names.map((name) => resolve(directory, name)))
-    .find(isExecutable)
+    .filter(isExecutable)
 }
 
 /** The file names that a program can have on Windows. */

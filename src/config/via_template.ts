@@ -28,6 +28,10 @@ const findPlaceholders = (template: ViaTemplate) =>
 /** Programs that join the arguments after the host with spaces and pass the result to a shell. */
 const remoteShells = new Set(['ssh', 'autossh', 'slogin', 'rsh'])
 
+/** Returns the token of a template that names ssh or a similar program. */
+export const findRemoteShell = (template: ViaTemplate): string | undefined =>
+  template.find((token) => remoteShells.has(toProgramName(token)))
+
 /**
  * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, or runs ssh
  *   without {command}
@@ -36,7 +40,7 @@ export function parseTemplate({value, source, layer}: SourcedValue<string>): Via
   const tokens = splitTemplate(value, [...nodePlaceholderNames, 'command'], (problem) =>
     layer.createError(`${source} ${problem}`),
   )
-  const remoteShell = tokens.find((token) => remoteShells.has(toProgramName(token)))
+  const remoteShell = findRemoteShell(tokens)
   if (remoteShell !== undefined && !findPlaceholders(tokens).includes('command'))
     throw new ConfigError(
       `${source} runs ${basename(remoteShell)}, which passes the command to a shell: add {command}, which quotes it, for example 'ssh {host} {command}'.`,

@@ -1,6 +1,6 @@
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
-import {chmodSync, writeFileSync} from 'node:fs'
+import {chmodSync, mkdtempSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {program} from './paths.js'
 
@@ -41,4 +41,21 @@ export async function runVia(args: string[], env: NodeJS.ProcessEnv = {}, stdin 
   child.stdin.on('error', () => {}).end(stdin)
   const [exitCode] = await once(child, 'close')
   return {...outcome, exitCode}
+}
+
+/**
+ * Sets up the host of a broker: a link to rmqctl, and a stand-in for the real rabbitmqctl, which prints its arguments.
+ *
+ * @returns the directories of both, and `limiter`, a program that runs its arguments only five times, to end a loop
+ */
+export function createHiddenTool(parent: string) {
+  const links = mkdtempSync(join(parent, 'links-'))
+  const tools = mkdtempSync(join(parent, 'tools-'))
+  const limiter = join(tools, 'limiter')
+  symlinkSync(program, join(links, 'rabbitmqctl'))
+  symlinkSync(process.execPath, join(links, 'node'))
+  writeFileSync(join(tools, 'rabbitmqctl'), '#!/bin/sh\necho "real $*"\nexit 7\n', {mode: 0o755})
+  const script = 'for run in 1 2 3 4 5; do /bin/mkdir "$0.$run" 2>/dev/null && exec "$@"; done; exit 99'
+  writeFileSync(limiter, `#!/bin/sh\n${script}\n`, {mode: 0o755})
+  return {links, tools, limiter}
 }

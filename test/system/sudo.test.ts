@@ -1,11 +1,13 @@
 import {spawnSync} from 'node:child_process'
-import {chownSync, mkdtempSync, readdirSync, rmSync} from 'node:fs'
+import {chownSync, mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {stringify} from 'smol-toml'
 import {afterAll, expect, it} from 'vitest'
 import {locateNodejs} from '../helpers/nodejs.js'
 import {program} from '../helpers/paths.js'
 import {requireProgram} from '../helpers/programs.js'
+import {createHiddenTool, runVia} from '../helpers/via.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-sudo-'))
 afterAll(() => rmSync(directory, {recursive: true}))
@@ -20,3 +22,16 @@ it('creates nothing in the home directory of the user under sudo -E', () => {
   expect(spawnSync(requireProgram('sudo'), args, {env: {HOME: home}})).toMatchObject({status: 0})
   expect(readdirSync(home)).toEqual([])
 })
+
+it.each(['stop_app', 'list_users --via-always'])(
+  'runs the real tool for %s if sudo finds a link to rmqctl',
+  async (line) => {
+    const {links, tools, limiter} = createHiddenTool(directory)
+    const file = join(tools, 'config.toml')
+    // `env` takes the place of sudo's secure_path and of root's home directory, which the test must not change.
+    const via = `${limiter} ${requireProgram('sudo')} env PATH=${links}:${tools} RMQCTL_CONFIG=${file}`
+    writeFileSync(file, stringify({default: {via}}), {mode: 0o600})
+    const argv = line.split(' ')
+    expect(await runVia(argv, {RMQCTL_CONFIG: file})).toMatchObject({exitCode: 7, stdout: `real ${argv[0]}\n`})
+  },
+)

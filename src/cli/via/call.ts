@@ -1,6 +1,6 @@
 import type {ConnectionFlags} from '../../config/layers.js'
 import {resolveViaSettings, type ViaSettings} from '../../config/via.js'
-import {fillTemplate} from '../../config/via_template.js'
+import {fillTemplate, findRemoteShell} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'
 import {isFlag, redactArgv, redactSecrets} from '../../lib/redact.js'
 import {shellQuote} from '../../lib/shell_quote.js'
@@ -10,6 +10,7 @@ import type {CommandInvocation, Invocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
 import {findSecretArg} from '../parser/redact_argv.js'
 import {getToolName} from '../parser/tools.js'
+import {listRemoteMarkers} from './delegation.js'
 
 /** An invocation of the node's CLI tool (`--via`). */
 export interface ViaCall {
@@ -55,7 +56,13 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   if (formatter === 'yaml' || formatter === 'markdown')
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
   const secretIndex = findSecretArg(invocation.command.Class.args).index
-  const {argv, redactedArgv, stdin} = buildToolCommandLine(inlineJsonFiles(options), {secretIndex, readsStdin}, via)
+  const mayStartItself = invocation.tool.isCompatibilityMode && findRemoteShell(via.template) !== undefined
+  const markers = mayStartItself ? await listRemoteMarkers(tool) : []
+  const {argv, redactedArgv, stdin} = buildToolCommandLine(
+    inlineJsonFiles(options),
+    {secretIndex, readsStdin, markers},
+    via,
+  )
   return {
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
@@ -102,18 +109,20 @@ interface Token {
  *
  * @param secretIndex the index of the secret argument, or -1
  * @param readsStdin whether the tool reads rmqctl's stdin
+ * @param markers the result of `listRemoteMarkers`
  * @throws ToolError (64) for any other secret, unless the settings allow secrets in argv, where every user of the
  *   machine can see them
  */
 function buildToolCommandLine(
   {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,
-  {secretIndex, readsStdin}: {secretIndex: number; readsStdin: boolean},
+  {secretIndex, readsStdin, markers}: {secretIndex: number; readsStdin: boolean; markers: readonly string[]},
   {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
 ): Pick<ViaCall, 'argv' | 'redactedArgv' | 'stdin'> {
   const tool = getToolName(topic)
   // rmqctl's dry run prints the command line of the real run.
   const isOmitted = (flagName: string) => omittedFlags.has(flagName) || (flagName === 'dry-run' && !isCompatibilityMode)
   const flagTokens = [
+    ...markers.map(toPlainToken),
     ...Object.entries(forwardedFlags).flatMap(([flagName, value]) =>
       value === undefined ? [] : toValueTokens(flagName, `${value}`),
     ),

@@ -14,6 +14,7 @@ import {redactArgv} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {NodeCommand, NodeCommands} from '../../operations/restart/nodes.js'
 import type {Context} from '../../output/context.js'
+import {whileDelegating} from './delegation.js'
 import {runStep} from './run.js'
 
 /**
@@ -60,6 +61,11 @@ export async function resolveNodeCommands(
   const restart = await toCommand(exec, '--exec')
   const via = await resolveViaSettings({...flags, node}, context, 'explicit')
   if (!via) return {restart}
-  const toViaCommand = (name: string) => toCommand(via.template, via.source, ['rabbitmq-upgrade', name, '--node', node])
+  const toViaCommand = async (name: string): Promise<NodeCommand> => {
+    const command = await toCommand(via.template, via.source, ['rabbitmq-upgrade', name, '--node', node])
+    const run = (timeoutMs: number) =>
+      whileDelegating(env, (markedEnv) => runStep(markedEnv, command.argv, via.source, timeoutMs))
+    return {...command, run}
+  }
   return {restart, drain: await toViaCommand('drain'), revive: await toViaCommand('revive')}
 }

@@ -2,13 +2,14 @@ import type {ChildProcess} from 'node:child_process'
 import {once} from 'node:events'
 import {constants} from 'node:os'
 import {isatty} from 'node:tty'
-import {spawnProgram, withoutOwnVariables} from '../../config/executables.js'
+import {listExecutables, spawnProgram, withoutOwnVariables} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
-import {AlreadyReported, ToolError} from '../../lib/errors.js'
+import {AlreadyReported, ConfigError, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import type {ViaCall} from './call.js'
+import {countDelegations, whileDelegating} from './delegation.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
@@ -24,9 +25,41 @@ const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit
  * A preview prints the redacted command line instead.
  *
  * @throws AlreadyReported if the program fails, ToolError (69) if it cannot be started
+ * @throws ConfigError (78) if `via` has started this process
  */
 export async function runProgram({io, env}: Context, call: ViaCall): Promise<void> {
   if (call.isPreview) return io.log(shellJoin(call.redactedArgv))
+  if ((await countDelegations(env)) > 0)
+    throw new ConfigError(
+      `via has started rmqctl itself, so ${call.source} is not run again: make it reach the node's CLI tool.`,
+    )
+  await whileDelegating(env, (markedEnv) => runInPlace(markedEnv, call))
+}
+
+/**
+ * Runs the tool that a link to rmqctl hides, after `via` has started that link. If the next program in PATH is rmqctl too,
+ * it skips one more.
+ *
+ * @param linkCount how many programs with the name of the tool have turned out to be rmqctl
+ * @throws ConfigError (78) if PATH has no further one, and as `runProgram` does
+ */
+export async function runHiddenTool(
+  env: NodeJS.ProcessEnv,
+  tool: string,
+  args: readonly string[],
+  linkCount: number,
+): Promise<void> {
+  const path = listExecutables(env, tool)[linkCount]
+  if (path === undefined)
+    throw new ConfigError(
+      `via has started rmqctl itself, and PATH has no other ${tool}: make via reach the tool that comes with RabbitMQ.`,
+    )
+  await whileDelegating(env, (markedEnv) =>
+    runInPlace(markedEnv, {argv: [path, ...args], source: 'via', readsStdin: true}),
+  )
+}
+
+async function runInPlace(env: NodeJS.ProcessEnv, call: Omit<ViaCall, 'redactedArgv' | 'isPreview'>): Promise<void> {
   const {argv, source, stdin, readsStdin} = call
   const [program = '', ...args] = argv
   // Avoids `process.stdin`: accessing it makes a pipe non-blocking for the child process too, and most programs cannot

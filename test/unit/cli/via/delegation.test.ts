@@ -1,0 +1,50 @@
+import {join} from 'node:path'
+import {stringify} from 'smol-toml'
+import {describe, expect, it} from 'vitest'
+import {useConfigFile} from '../../../helpers/config_file.js'
+import {program} from '../../../helpers/paths.js'
+import {createHiddenTool, runVia} from '../../../helpers/via.js'
+
+const config = useConfigFile()
+
+describe.runIf(process.platform === 'linux')('a via that starts rmqctl', () => {
+  /** Runs `stop_app` with a `via` that drops the environment, as sudo does. */
+  function runWithVia(limiter: string, path: string[], suffix = '') {
+    const via = `${limiter} /usr/bin/env -i PATH=${path.join(':')} RMQCTL_CONFIG=${config.file} ${suffix}`
+    config.write(stringify({default: {via}}))
+    return runVia(['stop_app'], {RMQCTL_CONFIG: config.file})
+  }
+
+  const refusal = {
+    exitCode: 78,
+    stdout: '',
+    stderr: expect.stringMatching(/^Error: via has started rmqctl itself.*\n$/),
+  }
+
+  it('reaches the tool behind all links', async () => {
+    const {links, tools, limiter} = createHiddenTool(config.directory)
+    expect(await runWithVia(limiter, [links, links, tools])).toEqual({
+      exitCode: 7,
+      stdout: 'real stop_app\n',
+      stderr: '',
+    })
+  })
+
+  it('fails if there is only the link', async () => {
+    const {links, limiter} = createHiddenTool(config.directory)
+    expect(await runWithVia(limiter, [links])).toEqual(refusal)
+  })
+
+  it('fails if it names rmqctl', async () => {
+    const {links, limiter} = createHiddenTool(config.directory)
+    expect(await runWithVia(limiter, [links], `/bin/sh -c '${join(links, 'node')} ${program} "$@"'`)).toEqual(refusal)
+  })
+
+  it('reaches the tool if the command line is marked for ssh', async () => {
+    const {links, tools} = createHiddenTool(config.directory)
+    const argv = ['stop_app', '--script-name=rabbitmqctl']
+    const env = {PATH: `${links}:${tools}`}
+    expect(await runVia(argv, env)).toMatchObject({exitCode: 69})
+    expect(await runVia([...argv, '--script-name=rabbitmqctl'], env)).toMatchObject({exitCode: 7})
+  })
+})
