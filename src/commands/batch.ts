@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {connectionFlags} from '../cli/parser/flags.js'
-import {withLogin} from '../cli/runners/batch/conflicts.js'
+import {restrictAccess} from '../cli/runners/batch/conflicts.js'
 import {type BatchJob, prepareJobs, readBatch} from '../cli/runners/batch/jobs.js'
 import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
@@ -13,7 +13,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
   static override isExtension = true
   static override summary = 'Run the commands in a file, one per line, in one process'
   static override description =
-    'Run the commands in a file, one per line, over shared connections. Lines use shell quoting. All lines are validated first, and commands for the same object run in order. In a terminal, successful changes are summarised'
+    'Run the commands in a file, one per line, over shared connections. Lines use shell quoting. All lines are validated first, and only independent ones run in parallel. In a terminal, successful changes are summarised'
   static override usage = 'batch <file | -> [--parallel <count>] [--keep-going]'
   static override examples = ['<%= config.bin %> <%= command.id %> --keep-going --formatter json grants.txt']
   static override access = 'the permissions that each command needs'
@@ -29,7 +29,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
       min: 1,
       max: 100,
       helpValue: '<count>',
-      summary: 'Number of commands to run concurrently (default: 8)',
+      summary: 'Maximum number of commands to run concurrently (default: 8)',
     }),
     'keep-going': Flags.boolean({summary: 'Continue after a command has failed'}),
   }
@@ -61,7 +61,8 @@ export default class Batch extends ApiCommand<typeof Batch> {
     const {flags} = this
     const jobs = this.#jobs
     const login = flags.parallel > 1 && (await this.client.login.getCredentials())
-    if (login && 'username' in login) for (const job of jobs) job.access = withLogin(job.access, login.username)
+    const username = login && 'username' in login ? login.username : undefined
+    for (const job of jobs) job.access = restrictAccess(job.access, {username, keepsGoing: flags['keep-going']})
     const isText = flags.formatter === undefined
     const isBrief = isText && this.io.stdout.isInteractive
     const printer = new BatchPrinter(jobs, this.io, isBrief)

@@ -1,6 +1,7 @@
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {setTimeout} from 'node:timers/promises'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
@@ -218,5 +219,42 @@ describe('batch', () => {
 
   it('exists only in rmqctl', async () => {
     expect(await runAs('rabbitmqctl', {}, 'batch', '-')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+})
+
+describe('the order of a batch', () => {
+  it('lets a deletion use the permissions that the caller has granted itself', async () => {
+    let isPermitted = false
+    const setPermitted = (value: boolean) => () => {
+      isPermitted = value
+      return [204] as const
+    }
+    const api = management()
+    api.put('/api/permissions/v/guest').reply(() => setTimeout(50).then(setPermitted(true)))
+    api
+      .get('/api/queues/v/old')
+      .query(true)
+      .reply(200, {name: 'old', type: 'classic', state: 'running', messages: 0, messages_ready: 0})
+    api.delete('/api/queues/v/old').reply(() => [isPermitted ? 204 : 403])
+    api.delete('/api/permissions/v/guest').reply(setPermitted(false))
+    const lines = ['set_permissions guest .* .* .*', 'delete_queue old', 'clear_permissions guest']
+    expect(await batch(lines, '-p', 'v', '--keep-going')).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it.each([
+    [[], false],
+    [['--keep-going'], true],
+  ])('with %j, runs a removal after a line that fails: %s', async (options, expected) => {
+    let isCleared = false
+    grant('new', 403)
+    management()
+      .delete('/api/permissions/%2F/old')
+      .optionally()
+      .reply(() => {
+        isCleared = true
+        return [204]
+      })
+    await batch([grantLine('new'), 'clear_permissions old'], ...options)
+    expect(isCleared).toBe(expected)
   })
 })

@@ -78,14 +78,23 @@ describe('two commands of a batch', () => {
     [['set_permissions', '/', 'a'], ['clear_permissions', '/', 'a'], true],
     [['set_permissions', '/', 'a'], ['set_topic_permissions', '/', 'a'], true],
     [['add_vhost', '/', 'v'], ['set_permissions', 'v', 'a'], true],
-    [['add_vhost', '/', 'v'], ['set_permissions', '/', 'a'], false],
+    [['add_vhost', '/', 'v'], ['set_permissions', '/', 'a'], true],
+    [['add_vhost', '/', 'v'], ['add_vhost', '/', 'w'], false],
+    [['delete_vhost', '/', 'v'], ['add_vhost', '/', 'w'], true],
+    [['set_permissions', '/', 'a'], ['delete_queue', '/', 'q'], true],
+    [['set_permissions', '/', 'a'], ['set_policy', '/', 'p'], true],
+    [['clear_parameter', '/', 'shovel', 'a'], ['delete_queue', '/', 'q'], true],
+    [['set_policy', '/', 'p'], ['purge_queue', '/', 'q'], true],
+    [['delete_queue', '/', 'p'], ['delete_queue', '/', 'q'], false],
+    [['purge_queue', '/', 'q'], ['delete_queue', '/', 'q'], true],
+    [['trace_on', 'v'], ['trace_on', 'w'], true],
     [['delete_vhost', '/', 'v'], ['set_vhost_limits', 'v'], true],
     [['set_policy', '/', 'p'], ['set_policy', '/', 'p'], true],
     [['set_policy', '/', 'p'], ['set_policy', 'v', 'p'], false],
     [['set_policy', '/', 'p'], ['clear_policy', '/', 'q'], true],
     [['set_operator_policy', '/', 'p'], ['clear_policy', '/', 'q'], true],
     [['clear_policy', '/', 'q'], ['set_parameter', '/', 'operator_policy', 'p'], true],
-    [['set_parameter', '/', 'shovel', 'a'], ['set_parameter', '/', 'shovel', 'b'], false],
+    [['set_parameter', '/', 'shovel', 'a'], ['set_parameter', '/', 'shovel', 'b'], true],
     [['list_users', '/'], ['list_queues', '/'], false],
     [['list_users', '/'], ['add_user', '/', 'a'], true],
     [['import_definitions', '/', 'f'], ['list_users', '/'], true],
@@ -102,7 +111,7 @@ describe('two commands of a batch', () => {
 describe('the schedule of a batch', () => {
   const job = (name: string, ...changes: string[]) => ({
     name,
-    access: {scope: 'named', changes, dependencies: []} as const,
+    access: {group: 'users', changes, dependencies: []} as const,
   })
 
   it('starts jobs in their order, up to the limit, each after those that touch the same object', async () => {
