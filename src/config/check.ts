@@ -5,6 +5,7 @@ import {type Explanation, formatExplanation, ToolError} from '../lib/errors.js'
 import {findTrustProblem} from '../lib/file_owners.js'
 import {capitalize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
+import {assertConsistentProfile} from './contradictions.js'
 import {CredentialResolver} from './credentials.js'
 import {orderEndpoints} from './endpoint_order.js'
 import {checkExecutable} from './executables.js'
@@ -39,6 +40,8 @@ export interface ConfigFinding {
   message: string
   /** Whether the value is invalid on any machine, not only on this one. */
   isMalformed?: boolean
+  /** Whether settings of the profile exclude each other. */
+  isContradiction?: boolean
 }
 
 /** Validates a config file without contacting a broker or running the commands that it configures. */
@@ -88,6 +91,11 @@ export async function checkProfile(
     if (problem !== '') findings.push({...location, status: 'failed', message: problem, isMalformed})
     else findings.push({...location, status: warning ? 'warning' : 'ok', message: warning ?? ''})
   }
+  const wellFormed = Object.entries(table).filter(
+    ([key]) => !findings.some(({setting, isMalformed}) => isMalformed && setting === key),
+  )
+  const contradiction = await findProblem(() => assertConsistentProfile(Object.fromEntries(wellFormed), profile, file))
+  if (contradiction !== '') findings.push({profile, status: 'failed', message: contradiction, isContradiction: true})
   if (findings.some(({status}) => status === 'failed')) return findings
   const layer = createProfileLayer(table, profile, file)
   const combinationProblem = await findProblem(() => checkCombination(layer, context))

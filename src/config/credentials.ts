@@ -149,7 +149,8 @@ export class CredentialResolver {
 
 /** The settings that supply a password or a token. A layer can have one of them. */
 const passwordKeys: readonly SettingKey[] = ['password', 'password_file', 'password_command', 'kube_secret']
-const tokenKeys: readonly SettingKey[] = ['token', 'token_command', 'oauth_issuer']
+export const tokenKeys: readonly SettingKey[] = ['token', 'token_command', 'oauth_issuer']
+export const loginKeys: readonly SettingKey[] = [...passwordKeys, ...tokenKeys]
 
 const toPassword = (source: string, read: () => Promise<string>): Secret => ({
   kind: 'password',

@@ -111,6 +111,18 @@ describe('login', () => {
       .reply(200, `set_oauth_settings(${JSON.stringify(settings)})`)
     expect(await run('login')).toMatchObject({exitCode: 78, stderr: expect.stringContaining(suggestion)})
   })
+
+  it.each([{username: 'alice', password: 's3cret'}, {token: 's3cret'}, {url: 'http://alice:s3cret@localhost:15672'}])(
+    'suggests an edit that replaces the credentials %j',
+    async (credentials) => {
+      writeProfile({oauth_issuer: undefined, ...credentials})
+      management().get('/api/auth').reply(200, {oauth_enabled: true, oauth_provider_url: 'https://idp.example'})
+      const [, suggestion = ''] = (await run('login')).stderr.trim().split(' run rmqctl ')
+      expect(await run(...suggestion.split(' '))).toMatchObject({exitCode: 0, stderr: ''})
+      expect(config.read()).not.toContain('s3cret')
+      expect(await run('config', 'check')).toMatchObject({exitCode: 0})
+    },
+  )
 })
 
 describe('a stored login', () => {

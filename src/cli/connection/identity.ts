@@ -1,9 +1,13 @@
 /** For the commands that set up a login, and so contact a broker without being an `ApiCommand`. */
 
 import * as session from '../../client/api/session/index.js'
-import type {ConnectionFlags} from '../../config/layers.js'
+import {loginKeys} from '../../config/credentials.js'
+import {type ConnectionFlags, findSetting, type SettingsLayer} from '../../config/layers.js'
 import {resolveSettings} from '../../config/resolve.js'
+import {readLayers} from '../../config/sources.js'
+import {hasAddress} from '../../config/target.js'
 import {ConfigError, ignoreError, ToolError} from '../../lib/errors.js'
+import {stripUserinfo} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import {Connection} from './connection.js'
@@ -36,10 +40,32 @@ export const describeLogin = (flags: ConnectionFlags, context: Context): Promise
 /** Creates the error for a login without an issuer. The one that the broker advertises could be an attacker's. */
 export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise<ConfigError> =>
   // The request needs no credentials, so these avoid a prompt.
-  withConnection({...flags, username: 'guest', password: ''}, context, async ({client, settings: {profile}}) => {
+  withConnection({...flags, username: 'guest', password: ''}, context, async ({client}) => {
     const issuer = await session.findAdvertisedIssuer(client).catch(ignoreError(ToolError))
-    const start = profile === undefined ? ['add', 'NAME', `url=${client.url}`] : ['edit', profile]
+    const layers = await readLayers(flags, context)
+    const owner = layers.find(hasAddress)
+    const start =
+      owner?.profile === undefined
+        ? ['add', 'NAME', `url=${client.url}`, ...listRouteSettings(layers)]
+        : ['edit', owner.profile, ...listCredentialRemovals(owner)]
+    if (flags.config !== undefined) start.push('--config', flags.config)
     const command = shellJoin(['rmqctl', 'config', ...start, `oauth_issuer=${issuer ?? 'URL'}`, 'oauth_client_id=ID'])
     const advice = issuer ? 'if you trust the one that the broker advertises, run' : 'set one with'
     return new ConfigError({summary: 'login needs an OAuth 2 issuer in the profile', detail: `${advice} ${command}`})
   })
+
+/** The arguments of `config add` without which the URL would be unreachable, or another broker. */
+const listRouteSettings = (layers: readonly SettingsLayer[]): string[] =>
+  (['kubernetes', 'kube_context', 'kube_service', 'ssh', 'proxy', 'cacert', 'tls_server_name'] as const).flatMap(
+    (key) => {
+      const value = findSetting(layers, key)?.value
+      return value === undefined ? [] : `${key}=${key === 'proxy' ? stripUserinfo(value) : value}`
+    },
+  )
+
+/** The arguments of `config edit` that remove the credentials that single sign-on replaces. */
+function listCredentialRemovals({values}: SettingsLayer): string[] {
+  const urls = values.url?.some((url) => url.includes('@')) ? values.url : []
+  const keys = (['username', ...loginKeys] as const).filter((key) => values[key] !== undefined)
+  return [...urls.map((url) => `url=${stripUserinfo(url)}`), ...keys.flatMap((key) => ['--unset', key])]
+}

@@ -2,7 +2,7 @@
 
 import {resolve} from 'node:path'
 import * as Args from '@oclif/core/args'
-import {checkProfile} from '../../config/check.js'
+import {type ConfigFinding, checkProfile} from '../../config/check.js'
 import type {ProfileChanges, ProfileValue} from '../../config/file/edits.js'
 import {
   type ConnectionFlags,
@@ -15,10 +15,11 @@ import {
   settingKeys,
 } from '../../config/layers.js'
 import type {Profiles} from '../../config/profiles.js'
-import {isTable} from '../../config/toml.js'
+import {isTable, type TomlTable} from '../../config/toml.js'
 import {amqpUriError} from '../../config/urls.js'
 import {ConfigError, ignoreError, ToolError, UsageError} from '../../lib/errors.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
+import {toClause} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
 import type {Printer} from '../../output/printer.js'
 import {readSecrets} from '../../output/prompt.js'
@@ -70,25 +71,28 @@ export function parseSettings(
  * Adds the secrets that `--prompt` names to the changes, and validates the profile with them applied. It prints warnings,
  * for example about a file that does not exist on this machine.
  *
- * @throws UsageError for a changed value that is malformed
+ * @throws UsageError for a changed value that is malformed, or a profile that would contradict itself
  */
 export async function completeSettings(
   {context, printer}: {context: Context; printer: Printer},
   parsed: ProfileChanges,
   {prompt, 'dry-run': isDryRun}: SettingFlags & {'dry-run': boolean},
   profile: string,
-  {file, tables}: Profiles,
+  profiles: Profiles,
 ): Promise<ProfileChanges> {
   const changes = new Map(parsed)
+  if (prompt !== undefined) {
+    // A contradiction is reported before the user types a secret.
+    for (const key of prompt) changes.set(key, 'placeholder')
+    await checkChangedProfile(context, changes, profile, profiles)
+  }
   if (prompt !== undefined && !isDryRun) {
     const prompts = prompt.map((key) => `Enter ${key} for profile ${JSON.stringify(profile)}: `)
     const secrets = await readSecrets(context, prompts, true)
     if (!secrets?.every(Boolean)) throw new UsageError(`standard input has no ${prompt.join(' or no ')}.`)
     for (const [index, key] of prompt.entries()) changes.set(key, secrets[index])
   }
-  const current = tables.get(profile)
-  const saved = isTable(current) ? current : {}
-  if (changes.get('kubernetes') && !changes.has('kube_context') && !saved.kube_context) {
+  if (changes.get('kubernetes') && !changes.has('kube_context') && !getSaved(profiles, profile).kube_context) {
     const {readCurrentContext} = await import('../../config/tunnels/kubernetes.js')
     // The profile must not follow `kubectl config use-context` to another cluster. A check below reports a missing kubectl.
     const name =
@@ -96,14 +100,33 @@ export async function completeSettings(
       (await readCurrentContext(context, 'kubernetes').catch(ignoreError(ConfigError)))
     if (name) changes.set('kube_context', name)
   }
-  const merged = Object.entries({...saved, ...Object.fromEntries(changes)})
-  const table = Object.fromEntries(merged.filter(([, value]) => value !== undefined))
-  const findings = await checkProfile(context, table, profile, file)
-  const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
-  if (malformed) throw new UsageError(malformed.message)
+  const findings = await checkChangedProfile(context, changes, profile, profiles)
   if (!printer.isQuiet && !isDryRun)
     for (const {status, message} of findings) if (status !== 'ok') context.io.warn(`Warning: ${message}`)
   return changes
+}
+
+function getSaved({tables}: Profiles, profile: string): TomlTable {
+  const table = tables.get(profile)
+  return isTable(table) ? table : {}
+}
+
+/** Returns the findings for a profile with changes applied. @throws UsageError (64) if the result must not be saved */
+async function checkChangedProfile(
+  context: Context,
+  changes: ProfileChanges,
+  profile: string,
+  profiles: Profiles,
+): Promise<ConfigFinding[]> {
+  const merged = Object.entries({...getSaved(profiles, profile), ...Object.fromEntries(changes)})
+  const table = Object.fromEntries(merged.filter(([, value]) => value !== undefined))
+  const findings = await checkProfile(context, table, profile, profiles.file)
+  const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
+  if (malformed) throw new UsageError(malformed.message)
+  const contradiction = findings.find(({isContradiction}) => isContradiction)
+  if (!contradiction) return findings
+  const advice = profiles.tables.has(profile) ? ' To remove a setting, add --unset KEY.' : ''
+  throw new UsageError(`the profile is not saved: ${toClause(contradiction.message)}.${advice}`)
 }
 
 /**

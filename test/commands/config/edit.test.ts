@@ -1,3 +1,4 @@
+import {stringify} from 'smol-toml'
 import {describe, expect, it} from 'vitest'
 
 import {useConfigFile} from '../../helpers/config_file.js'
@@ -78,5 +79,34 @@ describe('config edit', () => {
     expect(await config.run('edit', 'prod', '--unset', 'vhosts')).toMatchObject({exitCode: 64})
     expect(await config.run('edit', 'prod')).toMatchObject({exitCode: 64})
     expect(config.read()).toBe(text)
+  })
+})
+
+describe('a profile that would contradict itself', () => {
+  const url = 'https://mq.example'
+
+  it.each([
+    [{url, password: 's3cret'}, 'oauth_issuer=https://idp.example oauth_client_id=a', 'password and oauth_issuer'],
+    [{url, password_file: 'missing'}, '--prompt token', 'password_file and token'],
+    [{url, password: 's3cret'}, '--prompt token --dry-run', 'password and token'],
+    [{url: 'https://alice:s3cret@mq.example'}, 'password=hunter2', 'credentials in url'],
+    [{url: 'https://alice@mq.example'}, 'token=hunter2', 'credentials in url'],
+    [{url, ssh: 'bastion'}, 'proxy=http://proxy', 'ssh and proxy'],
+    [{url}, 'kube_service=mq', 'kube_service applies only'],
+    [{url, tls_server_name: 'mq'}, 'url=http://mq', 'requires an https:// URL'],
+  ])('is not saved: %j with %s', async (prod, line, reason) => {
+    config.write(stringify({prod}))
+    const outcome = await config.run('edit', 'prod', ...line.split(' '))
+    expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining(reason)})
+    expect(config.read()).toBe(stringify({prod}))
+  })
+
+  it.each([
+    [{url, password: 's3cret'}, 'token=hunter2 --unset password'],
+    [{url, password: 's3cret', token: 's3cret'}, '--unset token'],
+    [{url: 'https://alice@mq.example'}, 'password_file=missing'],
+  ])('is not the result of %j with %s', async (prod, line) => {
+    config.write(stringify({prod}))
+    expect(await config.run('edit', 'prod', ...line.split(' '))).toMatchObject({exitCode: 0})
   })
 })

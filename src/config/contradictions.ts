@@ -1,0 +1,27 @@
+import {formatList} from '../lib/text.js'
+import {loginKeys, tokenKeys} from './credentials.js'
+import {createProfileLayer, type SettingKey} from './layers.js'
+import {findUrls, hasAddress, restrictToTarget} from './target.js'
+import type {TomlTable} from './toml.js'
+
+/**
+ * Checks that the settings of a profile fit together. It reads no file, so the result is the same on every machine. An
+ * incomplete profile passes, because options and environment variables can add the rest.
+ *
+ * @param table must have no malformed value
+ * @throws ConfigError (78) that names the settings
+ */
+export function assertConsistentProfile(table: TomlTable, profile: string, file: string): void {
+  const layer = {...createProfileLayer(table, profile, file), source: (key: SettingKey) => key}
+  const logins = loginKeys.filter((key) => layer.values[key] !== undefined)
+  if (logins.length > 1) throw layer.createError(`Only one of ${formatList(logins)} can be given.`)
+  if (!hasAddress(layer)) return
+
+  const addresses = findUrls(restrictToTarget([layer])).map(({address}) => address)
+  const [login] = logins
+  const overridingPart = login && tokenKeys.includes(login) ? 'username' : 'password'
+  if (login && addresses.every((address) => address[overridingPart] !== undefined))
+    throw layer.createError(`The credentials in url take precedence over ${login}.`)
+  if (layer.values.tls_server_name !== undefined && addresses.every(({url}) => url.protocol === 'http:'))
+    throw layer.createError('tls_server_name requires an https:// URL.')
+}
