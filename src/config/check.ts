@@ -3,6 +3,7 @@ import {validateToken} from '../client/http/auth.js'
 import {isLoopback} from '../client/http/options.js'
 import {type Explanation, formatExplanation, ToolError} from '../lib/errors.js'
 import {findTrustProblem} from '../lib/file_owners.js'
+import {shellJoin} from '../lib/shell_quote.js'
 import {capitalize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
 import {assertConsistentProfile} from './contradictions.js'
@@ -105,6 +106,10 @@ export async function checkProfile(
     findings.push({profile, status: 'warning', message})
   } else if (layer.values.kubernetes !== undefined && layer.values.kube_context === undefined) {
     const message = "Without a kube_context, it follows kubectl's current context."
+    findings.push({profile, status: 'warning', message})
+  } else if (layer.values.kubernetes !== undefined && layer.values.kube_cluster === undefined) {
+    const command = shellJoin(['rmqctl', 'config', 'edit', profile, `kube_context=${layer.values.kube_context}`])
+    const message = `Without a kube_cluster, it follows KUBECONFIG. Where kubectl has that context, pin its cluster with: ${command}`
     findings.push({profile, status: 'warning', message})
   }
   return findings

@@ -19,6 +19,7 @@ export const settingSpecs = {
   url: {kind: 'texts', scope: 'node'},
   kubernetes: {kind: 'text', scope: 'node'},
   kube_context: {kind: 'text', scope: 'credentials'},
+  kube_cluster: {kind: 'text', scope: 'credentials'},
   kube_service: {kind: 'text', scope: 'credentials'},
   kube_secret: {kind: 'text', scope: 'credentials'},
   ssh: {kind: 'text', scope: 'credentials'},

@@ -45,7 +45,8 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
     const {scope} = settingSpecs[key]
     if (scope === 'general' || layer === addressLayer) return true
     // Otherwise --kubernetes would fall back to kubectl's current context.
-    if (key === 'kube_context' && addressLayer?.values.kubernetes !== undefined && layer !== defaultProfile) return true
+    const isContextKey = key === 'kube_context' || key === 'kube_cluster'
+    if (isContextKey && addressLayer?.values.kubernetes !== undefined && layer !== defaultProfile) return true
     if (hasAddress(layer)) return false
     if (scope === 'trust') return true
     if (scope === 'credentials') return layer.kind !== 'profile' || isDefaultUrl
@@ -77,7 +78,7 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
   if (first && second) throw second.layer.createError(`Only one of ${first.source} and ${second.source} can be given.`)
   if (kubernetes) return
   const explicitLayers = layers.filter(({kind}) => kind !== 'environment')
-  for (const key of ['kube_context', 'kube_service', 'kube_secret'] as const) {
+  for (const key of ['kube_context', 'kube_cluster', 'kube_service', 'kube_secret'] as const) {
     const setting = findSetting(explicitLayers, key)
     if (setting) throw setting.layer.createError(`${setting.source} applies only to a cluster of --kubernetes.`)
   }

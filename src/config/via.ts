@@ -47,6 +47,8 @@ export async function resolveViaSettings(
       timeout: findSetting(layers, 'timeout')?.value,
     },
   }
+  // A template that runs kubectl follows KUBECONFIG too.
+  if (via && kubernetes && findSetting(layers, 'kube_cluster')) await resolveKubernetesCluster(context, layers)
   if (via)
     return {
       ...common,
@@ -57,7 +59,7 @@ export async function resolveViaSettings(
       )),
     }
   if (kubernetes && kinds === 'any') {
-    const cluster = await (await import('./tunnels/kubernetes.js')).KubernetesCluster.resolve(context, layers)
+    const cluster = await resolveKubernetesCluster(context, layers)
     const template = await cluster.findExecCommand(node && resolveNodeNameWithUrl(node.value))
     return {...common, template, placeholders: {}, source: kubernetes.source}
   }
@@ -66,6 +68,9 @@ export async function resolveViaSettings(
   if (ignored) context.io.warnOnce(`Note: ${ignored} is ignored, because ${selector} selects the cluster.`)
   return undefined
 }
+
+const resolveKubernetesCluster = async (context: Context, layers: readonly SettingsLayer[]) =>
+  (await import('./tunnels/kubernetes.js')).KubernetesCluster.resolve(context, layers)
 
 async function resolveTemplate(via: SourcedValue<string>, node: SourcedValue<string> | undefined, hasUrl: boolean) {
   const template = parseTemplate(via)

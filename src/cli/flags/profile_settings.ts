@@ -80,7 +80,7 @@ export async function completeSettings(
   profile: string,
   profiles: Profiles,
 ): Promise<ProfileChanges> {
-  const changes = new Map(parsed)
+  const changes = new Map([...parsed, ...(await pinKubernetesCluster(context, parsed, getSaved(profiles, profile)))])
   if (prompt !== undefined) {
     // A contradiction is reported before the user types a secret.
     for (const key of prompt) changes.set(key, 'placeholder')
@@ -92,18 +92,39 @@ export async function completeSettings(
     if (!secrets?.every(Boolean)) throw new UsageError(`standard input has no ${prompt.join(' or no ')}.`)
     for (const [index, key] of prompt.entries()) changes.set(key, secrets[index])
   }
-  if (changes.get('kubernetes') && !changes.has('kube_context') && !getSaved(profiles, profile).kube_context) {
-    const {readCurrentContext} = await import('../../config/tunnels/kubernetes.js')
-    // The profile must not follow `kubectl config use-context` to another cluster. A check below reports a missing kubectl.
-    const name =
-      context.env.RMQCTL_KUBE_CONTEXT ||
-      (await readCurrentContext(context, 'kubernetes').catch(ignoreError(ConfigError)))
-    if (name) changes.set('kube_context', name)
-  }
   const findings = await checkChangedProfile(context, changes, profile, profiles)
   if (!printer.isQuiet && !isDryRun)
     for (const {status, message} of findings) if (status !== 'ok') context.io.warn(`Warning: ${message}`)
   return changes
+}
+
+/**
+ * Returns the further changes that keep a profile from following `kubectl config use-context` or `KUBECONFIG` to another
+ * cluster. Only a change of its context replaces a pin. `checkProfile` warns if kubectl cannot supply one.
+ */
+async function pinKubernetesCluster(
+  context: Context,
+  changes: ProfileChanges,
+  saved: TomlTable,
+): Promise<ProfileChanges> {
+  const pins = new Map<string, string | undefined>()
+  const changedKeys = ['kubernetes', 'kube_context'].filter((key) => changes.has(key))
+  if (changedKeys.length === 0) return pins
+  if (changedKeys.some((key) => changes.get(key) === undefined)) {
+    for (const key of ['kube_context', 'kube_cluster']) if (key in saved && !changes.has(key)) pins.set(key, undefined)
+    return pins
+  }
+  const {readClusterIdentity, readCurrentContext} = await import('../../config/tunnels/kubernetes.js')
+  const givenName = changes.get('kube_context') ?? saved.kube_context
+  const name =
+    givenName ||
+    context.env.RMQCTL_KUBE_CONTEXT ||
+    (await readCurrentContext(context, 'kubernetes').catch(ignoreError(ConfigError)))
+  if (typeof name !== 'string') return pins
+  if (givenName === undefined) pins.set('kube_context', name)
+  if (changes.has('kube_cluster') || (saved.kube_cluster && !changes.has('kube_context'))) return pins
+  const identity = await readClusterIdentity(context, name, 'kubernetes').catch(ignoreError(ConfigError))
+  return identity === undefined ? pins : pins.set('kube_cluster', identity)
 }
 
 function getSaved({tables}: Profiles, profile: string): TomlTable {

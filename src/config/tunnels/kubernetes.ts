@@ -1,14 +1,18 @@
 /** Source: https://www.rabbitmq.com/kubernetes/operator/using-operator, for the names of what the operator creates. */
 
+import {createHash} from 'node:crypto'
 import type {Credentials} from '../../client/http/auth.js'
 import type {Tunnel} from '../../client/http/options.js'
 import {getOrCompute} from '../../lib/collections.js'
 import {ConfigError, ToolError, UsageError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
+import {stripUserinfo} from '../../lib/redact.js'
+import {shellJoin} from '../../lib/shell_quote.js'
 import {formatList} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
-import {findSetting, type SettingsLayer} from '../layers.js'
+import {findSetting, type SettingsLayer, type SourcedValue} from '../layers.js'
+import {findExplicitConfig, locateConfig} from '../profiles.js'
 import {findKubernetesTarget, type KubernetesTarget} from '../target.js'
 import {getPort} from '../urls.js'
 import {PortForward} from './port_forward.js'
@@ -49,25 +53,69 @@ export function readCurrentContext(context: Context, source: string, timeout?: n
   })
 }
 
+/**
+ * Identifies the Kubernetes cluster of a context without contacting it, as in `https://k8s.example:6443#0f3a9c1e5b7d2468`:
+ * the URL of its API server, and a hash of its CA certificate and TLS server name. Either part alone can be the same for two
+ * clusters, such as a loopback URL or the CA of a gateway. Source: https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
+ *
+ * @param contextName `undefined` for the current context
+ * @param source the setting that requires kubectl
+ * @param timeout in seconds
+ * @throws ConfigError (78) if kubectl is not installed, or does not know the context
+ */
+export async function readClusterIdentity(
+  context: Context,
+  contextName: string | undefined,
+  source: string,
+  timeout?: number,
+): Promise<string> {
+  const fields = ['server', 'certificate-authority-data', 'tls-server-name'].map(
+    (name) => `{.clusters[0].cluster.${name}}`,
+  )
+  const args = [
+    'config',
+    'view',
+    '--minify',
+    '--flatten',
+    ...toContextArgs(contextName),
+    `--output=jsonpath=${fields.join(' ')}`,
+  ]
+  const program = {...toProgram(source, timeout), misconfigured: /./}
+  const output = await new ProgramRun(context, program, {args, purpose: 'read its configuration'}).waitForOutput()
+  const [server = '', ...trustSettings] = output.trim().split(' ')
+  const hash = createHash('sha256').update(trustSettings.join(' ')).digest('hex')
+  return `${stripUserinfo(server)}#${hash.slice(0, 16)}`
+}
+
+const toContextArgs = (name: string | undefined) => (name === undefined ? [] : [`--context=${name}`])
+
 /** A RabbitMQ cluster in Kubernetes, which is reached with the user's kubectl. Its methods throw as `ProgramRun` does. */
 export class KubernetesCluster {
   readonly #context: Context
   readonly #target: KubernetesTarget
   readonly #program: Program
+  /** The `kube_cluster` settings that were saved for this context. */
+  readonly #pins: readonly SourcedValue<string>[]
 
   private constructor(
     context: Context,
     target: KubernetesTarget,
-    timeout: number | undefined,
+    layers: readonly SettingsLayer[],
     /** The kubectl context. */
     readonly contextName: string | undefined,
   ) {
     this.#context = context
     this.#target = target
-    this.#program = toProgram(target.source, timeout)
+    this.#program = toProgram(target.source, findSetting(layers, 'timeout')?.value)
+    this.#pins = layers
+      .filter(({values}) => (values.kube_context ?? contextName) === contextName)
+      .flatMap((layer) => findSetting([layer], 'kube_cluster') ?? [])
   }
 
-  /** @param layers the result of `readLayers`, with a `kubernetes` setting */
+  /**
+   * @param layers the result of `readLayers`, with a `kubernetes` setting
+   * @throws ConfigError (78) if the settings are pinned to another Kubernetes cluster
+   */
   static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<KubernetesCluster> {
     const target = findKubernetesTarget(layers) as KubernetesTarget
     const {source, layer} = target
@@ -75,7 +123,22 @@ export class KubernetesCluster {
     const timeout = findSetting(layers, 'timeout')?.value
     const contextName =
       findSetting(layers, 'kube_context')?.value ?? (await readCurrentContext(context, source, timeout))
-    return new KubernetesCluster(context, target, timeout, contextName)
+    const cluster = new KubernetesCluster(context, target, layers, contextName)
+    await cluster.#assertPinnedCluster()
+    return cluster
+  }
+
+  /** @throws ConfigError (78) if the context leads to another cluster than `kube_cluster`, as in another kubeconfig file */
+  async #assertPinnedCluster(): Promise<void> {
+    if (this.#pins.length === 0) return
+    const {source, timeout} = this.#program
+    const identity = await readClusterIdentity(this.#context, this.contextName, source, timeout)
+    const pin = this.#pins.find(({value}) => value !== identity)
+    if (pin)
+      throw new ConfigError({
+        summary: `kubectl's context ${this.contextName} now leads to the cluster ${identity}, but ${pin.source} is ${pin.value}`,
+        detail: `check KUBECONFIG, or pin the new cluster with: ${suggestPin(this.#context, pin.layer, identity)}`,
+      })
   }
 
   /** Creates the tunnel to the port of a URL on the Service. kubectl chooses one of its pods each time it starts. */
@@ -83,6 +146,8 @@ export class KubernetesCluster {
     const {namespace, service} = this.#target
     const label = this.contextName === undefined ? 'kubectl' : `kubectl, context ${this.contextName}`
     const start = async () => {
+      // The kubeconfig file may have been replaced by the time that a tunnel is reopened.
+      await this.#assertPinnedCluster()
       const run = new ProgramRun(this.#context, this.#program, {
         args: this.#toArgs('port-forward', '--address=127.0.0.1', `service/${service}`, `:${getPort(url)}`),
         purpose: `forward port ${getPort(url)} of the Service ${namespace}/${service}`,
@@ -154,7 +219,12 @@ export class KubernetesCluster {
   }
 
   #toArgs(...args: string[]): string[] {
-    const context = this.contextName === undefined ? [] : [`--context=${this.contextName}`]
-    return [...context, `--namespace=${this.#target.namespace}`, ...args]
+    return [...toContextArgs(this.contextName), `--namespace=${this.#target.namespace}`, ...args]
   }
+}
+
+function suggestPin({env}: Context, {profile, file = '', source}: SettingsLayer, identity: string): string {
+  if (profile === undefined) return shellJoin(['export', `${source('kube_cluster')}=${identity}`])
+  const configArgs = file === locateConfig(findExplicitConfig({}, env), env) ? [] : ['--config', file]
+  return shellJoin(['rmqctl', 'config', 'edit', profile, `kube_cluster=${identity}`, ...configArgs])
 }

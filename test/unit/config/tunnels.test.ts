@@ -41,7 +41,9 @@ const forward = (port, onListening) => {
   })
   server.listen(port, '127.0.0.1', () => onListening(server.address().port))
 }
-if (args[0] === 'config') console.log('current')
+const hasReadSecret = require('node:fs').readFileSync(${JSON.stringify(log)}, 'utf8').includes('"secret"')
+if (args.includes('--minify')) console.log((hasReadSecret && process.env.LATER_CLUSTER) || process.env.CLUSTER || 'https://staging CA1')
+else if (args[0] === 'config') console.log('current')
 else if (process.env.FAILURE) console.error(process.env.FAILURE), process.exit(1)
 else if (args.includes('secret')) console.log(JSON.stringify({data: {username: btoa('admin'), password: btoa('s3cret')}}))
 else if (args.includes('port-forward')) forward(0, (port) => console.log('Forwarding from 127.0.0.1:' + port + ' -> 15672'))
@@ -297,8 +299,49 @@ describe.skipIf(process.platform === 'win32')('the target with a tunnel', () => 
 
   it('is saved with the current context', async () => {
     await rmqctl('config add prod --kubernetes a/b')
-    expect(config.read()).toBe('[prod]\nkubernetes = "a/b"\nkube_context = "current"\n')
+    expect(config.read()).toMatch(
+      /^\[prod\]\nkubernetes = "a\/b"\nkube_context = "current"\nkube_cluster = "https:\/\/staging#\w{16}"\n$/,
+    )
     expect((await rmqctl('config list -s')).stdout).toContain('kubernetes a/b')
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a profile whose context leads to another Kubernetes cluster', () => {
+  const production = {CLUSTER: 'https://production CA1'}
+  let profile: string | undefined
+  beforeEach(async () => {
+    profile ??= await rmqctl('config add default --kubernetes a/b').then(config.read)
+    config.write(`${profile}`)
+  })
+
+  it.each([
+    ['delete_vhost orders', production],
+    ['delete_vhost orders', {CLUSTER: 'https://staging CA2'}],
+    ['delete_vhost orders', {LATER_CLUSTER: production.CLUSTER}],
+    ['--profile default --kubernetes c/d delete_vhost orders', production],
+    ['reset', production],
+    ['--via /bin/echo reset', production],
+  ])('refuses %s with %j', async (line, env) => {
+    const outcome = await rmqctl(`-q ${line}`, env)
+    expect(outcome).toMatchObject({exitCode: 78, stdout: '', stderr: expect.stringContaining('check KUBECONFIG')})
+    expect(requests).toEqual([])
+  })
+
+  it('keeps its pin in other edits, and works after the suggested one', async () => {
+    await rmqctl('config edit default kubernetes=c/d', production)
+    const [, suggestion = ''] = (await rmqctl('list_users', production)).stderr.trim().split('with: rmqctl ')
+    expect(await rmqctl(suggestion.replaceAll("'", ''))).toMatchObject({exitCode: 0})
+    expect(await rmqctl('list_users', production)).toMatchObject({exitCode: 0})
+  })
+
+  it('does not restrict a context that the options name', async () => {
+    const line = '--profile default --kubernetes c/d --kube-context other list_users'
+    expect(await rmqctl(line, production)).toMatchObject({exitCode: 0})
+  })
+
+  it('loses its pin together with the setting kubernetes', async () => {
+    await rmqctl('config edit default url=https://mq --unset kubernetes')
+    expect(config.read()).not.toContain('kube')
   })
 })
 
