@@ -21,7 +21,7 @@ import {reportError} from './cli/parser/report_error.js'
 import {identifyTool, type Tool} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
-import {countDelegations, hasRemoteMarker} from './cli/via/delegation.js'
+import {countDelegations, hasMarkerFlags} from './cli/via/delegation.js'
 import {AlreadyReported, exitCodes, ToolError} from './lib/errors.js'
 import {type Context, createContext, type ProcessLike} from './output/context.js'
 import {Shutdown} from './output/signals.js'
@@ -111,7 +111,7 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
 
 /** Runs the node's real CLI tool if `via` has started rmqctl in its place. @returns whether it has done so */
 async function passOnIfDelegated({env}: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
-  const linkCount = (await countDelegations(env)) + Number(hasRemoteMarker(tool.name, argv))
+  const linkCount = countDelegations(env) + Number(hasMarkerFlags(tool.name, argv))
   if (linkCount > 0) await (await import('./cli/via/run.js')).runHiddenTool(env, tool.name, argv, linkCount)
   return linkCount > 0
 }

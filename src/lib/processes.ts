@@ -10,36 +10,15 @@ export function isRunning(pid: number): boolean {
   }
 }
 
-interface ProcessEntry {
-  name: string
-  parentId: number
-}
-
 /**
- * Lists the names of the parent process, of its parent, and so on. The list ends at a process that cannot be read, and is
- * empty on Windows. Linux truncates a name to 15 bytes. Source: proc_pid_stat(5), ps(1).
+ * Lists the names of the parent process, of its parent, and so on, each truncated to 15 bytes. The list ends at a process
+ * that cannot be read, so it is empty on other systems than Linux. Source: proc_pid_stat(5).
  */
-export async function listAncestorNames(): Promise<string[]> {
-  if (process.platform === 'win32') return []
-  const readProcess = process.platform === 'linux' ? readFromProc : readWithPs
-  const names: string[] = []
-  for (let pid = process.ppid; pid > 0; ) {
-    const entry = await readProcess(pid).catch(() => undefined)
-    if (!entry) break
-    names.push(entry.name)
-    pid = entry.parentId
+export function listAncestorNames(pid = process.ppid): string[] {
+  try {
+    const [, name, parentId] = /\((.*)\) \S+ (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`).toString()) ?? []
+    return name === undefined ? [] : [name, ...listAncestorNames(Number(parentId))]
+  } catch {
+    return []
   }
-  return names
-}
-
-async function readFromProc(pid: number): Promise<ProcessEntry> {
-  const [, name = '', parentId] = /\((.*)\) \S+ (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`).toString()) ?? []
-  return {name, parentId: Number(parentId)}
-}
-
-async function readWithPs(pid: number): Promise<ProcessEntry> {
-  const {execFileSync} = await import('node:child_process')
-  const line = execFileSync('/bin/ps', ['-o', 'ppid=', '-o', 'command=', '-p', `${pid}`], {stdio: 'pipe'})
-  const [, parentId, name = ''] = /(\d+) +(.*)/.exec(line.toString()) ?? []
-  return {name, parentId: Number(parentId)}
 }

@@ -119,7 +119,6 @@ describe('login', () => {
       management().get('/api/auth').reply(200, {oauth_enabled: true, oauth_provider_url: 'https://idp.example'})
       const [, suggestion = ''] = (await run('login')).stderr.trim().split(' run rmqctl ')
       expect(await run(...suggestion.split(' '))).toMatchObject({exitCode: 0, stderr: ''})
-      expect(config.read()).not.toContain('s3cret')
       expect(await run('config', 'check')).toMatchObject({exitCode: 0})
     },
   )

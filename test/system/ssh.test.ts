@@ -3,9 +3,8 @@ import {once} from 'node:events'
 import {appendFileSync, copyFileSync, rmSync, writeFileSync} from 'node:fs'
 import {type AddressInfo, connect, createServer} from 'node:net'
 import {dirname, join} from 'node:path'
-
+import {stringify} from 'smol-toml'
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-
 import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
 import {CertificateAuthority} from '../helpers/certificates.js'
@@ -13,6 +12,7 @@ import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {polling, Workstation} from '../helpers/live/routes.js'
 import {startSshd} from '../helpers/live/ssh.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
+import {createHiddenTool, runVia} from '../helpers/via.js'
 
 const ca = new CertificateAuthority()
 let broker: StartedBroker
@@ -250,4 +250,15 @@ describe('--proxy socks5://', () => {
       ),
     })
   })
+})
+
+it('runs the real tool if via leads over ssh to a link to rmqctl with the same profile', async () => {
+  const {links, tools, limiter} = createHiddenTool(ca.directory)
+  const env = {PATH: `${links}:${tools}:${sshd.env.PATH}`, RMQCTL_CONFIG: join(tools, 'config.toml')}
+  const via = `${limiter} ssh bastion sudo env PATH=${env.PATH} RMQCTL_CONFIG=${env.RMQCTL_CONFIG} {command}`
+  writeFileSync(env.RMQCTL_CONFIG, stringify({default: {via}}), {mode: 0o600})
+  const {exitCode, stdout} = await runVia(['eval', '6 * 7.'], env)
+  expect(exitCode).toBe(7)
+  const markers = stdout.match(/--\S+/g) ?? []
+  expect(await broker.tool('rabbitmqctl', ['eval', ...markers, '6 * 7.'])).toMatchObject({exitCode: 0, stdout: '42\n'})
 })

@@ -10,7 +10,7 @@ import type {CommandInvocation, Invocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
 import {findSecretArg} from '../parser/redact_argv.js'
 import {getToolName} from '../parser/tools.js'
-import {listRemoteMarkers} from './delegation.js'
+import {listMarkerFlags} from './delegation.js'
 
 /** An invocation of the node's CLI tool (`--via`). */
 export interface ViaCall {
@@ -56,8 +56,8 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   if (formatter === 'yaml' || formatter === 'markdown')
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
   const secretIndex = findSecretArg(invocation.command.Class.args).index
-  const mayStartItself = invocation.tool.isCompatibilityMode && findRemoteShell(via.template) !== undefined
-  const markers = mayStartItself ? await listRemoteMarkers(tool) : []
+  const usesSsh = findRemoteShell(via.template) !== undefined
+  const markers = invocation.tool.isCompatibilityMode ? listMarkerFlags(context.env, tool, usesSsh) : []
   const {argv, redactedArgv, stdin} = buildToolCommandLine(
     inlineJsonFiles(options),
     {secretIndex, readsStdin, markers},
@@ -109,7 +109,7 @@ interface Token {
  *
  * @param secretIndex the index of the secret argument, or -1
  * @param readsStdin whether the tool reads rmqctl's stdin
- * @param markers the result of `listRemoteMarkers`
+ * @param markers the result of `listMarkerFlags`
  * @throws ToolError (64) for any other secret, unless the settings allow secrets in argv, where every user of the
  *   machine can see them
  */

@@ -14,10 +14,9 @@ const depthVariable = '_RMQCTL_VIA_DEPTH'
 const toMarkerFlags = (tool: string) => [`--script-name=${tool}`, `--script-name=${tool}`]
 
 /** Counts the rmqctl processes on this machine that have started this one through `via`. */
-export async function countDelegations(env: NodeJS.ProcessEnv): Promise<number> {
-  // Other systems need a child process to read each ancestor, so they do it only after sudo.
-  const ancestors = process.platform === 'linux' || env.SUDO_COMMAND ? await listAncestorNames() : []
-  return Math.max(Number(env[depthVariable]) || 0, ancestors.filter((name) => name.startsWith(processTitle)).length)
+export function countDelegations(env: NodeJS.ProcessEnv): number {
+  const delegatingAncestors = listAncestorNames().filter((name) => name === processTitle)
+  return Math.max(Number(env[depthVariable]) || 0, delegatingAncestors.length)
 }
 
 /** Marks this process as delegating while a program runs. @param run must start it with the environment that it is given */
@@ -25,7 +24,7 @@ export async function whileDelegating<T>(
   env: NodeJS.ProcessEnv,
   run: (env: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {
-  const depth = (await countDelegations(env)) + 1
+  const depth = countDelegations(env) + 1
   const {title} = process
   process.title = processTitle
   try {
@@ -35,10 +34,17 @@ export async function whileDelegating<T>(
   }
 }
 
-/** Returns the options that mark a command line for ssh. Only a process that sshd has started can be part of such a loop. */
-export const listRemoteMarkers = async (tool: string): Promise<string[]> =>
-  (await listAncestorNames()).some((name) => name.startsWith('sshd')) ? toMarkerFlags(tool) : []
+/**
+ * Returns the options that mark the command line of a link, if the link may be part of a loop that `countDelegations` cannot
+ * see: one through ssh, or through sudo where the ancestors of a process are unknown.
+ */
+export function listMarkerFlags(env: NodeJS.ProcessEnv, tool: string, usesSsh: boolean): string[] {
+  const ancestors = listAncestorNames()
+  const isSshSession = env.SSH_CONNECTION !== undefined || ancestors.some((name) => name.startsWith('sshd'))
+  const mayLoop = (usesSsh && isSshSession) || (ancestors.length === 0 && env.SUDO_COMMAND !== undefined)
+  return mayLoop ? toMarkerFlags(tool) : []
+}
 
-/** Whether the arguments of a link have the marker of `listRemoteMarkers`. */
-export const hasRemoteMarker = (tool: string, argv: readonly string[]): boolean =>
+/** Whether the arguments of a link have the marker of `listMarkerFlags`. */
+export const hasMarkerFlags = (tool: string, argv: readonly string[]): boolean =>
   argv.join('\0').includes(toMarkerFlags(tool).join('\0'))

@@ -29,7 +29,7 @@ const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit
  */
 export async function runProgram({io, env}: Context, call: ViaCall): Promise<void> {
   if (call.isPreview) return io.log(shellJoin(call.redactedArgv))
-  if ((await countDelegations(env)) > 0)
+  if (countDelegations(env) > 0)
     throw new ConfigError(
       `via has started rmqctl itself, so ${call.source} is not run again: make it reach the node's CLI tool.`,
     )

@@ -63,7 +63,7 @@ describe('a pattern that selects objects to change', () => {
   })
 
   it('is accepted as it is in compatibility mode', async () => {
-    const argv = ['rebalance', 'all', '--queue-pattern', '^', '--dry-run']
+    const argv = ['grow', 'rabbit@two', 'all', '--queue-pattern', '^', '--dry-run']
     expect(await runAs('rabbitmq-queues', {}, ...argv)).toMatchObject({exitCode: 0})
   })
 
