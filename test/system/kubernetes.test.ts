@@ -100,6 +100,19 @@ describe('--kubernetes', () => {
     await user.runMainJob([], {isLinked: true, env: {RMQCTL_KUBERNETES: 'prod/mq', RMQCTL_KUBE_CONTEXT: 'operator'}})
   })
 
+  it('refuses a profile if KUBECONFIG has another cluster under the name of its context', async () => {
+    await user.run(['config', 'add', 'default', ...target])
+    const original = readFileSync(kubernetes.env.KUBECONFIG, 'utf8')
+    const env = {KUBECONFIG: join(ca.directory, 'kubeconfig')}
+    writeFileSync(env.KUBECONFIG, original)
+    expect(await user.run(['list_vhosts'], {env})).toMatchObject({exitCode: 0})
+    writeFileSync(env.KUBECONFIG, original.replaceAll('https://127.0.0.1', 'https://localhost'))
+    expect(await user.run(['delete_vhost', 'orders'], {env})).toMatchObject({
+      exitCode: 78,
+      stderr: expect.stringMatching(/rmqctl config edit default '?kube_cluster=https:\/\/localhost:\d+#/),
+    })
+  })
+
   it('needs only the Role of the guide', async () => {
     const [, role = ''] =
       /^```yaml\n(.*?)^```/ms.exec(readFileSync(join(root, 'docs/guides/kubernetes.md'), 'utf8')) ?? []
