@@ -82,8 +82,8 @@ export async function completeSettings(
 ): Promise<ProfileChanges> {
   const changes = new Map([...parsed, ...(await pinKubernetesCluster(context, parsed, getSaved(profiles, profile)))])
   if (prompt !== undefined) {
-    // A contradiction is reported before the user types a secret.
-    for (const key of prompt) changes.set(key, 'placeholder')
+    // With these placeholders, a contradiction is reported before the user types a secret, and in a dry run.
+    for (const key of prompt) changes.set(key, key === 'http_header' ? 'Name: secret' : 'secret')
     await checkChangedProfile(context, changes, profile, profiles)
   }
   if (prompt !== undefined && !isDryRun) {

@@ -77,7 +77,7 @@ token_command = ["sh", "-c", "false"]`
     ['cacert = "config.toml"', 'cacert', /has no valid PEM certificate/],
     [`cert = "${one.cert}"\nkey = "${other.key}"`, '', /does not match the certificate/],
     [`key = "${one.key}"`, '', /requires a certificate/],
-    ['password = "s3cret"\ntoken = "s3cret"', '', /Only one of password .* and token/],
+    ['password = "s3cret"\ntoken = "s3cret"', '', /Only one of password and token/],
     ['username = "a:b"', 'username', /colon/],
     ['proxy = "ftp://u:s3cret@x"', 'proxy', /must begin with http/],
     ['node = "a b@mq"', 'node', /The node name "a b@mq" is invalid/],
