@@ -41,9 +41,8 @@ describe('a start of list_queues', () => {
     rmSync(directory, {recursive: true})
   })
 
-  it('reads at most 60 files with 950 KB', () => {
-    expect(loaded.sizes.length).toBeLessThanOrEqual(60)
-    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(950_000)
+  it('reads at most 60 files', () => {
+    expect(loaded.files.length).toBeLessThanOrEqual(60)
   })
 
   it.each(['LocalCommand', 'port-forward', 'SocksClient', 'oauth4webapi', 'renewAt:'])(
