@@ -4,6 +4,7 @@ import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import * as exchanges from '../client/api/exchanges/index.js'
+import {findOrList} from '../client/api/lookup.js'
 import {ExchangeNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 import {NoSuchObject} from '../lib/errors.js'
@@ -38,6 +39,12 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     const {client, flags} = this
     return {
       list: (fields: string[]) => exchanges.list(client, flags.vhost, fields),
+      listNamed: (fields: string[], names: readonly string[]) =>
+        findOrList(
+          names,
+          (name) => exchanges.find(client, flags.vhost, name),
+          () => exchanges.list(client, flags.vhost, fields),
+        ),
       remove: ({name}: Exchange, client: HttpClient) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
     }
   }

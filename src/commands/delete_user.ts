@@ -3,10 +3,11 @@ import {RemovalCommand} from '../cli/base/removal.js'
 import {userErrorTexts} from '../cli/errors/error_texts.js'
 import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
+import {findOrList} from '../client/api/lookup.js'
 import * as session from '../client/api/session/index.js'
 import * as users from '../client/api/users/index.js'
 import {nodeSupports} from '../client/api/versions.js'
-import {UserNotFound} from '../client/broker_errors.js'
+import {ignoreNotFound, UserNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 
 export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.User> {
@@ -31,6 +32,12 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
       this.#caller = (await session.whoami(this.client)).name
       return users.list(this.client, fields)
     },
+    listNamed: (fields: string[], names: readonly string[]) =>
+      findOrList(
+        names,
+        (name) => ignoreNotFound(users.get(this.client, name)),
+        () => users.list(this.client, fields),
+      ),
     isProtected: ({name}: users.User) => name === this.#caller,
     remove: ({name}: users.User, client: HttpClient) => users.remove(client, name),
   }

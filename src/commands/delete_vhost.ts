@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {vhostColumns} from '../cli/views/vhosts.js'
+import {listNamedVhosts} from '../client/api/lookup.js'
 import * as queues from '../client/api/queues/index.js'
 import * as vhosts from '../client/api/vhosts.js'
 import type {HttpClient} from '../client/http/client.js'
@@ -24,6 +25,7 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
 
   protected readonly targets = {
     list: (fields: string[]) => vhosts.list(this.client, fields),
+    listNamed: (fields: string[], names: readonly string[]) => listNamedVhosts(this.client, names, fields),
     isProtected: ({name}: vhosts.Vhost) => name === '/',
     describeLoss: async (items: readonly vhosts.Vhost[]) => {
       const names = new Set(items.map(({name}) => name))

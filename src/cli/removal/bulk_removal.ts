@@ -2,7 +2,7 @@ import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {type Row, TermMap} from '../../lib/erlang/term.js'
-import {ToolError} from '../../lib/errors.js'
+import {InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {type Columns, readCell, toRow} from '../../output/columns.js'
 import {formatRows} from '../../output/formatters/aligned.js'
@@ -66,7 +66,10 @@ export class BulkRemoval<R> {
       return
     }
     client.changes.expectedCount = items.length
-    const outcomes = await removeWithRevalidation(client, snapshot, targets, () => this.#takeSnapshot([]))
+    const outcomes = await removeWithRevalidation(client, snapshot, targets, {
+      take: (names) => this.#takeSnapshot([], names),
+      isByName: this.#options.selection.conditions.every(({column}) => column === this.#nameColumn),
+    })
     await this.#printOutcomes(outcomes, snapshot.protectedCount)
     const failed = outcomes.filter(({error}) => error)
     if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)
@@ -86,11 +89,13 @@ export class BulkRemoval<R> {
     return sentences.filter(Boolean).join(' ')
   }
 
-  async #takeSnapshot(columnNames: readonly string[]): Promise<SelectionSnapshot<R>> {
+  async #takeSnapshot(columnNames: readonly string[], names?: readonly string[]): Promise<SelectionSnapshot<R>> {
     const {client, columns, selection, targets, vhost} = this.#options
     const fields = [this.#nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
     const takenAt = clock.now()
-    const all = await targets.list([...new Set([...fields, ...selection.requiredFields])])
+    const requiredFields = [...new Set([...fields, ...selection.requiredFields])]
+    const named = names && (await targets.listNamed?.(requiredFields, names).catch(ignoreError(InvalidName)))
+    const all = named ?? (await targets.list(requiredFields))
     // An unknown virtual host has no objects, which would look like success.
     if (all.length === 0 && vhost !== undefined && !(await vhosts.exists(client, vhost)))
       throw await vhosts.explainNotFound(client, vhost)
@@ -99,6 +104,7 @@ export class BulkRemoval<R> {
     const selected = matching.filter((item) => !isProtected(item))
     return {
       takenAt,
+      isPartial: named !== undefined,
       names: new Set(all.map((item) => this.#nameOf(item))),
       selected: new Map(selected.map((item) => [this.#nameOf(item), item])),
       protectedCount: matching.length - selected.length,

@@ -44,8 +44,9 @@ export const createQueueTargets = (
   client: HttpClient,
   {vhost, 'allow-data-loss': isLossAllowed}: {vhost: string; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
-): Pick<RemovalTargets<Queue>, 'list' | 'isProtected' | 'describeLoss' | 'findBlocker'> => ({
+): Pick<RemovalTargets<Queue>, 'list' | 'listNamed' | 'isProtected' | 'describeLoss' | 'findBlocker'> => ({
   list: createLister(client, vhost, selection),
+  listNamed: (fields, names) => consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
   /** Only the owning connection can delete or purge an exclusive queue. */
   isProtected: ({exclusive}) => exclusive === true,
   describeLoss(items) {

@@ -1,3 +1,4 @@
+import {maxNamedObjects} from '../../client/api/queues/single.js'
 import {isNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {AlreadyApplied} from '../../client/http/guards.js'
@@ -11,6 +12,8 @@ import {toClause} from '../../lib/text.js'
 export interface RemovalTargets<R> {
   /** Lists all objects in their current state. @param fields the response fields that each item must have */
   list(fields: string[]): Promise<R[]>
+  /** Like `list`, with a request for each of a few objects. @returns `undefined` if only a listing has these fields */
+  listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
   /** @param client checks the selection again if the request is delayed @throws RemovalSkipped */
   remove(item: R, client: HttpClient): Promise<unknown>
   /** Whether the object can be removed only by name. */
@@ -25,7 +28,9 @@ export interface RemovalTargets<R> {
 export interface SelectionSnapshot<R> {
   /** When the listing began, by `clock.now`. */
   takenAt: number
-  /** The names of all objects. */
+  /** Whether only the objects with the requested names were read. */
+  isPartial: boolean
+  /** The names of the objects that were found. */
   names: ReadonlySet<string>
   /** The objects to remove, by name. */
   selected: ReadonlyMap<string, R>
@@ -45,48 +50,78 @@ export interface RemovalOutcome {
 /** Thrown by a removal that is declined because a condition no longer holds. */
 export class RemovalSkipped extends Error {}
 
-/**
- * If listing takes longer than this, a snapshot is valid for that long instead. Otherwise a large broker would mostly
- * be listing.
- */
-const maxSnapshotAgeMs = 500
+/** How the selection is read again. */
+interface SnapshotSource<R> {
+  /** @param names the objects that it must cover; by default, all */
+  take(names?: readonly string[]): Promise<SelectionSnapshot<R>>
+  /** Whether only names decide, so that an object cannot stop matching. */
+  isByName: boolean
+}
+
+/** How old a snapshot may be when a removal begins, counted from its first request. */
+const maxSnapshotAgeMs = 2000
+/** The shortest time for removals between two snapshots. */
+const minRoundMs = 500
 
 /**
- * Removes the selected objects, and revalidates the selection every half second. An object that no longer matches is
+ * Removes the selected objects in rounds, and revalidates the selection between them. An object that no longer matches is
  * skipped. One that no longer exists counts as removed.
+ *
+ * A slow listing is outdated when it arrives. Each round then begins by reading only its own objects.
  */
 export async function removeWithRevalidation<R>(
   client: HttpClient,
   initial: SelectionSnapshot<R>,
   targets: RemovalTargets<R>,
-  takeSnapshot: () => Promise<SelectionSnapshot<R>>,
+  source: SnapshotSource<R>,
 ): Promise<RemovalOutcome[]> {
   const pending = [...initial.selected.keys()].sort()
   const outcomes: RemovalOutcome[] = []
   let snapshot = initial
-  let listDurationMs = 0
+  let hasBeenSlow = false
+  /** The names of the current round, if its snapshot covers no others. */
+  let scope: string[] | undefined
   const refresh = async () => {
-    snapshot = await takeSnapshot()
+    snapshot = await source.take(scope)
   }
+  // The guard of this client answers for the time that requests have waited for a retry.
   const refreshingClient = client.withGuard(repeatAfterDelay(client, refresh, initial.takenAt))
+  const getAgeMs = () => clock.now() - snapshot.takenAt - client.delays.sumSince(snapshot.takenAt)
   const remove = async (name: string) => {
     const guard = () => void getSelected(name, snapshot, targets)
     await targets.remove(getSelected(name, snapshot, targets), refreshingClient.withGuard(guard))
   }
   const processName = async (name: string) => outcomes.push({name, ...(await toOutcome(remove(name)))})
+  const prepareRound = async () => {
+    const isFirstRound = outcomes.length === 0
+    if (!isFirstRound && !hasBeenSlow) await refresh()
+    hasBeenSlow ||= !source.isByName && isSlow(getAgeMs())
+    if (!hasBeenSlow) return
+    scope = pending.slice(0, maxNamedObjects)
+    await refresh()
+    if (!snapshot.isPartial) scope = undefined
+  }
   while (pending.length > 0) {
-    const expiresAt = clock.now() + Math.max(maxSnapshotAgeMs, listDurationMs)
-    await consumeConcurrently(pending, processName, () => clock.now() < expiresAt)
-    if (pending.length === 0) break
-    const startedAt = clock.now()
-    try {
-      await refresh()
-    } catch (error) {
+    await prepareRound().catch((error) => {
       for (const name of pending.splice(0)) outcomes.push({name, ...toFailure(error)})
-    }
-    listDurationMs = clock.now() - startedAt
+    })
+    const endsAt = clock.now() + getRoundMs(getAgeMs())
+    const isNextCovered = () => clock.now() < endsAt && (scope?.includes(pending[0] as string) ?? true)
+    await consumeConcurrently(pending, processName, isNextCovered)
   }
   return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
+}
+
+/** Whether a snapshot that has just arrived is too old for a round. */
+const isSlow = (ageMs: number) => ageMs + minRoundMs > maxSnapshotAgeMs
+
+/**
+ * A round lasts as long as its snapshot took, or a large broker would mostly be listing. It ends earlier if that keeps the
+ * snapshot within its maximum age.
+ */
+function getRoundMs(ageMs: number): number {
+  if (isSlow(ageMs)) return ageMs
+  return Math.min(Math.max(minRoundMs, ageMs), maxSnapshotAgeMs - ageMs)
 }
 
 /** @throws AlreadyApplied if the object no longer exists, RemovalSkipped if it must be kept */

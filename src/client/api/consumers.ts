@@ -5,6 +5,7 @@ import {isAvailable} from '../../model/queue_counts.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import * as queues from './queues/index.js'
+import {listNamed} from './queues/listing.js'
 import * as session from './session/index.js'
 import * as vhosts from './vhosts.js'
 
@@ -97,12 +98,30 @@ export async function countByQueue(client: HttpClient, vhost: string): Promise<M
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listQueuesWithCounts(client: HttpClient, vhost: string, fields: string[]): Promise<Queue[]> {
+  return (await readWithCounts(client, vhost, fields, (queueFields) => queues.list(client, vhost, queueFields))) ?? []
+}
+
+/** Like `listQueuesWithCounts`, with the `GET /api/queues/{vhost}/{name}` and the result of `listNamed`. */
+export const listNamedQueuesWithCounts = (
+  client: HttpClient,
+  vhost: string,
+  fields: string[],
+  names: readonly string[],
+) => readWithCounts(client, vhost, fields, (queueFields) => listNamed(client, vhost, queueFields, names))
+
+async function readWithCounts(
+  client: HttpClient,
+  vhost: string,
+  fields: string[],
+  read: (fields: string[]) => Promise<Queue[] | undefined>,
+): Promise<Queue[] | undefined> {
   // Other users can list only their own consumers, whereas queue statistics count all of them.
   const canCountConsumers = fields.includes('consumers') && session.canMonitor(await session.whoami(client))
   const queueFields = canCountConsumers ? [...fields.filter((field) => field !== 'consumers'), 'state'] : fields
   if (canCountConsumers) await client.awaitStatistics()
   // The listing may wait for the statistics of a new queue, so the consumers are counted after it.
-  const listed = await queues.list(client, vhost, ['name', 'type', ...queueFields])
+  const listed = await read(['name', 'type', ...queueFields])
+  if (!listed) return undefined
   const consumerCounts = canCountConsumers ? await countByQueue(client, vhost) : undefined
   const merged = listed.map((queue) => ({
     ...queue,

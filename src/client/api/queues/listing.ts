@@ -72,6 +72,24 @@ export async function list(
   return hasCounts(fields) ? queues.map((queue) => ({...queue, vhost})) : queues
 }
 
+/**
+ * Like `list`, for those of a few queues that exist: `GET /api/queues/{vhost}/{name}` for each.
+ *
+ * @returns `undefined` if only a listing has the counts of one of them; see `hasOwnCounts`
+ * @throws InvalidName (65) if a name is not a valid path segment
+ */
+export async function listNamed(
+  client: HttpClient,
+  vhost: string,
+  fields: readonly string[],
+  names: readonly string[],
+): Promise<Queue[] | undefined> {
+  const results = await mapConcurrently(names, (name) => listDirectly(client, {vhost, name}, fields))
+  return results.every((result) => result !== undefined)
+    ? results.flat().map((queue) => ({...queue, vhost}))
+    : undefined
+}
+
 /** A filtered listing still scans every queue of the virtual host. @returns `undefined` if that is needed anyway */
 async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'name'>, fields: readonly string[]) {
   const report = await queryQueue(client, queue, [...addPolicyFields(fields), 'messages'])

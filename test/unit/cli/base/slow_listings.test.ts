@@ -1,0 +1,72 @@
+import {describe, expect, it, vi} from 'vitest'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {management} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+/** Creates empty queues, whose listing takes a while and misses the messages that arrive meanwhile. */
+function createBroker(queueCount: number, listingMs: number) {
+  useFakeClock()
+  const broker = new FakeBroker()
+  const names = Array.from({length: queueCount}, (_, index) => `q${index}`)
+  for (const name of names) broker.addQueue(name)
+  broker.on(/^GET \/queues$/, () => {
+    vi.advanceTimersByTime(listingMs)
+    const counts = {messages: 0, messages_ready: 0, messages_unacknowledged: 0}
+    return [200, names.map((name) => ({name, type: 'classic', state: 'running', exclusive: false, ...counts}))]
+  })
+  return broker
+}
+
+describe('a bulk removal after a slow listing', () => {
+  it.each(['delete_queue', 'purge_queue'])('%s keeps a queue that no longer matches', async (command) => {
+    const broker = createBroker(30, 6000)
+    for (const name of ['q0', 'q9']) broker.addQueue(name, createMessages(5))
+    const {exitCode, stdout} = await run(command, '--where', 'messages<3', '--yes')
+    expect({exitCode, stdout}).toEqual({
+      exitCode: 0,
+      stdout: expect.stringContaining('(it no longer matches):\n  q0\n  q9\n'),
+    })
+    expect(broker.writes).toHaveLength(28)
+  })
+
+  it.each([
+    ['delete_vhost', 'vhosts', 'description=old', {description: 'old'}, {description: 'new'}],
+    ['delete_user', 'users', 'tags=old', {tags: ['old']}, {tags: ['new']}],
+    ['delete_exchange', 'exchanges/%2F', 'type=fanout', {type: 'fanout'}, {type: 'topic'}],
+  ])('%s keeps an object that no longer matches', async (command, path, condition, before, after) => {
+    useFakeClock()
+    const api = management()
+    api
+      .get('/api/whoami')
+      .optionally()
+      .reply(200, {name: 'guest', tags: ['administrator']})
+    api
+      .get(`/api/${path}`)
+      .query(true)
+      .reply(() => {
+        vi.advanceTimersByTime(6000)
+        return [200, [{name: 'a', ...before}]]
+      })
+    api
+      .get(`/api/${path}/a`)
+      .query(true)
+      .reply(200, {name: 'a', ...after})
+    expect(await run(command, '--where', condition, '--yes')).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('it no longer matches'),
+    })
+  })
+
+  it.each([
+    ['name~^q', 6000],
+    ['messages<3', 100],
+  ])('needs no further requests for %s after %d ms', async (condition, listingMs) => {
+    const broker = createBroker(2, listingMs)
+    await run('delete_queue', '--where', condition, '--yes')
+    expect(broker.requests.filter((request) => request.includes('/q0'))).toEqual(['DELETE /queues/q0'])
+  })
+})
