@@ -57,9 +57,9 @@ export default class Api extends ApiCommand<typeof Api> {
   }
 
   protected override async preview() {
+    if ((this.flags.method ?? 'GET') !== 'GET') await super.preview()
     const body = this.#json === undefined ? '' : ` with a body of ${pluralize(Buffer.byteLength(this.#json), 'byte')}`
     this.io.log(`Would send ${this.flags.method ?? 'GET'} ${this.client.url}/api${redactSecrets(this.#path)}${body}.`)
-    await super.preview()
   }
 
   protected override work() {

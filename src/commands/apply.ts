@@ -97,7 +97,6 @@ export default class Apply extends ApiCommand<typeof Apply> {
   protected override async preview() {
     if (this.flags.abort) return this.#abort()
     await this.#planRunner.preview()
-    await super.preview()
   }
 
   protected override progress() {

@@ -57,6 +57,9 @@ export default class Batch extends ApiCommand<typeof Batch> {
     return `${codes.length} of ${pluralize(this.#jobs.length, 'command')} done${failed > 0 ? `, ${failed} failed` : ''}`
   }
 
+  /** A line may depend on the changes of earlier ones, so a dry run only validates them, in `prepare`. */
+  protected override async preview() {}
+
   protected override async work() {
     const {flags} = this
     const jobs = this.#jobs

@@ -106,7 +106,6 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   protected override async preview() {
     if (this.flags.abort) return this.#abort()
     await this.#planRunner.preview()
-    await super.preview()
   }
 
   protected override progress() {

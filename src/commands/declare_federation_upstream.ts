@@ -29,7 +29,6 @@ export default class DeclareFederationUpstream extends ActionCommand<typeof Decl
 
   protected override async preview() {
     await this.work()
-    await super.preview()
   }
 
   protected override perform() {

@@ -34,7 +34,6 @@ export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
 
   protected override async preview() {
     await this.work()
-    await super.preview()
   }
 
   protected override async perform() {

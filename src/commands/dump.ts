@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {writeDefinitionsText} from '../cli/flags/definition_files.js'
+import {assertWritableFile, writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {vhost} from '../cli/parser/flags.js'
 import {warnOfUnwritable} from '../client/api/definitions/index.js'
 import {ToolError} from '../lib/errors.js'
@@ -38,6 +38,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {file = '-'} = this.args
     if (file !== '-' && !this.flags.force && existsSync(file))
       throw new ToolError(`${file} already exists: choose another file, or add --force to overwrite it.`, 'dataError')
+    if (file !== '-') assertWritableFile(file)
   }
 
   protected override banner() {

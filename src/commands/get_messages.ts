@@ -91,7 +91,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
 
   protected override async work() {
     const path = this.flags['output-file']
-    if (path === undefined) return this.#getMessages()
+    if (path === undefined || this.isDryRun) return this.#getMessages()
     this.#file = new BackupFile(path)
     try {
       await this.#getMessages()

@@ -71,6 +71,12 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     return this.#size > 0 ? `Importing ${pluralize(this.#size, 'definition')}` : ''
   }
 
+  protected override async preview() {
+    const {file_path: path} = this.args
+    if (path === undefined || this.invocation.tool.isCompatibilityMode) return
+    this.#selectDefinitions(await parseDefinitions(await readDefinitionsText(this.io, path)))
+  }
+
   protected override async work() {
     const text = await readDefinitionsText(this.io, this.args.file_path)
     const selected = this.#selectDefinitions(await parseDefinitions(text))

@@ -116,7 +116,6 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
 
   protected override async preview() {
     await this.#printReport('planned', await this.#plan())
-    await super.preview()
   }
 
   protected override async work() {

@@ -91,6 +91,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const {timeout, ...settingsWithoutTimeout} = this.connection.settings
     const client = connect(this.io, settingsWithoutTimeout)
     const prefix = exchange === undefined ? await ensureTracing(client, vhost, enable) : tapPrefix
+    if (this.isDryRun) return client.close()
     const tap = new TapQueue(client, vhost, prefix)
     const controller = new AbortController()
     let closing: Promise<void> | undefined

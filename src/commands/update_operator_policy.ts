@@ -41,7 +41,6 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
 
   protected override async preview() {
     await this.#planRunner.preview()
-    await super.preview()
   }
 
   protected override work() {

@@ -37,7 +37,6 @@ export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
 
   protected override async preview() {
     await this.#planRunner.preview()
-    await super.preview()
   }
 
   protected override work() {

@@ -1,4 +1,5 @@
 import {type ChangeCheck, HttpClient} from '../client/http/client.js'
+import {DryRunEnd} from '../client/http/guards.js'
 import type {ClientHooks, ConnectionLimits} from '../client/http/options.js'
 import {redactSecrets} from '../lib/redact.js'
 import type {Io} from '../output/io.js'
@@ -19,11 +20,16 @@ const preventLockout: ChangeCheck = async (client, request) =>
     ? (await import('../client/api/users/lockout.js')).checkRequest(client, request)
     : undefined
 
-/** Creates the hooks that print a client's progress, HTTP traces and warnings. */
-export const createHooks = (io: Io, {traceHttp}: Settings): ClientHooks => ({
+/** Creates the hooks that print a client's progress, HTTP traces and warnings, and that end a dry run. */
+export const createHooks = (io: Io, {traceHttp, isDryRun}: Settings): ClientHooks => ({
   onRequest: (describe, send) => io.withProgress({kind: 'response', describe}, send),
   onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),
   onWarning: (warning) => io.warn(`Warning: ${warning}`),
+  ...(isDryRun && {onWrite: endDryRun}),
   ...(traceHttp && {onResponse: (trace) => io.notify(`${redactSecrets(trace)}\n`)}),
   ...(io.root.stderr.isTTY && {onUnencrypted: (warning) => io.root.warnOnce(`Warning: ${warning}`)}),
 })
+
+function endDryRun(): never {
+  throw new DryRunEnd()
+}

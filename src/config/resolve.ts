@@ -30,6 +30,8 @@ export interface Settings extends ClientOptions {
   /** The target node. Defaults to the serving node. */
   node?: TargetNode
   traceHttp: boolean
+  /** Whether a client with these settings throws DryRunEnd instead of sending a write. */
+  isDryRun?: boolean
   /** Whether every command is delegated to RabbitMQ's CLI tools (--via-always). */
   isViaAlways?: true
   /** Whether RabbitMQ's CLI tools are available for what the API does not support (--via). */

@@ -1,15 +1,17 @@
 import type {Command} from '@oclif/core/command'
 import * as nodes from '../../client/api/nodes/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {DryRunEnd} from '../../client/http/guards.js'
 import type {ConnectionLimits} from '../../client/http/options.js'
 import {resolveSettings, type Settings, type TargetNode} from '../../config/resolve.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
+import {ignoreError, ToolError, UsageError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import type {Requirements} from '../../operations/preflight.js'
 import {CommandNode} from '../connection/command_node.js'
 import {Connection} from '../connection/connection.js'
 import type {ErrorTexts} from '../errors/error_texts.js'
 import {connectionFlags, findOwnFlag} from '../parser/flags.js'
+import {JsonSource} from '../parser/json_source.js'
 import {isNagiosMode} from '../parser/nagios_mode.js'
 import {confirmAbsence} from '../removal/if_exists.js'
 import {BaseCommand, type CommandFlags} from './base.js'
@@ -125,6 +127,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected override async prepare(): Promise<void> {
     const {vhost, node, timeout = this.statics.defaultTimeout} = this.connection.settings
     this.flags = {...this.flags, vhost, node: node?.name, timeout}
+    this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun}
     this.connection.open(this.io, timeout, this.limits)
     if (!this.connection.isShared) this.reportInterruption()
     this.assertTimeLeft()
@@ -155,6 +158,19 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected override async preflight(): Promise<void> {
     if (this.requirements)
       await (await import('../../operations/preflight.js')).preflight(this.client, this.requirements)
+  }
+
+  /**
+   * A command of rmqctl does its work until the client refuses the first write. One of RabbitMQ's CLI tools only checks its
+   * input, since their dry run needs no broker. A command that prints a plan overrides it.
+   */
+  protected override async preview(): Promise<void> {
+    const {effect, isExtension} = this.statics
+    if (effect === 'read' || this.invocation.tool.isCompatibilityMode) return
+    if (isExtension) return this.work().catch(ignoreError(DryRunEnd))
+    for (const value of Object.values<unknown>(this.args))
+      if (value instanceof JsonSource)
+        await (await import('../flags/json_argument.js')).parseJsonArgument(this.io, value)
   }
 
   /** Makes an interrupted command report its changes. Commands that know more about them override it. */

@@ -149,7 +149,10 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
       printer.listOptions.emptyText = this.emptyText()
     }
     await this.preflight()
-    if (this.isDryRun) return this.preview()
+    if (this.isDryRun) {
+      await this.preview()
+      return reportDryRun(this.io, this.invocation)
+    }
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
   }
 
@@ -177,10 +180,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Checks that the work can be completed, before it or a dry run begins. */
   protected async preflight(): Promise<void> {}
 
-  /** What --dry-run does after the banner. A command that prints a plan overrides it. */
-  protected async preview(): Promise<void> {
-    reportDryRun(this.io, this.invocation)
-  }
+  /** What --dry-run does in place of the work. It must fail wherever the work would before its first change. */
+  protected async preview(): Promise<void> {}
 
   protected abstract work(): Promise<void>
 

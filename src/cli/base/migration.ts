@@ -73,7 +73,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined, node: undefined}
-    this.old = await OldCluster.connect(this.context, this.flags.from, flags)
+    this.old = await OldCluster.connect(this.context, this.flags.from, flags, this.isDryRun)
   }
 
   /** What the command's shovels need. By default it starts none. */
@@ -100,11 +100,6 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   protected override reportInterruption() {}
-
-  protected override async preview() {
-    await this.planRunner.preview()
-    await super.preview()
-  }
 
   protected override progress() {
     return this.planRunner.progress

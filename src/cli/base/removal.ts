@@ -82,7 +82,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
 
   protected override async preview(): Promise<void> {
     if (this.selection) await (await this.#createBulkRemoval(this.selection)).list()
-    await super.preview()
+    else await super.preview()
   }
 
   protected override async work(): Promise<void> {

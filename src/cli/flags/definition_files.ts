@@ -1,4 +1,5 @@
-import {existsSync} from 'node:fs'
+import {accessSync, constants, existsSync, statSync} from 'node:fs'
+import {dirname} from 'node:path'
 
 import * as Flags from '@oclif/core/flags'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
@@ -37,6 +38,17 @@ export async function writeDefinitionsText({shutdown}: Context, path: string, te
   await replaceFile(shutdown, path, text).catch((error: unknown) => {
     throw toFileError(error, path, 'write to')
   })
+}
+
+/** Checks that `writeDefinitionsText` can write a file, without creating it. @throws ToolError (65) */
+export function assertWritableFile(path: string): void {
+  try {
+    const existing = statSync(path, {throwIfNoEntry: false})
+    if (path === '' || existing?.isDirectory()) throw Object.assign(new Error(), {code: 'EISDIR'})
+    if (!existing) accessSync(dirname(path), constants.W_OK)
+  } catch (error) {
+    throw toFileError(error, path, 'write to')
+  }
 }
 
 /** Reads a file, or standard input if `path` is `undefined`. @throws ToolError (65) */

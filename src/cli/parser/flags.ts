@@ -27,7 +27,7 @@ export const generalFlags = {
     helpValue: '<name>',
     summary: 'Output format: table, pretty_table, json, json_stream, csv, erlang, string, yaml or markdown',
   }),
-  'dry-run': Flags.boolean({summary: 'Check the command line and print the banner, but change nothing'}),
+  'dry-run': Flags.boolean({summary: 'Run the checks and print the banner, but change nothing'}),
   'print-stacktrace': Flags.boolean({summary: 'Print the stack trace of an internal error'}),
   help: Flags.boolean({summary: 'Show help for the command'}),
   'script-name': Flags.string({

@@ -44,7 +44,7 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
   await preflight(client, {purpose: 'abort a replacement', tag: 'policymaker'})
   const {runs, refusals} = await selectRuns(command, options)
   if (options.flags['dry-run'] && runs.length > 0) {
-    for (const run of runs) printSteps(io, 'Dry run: nothing was changed. It would abort', run)
+    for (const run of runs) printSteps(io, 'It would abort', run)
     if (refusals[0]) throw refusals[0]
     return
   }

@@ -4,11 +4,12 @@ import {warnOfUnwritable} from '../../client/api/definitions/index.js'
 import * as session from '../../client/api/session/index.js'
 import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
+import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {formatList, pluralize, selectPlural} from '../../lib/text.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
-import {assertExpectedPlan} from '../../operations/definitions/apply/expected_plan.js'
+import {assertExpectedPlan, parseReviewedPlan} from '../../operations/definitions/apply/expected_plan.js'
 import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
 import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
@@ -31,7 +32,7 @@ import {findTrustProblem} from '../../operations/recreate/recovery.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 import {type DataLossFlags, dataLossFlags, hasName, resolveConsent} from '../flags/data_loss.js'
-import {readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.js'
+import {assertWritableFile, readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.js'
 import {trustJournalFlag} from '../flags/trust_journal.js'
 import {PlanProgress} from './plan_progress.js'
 
@@ -87,6 +88,16 @@ function formatReplacementAdvice(risks: readonly Risk[]): string | undefined {
   return risk && escapeLineForTerminal(`exchange '${risk.name}' ${risk.detail}.`)
 }
 
+/** An existing file is never replaced: it may be the only rollback for an earlier run. @throws ToolError (65) */
+function assertNewUndoFile(file: string): void {
+  if (existsSync(file))
+    throw new NothingChanged(
+      `${file} already exists and may be needed to roll back an earlier run: delete it or choose another file.`,
+      'dataError',
+    )
+  assertWritableFile(file)
+}
+
 /**
  * Plans changes, prints them, and applies them if the flags allow all of them: for `apply`, `convert_queues` and `migrate`.
  * The recovery of the interrupted runs that concern its objects is part of the plan. It reports an interruption itself.
@@ -108,8 +119,18 @@ export class PlanRunner {
     return this.#progress.describe(this.#comparison?.plan.changes ?? [], this.#outcomes)
   }
 
-  /** Prints the plan and changes nothing. @throws NothingChanged if the broker could not carry it out */
+  /** Prints the plan and changes nothing. @throws whatever `apply` would before its first change */
   async preview(): Promise<void> {
+    const reviewed = await this.#readReviewedPlan()
+    const comparison = await this.show()
+    if (!hasWrites(comparison.plan)) return
+    const refusal = this.#findRefusal(comparison)
+    if (refusal) throw refusal
+    this.#assertFilesFit(comparison, reviewed)
+  }
+
+  /** Prints the plan, whichever options it needs. @throws NothingChanged if the broker could not carry it out */
+  async show(): Promise<Comparison> {
     const comparison = await this.plan()
     const failure = await predictFailure(this.#command.client, comparison.plan, this.#command.io.redactor)
     await this.print(comparison, {failure: failure?.reason})
@@ -117,6 +138,7 @@ export class PlanRunner {
     if (failure) throw failure.error
     const advice = formatOutageAdvice(comparison)
     if (advice) this.#command.io.warn(`Note: ${advice}`)
+    return comparison
   }
 
   /** Computes the plan, prints the notes that are new, and changes nothing. */
@@ -143,11 +165,11 @@ export class PlanRunner {
   /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */
   async apply(): Promise<void> {
     const {client, io, context} = this.#command
+    const reviewed = await this.#readReviewedPlan()
     const initial = await this.#planAfterOtherRuns()
     if (!hasWrites(initial.plan)) return this.print(initial)
     await this.#assertAllowed(initial)
-    const {expect} = this.#steps.getFlags()
-    if (expect !== undefined) await assertExpectedPlan(await readDefinitionsText(io, expect), initial)
+    this.#assertFilesFit(initial, reviewed)
     await preflightPlan(client, initial.plan)
     const needsRecovery = initial.plan.recoveries.length > 0
     const comparison = needsRecovery ? await this.#recover(initial) : initial
@@ -232,15 +254,23 @@ export class PlanRunner {
     if (problem) throw new NothingChanged(problem)
   }
 
-  /** An existing file is never replaced: it may be the only rollback for an earlier run. */
+  /** Reads the file of --expect. @throws ToolError (65) */
+  async #readReviewedPlan(): Promise<JsonObject | undefined> {
+    const {expect} = this.#steps.getFlags()
+    return expect === undefined ? undefined : parseReviewedPlan(await readDefinitionsText(this.#command.io, expect))
+  }
+
+  /** @throws ToolError (2) if the plan is not that of --expect, (65) if --undo-file cannot be written */
+  #assertFilesFit(comparison: Comparison, reviewed: JsonObject | undefined): void {
+    if (reviewed) assertExpectedPlan(reviewed, comparison)
+    const file = this.#steps.getFlags()['undo-file']
+    if (file !== undefined && comparison.plan.changes.length > 0) assertNewUndoFile(file)
+  }
+
   async #writeUndoFile(changes: readonly Change[]): Promise<void> {
     const file = this.#steps.getFlags()['undo-file']
     if (file === undefined) return
-    if (existsSync(file))
-      throw new NothingChanged(
-        `${file} already exists and may be needed to roll back an earlier run: delete it or choose another file.`,
-        'dataError',
-      )
+    assertNewUndoFile(file)
     const definitions = await buildUndoDefinitions(this.#command.client, changes)
     warnOfUnwritable(this.#command.client, definitions)
     const text = await serializeDefinitions(definitions, /\.json$/i.test(file))
@@ -249,17 +279,23 @@ export class PlanRunner {
 
   /** @throws ToolError (2) before anything is changed */
   async #assertAllowed(comparison: Comparison): Promise<void> {
-    const {changes} = comparison.plan
-    const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
-    const blocker = changes.find((change) => change.blocker !== undefined)?.blocker
-    if (blocker === undefined && missingFlags.length === 0 && !this.#findTrustProblem(comparison)) return
+    const refusal = this.#findRefusal(comparison)
+    if (!refusal && !this.#findTrustProblem(comparison)) return
     await this.print(comparison)
     this.#assertTrusted(comparison)
     // No flag would help if the broker cannot do it.
     await preflightPlan(this.#command.client, comparison.plan)
+    throw refusal
+  }
+
+  /** Returns the error for a plan that has an impossible change, or needs an option that the command line lacks. */
+  #findRefusal(comparison: Comparison): NothingChanged | undefined {
+    const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
+    const blocker = comparison.plan.changes.find((change) => change.blocker !== undefined)?.blocker
+    if (blocker === undefined && missingFlags.length === 0) return undefined
     const reason = blocker ?? `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
     const advice = formatOutageAdvice(comparison) ?? formatReplacementAdvice(this.#listRefusedRisks(comparison.plan))
-    throw new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
+    return new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
   }
 
   #assertDone(changes: readonly Change[], isTokenExpiring: boolean): void {

@@ -45,9 +45,12 @@ export class BulkRemoval<R> {
     Object.assign(printer.listOptions, {columns, keyFields: [this.#nameColumn], hasExplicitColumns: true})
   }
 
-  /** Prints the matching objects. */
+  /** Prints the matching objects. @throws ToolError (2) if --yes would not be enough to remove them */
   async list(): Promise<void> {
-    await this.#printMatches(await this.#takeSnapshot(this.#options.defaultColumns))
+    const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
+    await this.#printMatches(snapshot)
+    const blocker = this.#options.targets.findBlocker?.([...snapshot.selected.values()])
+    if (blocker !== undefined) throw ToolError.bare(blocker, 'differs')
   }
 
   /**

@@ -480,6 +480,7 @@ export class HttpClient {
   }
 
   async #sendUncached(request: HttpRequest): Promise<HttpResponse> {
+    if (request.method !== 'GET') this.#failover.hooks.onWrite?.()
     const {onRawBody} = request
     const send = () => this.#failover.send(onRawBody ? request : avoidFixedRoutes(request), this.#overrides.credentials)
     const response = await sendWithCurrentChecks(this.delays, this.url, send)

@@ -60,3 +60,6 @@ export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string,
     endTurn?.()
   }
 }
+
+/** Thrown in place of the first write of a dry run. */
+export class DryRunEnd extends Error {}

@@ -120,6 +120,8 @@ export interface ClientHooks {
    * @param describe returns a sentence such as `Waiting for the statistics`, or '' while there is progress
    */
   onWait?<T>(describe: () => string, wait: () => Promise<T>): Promise<T>
+  /** Called before each request other than a GET. If it throws, the request is not sent. */
+  onWrite?(): void
   /** Called once, before credentials are first sent to a remote host without TLS. */
   onUnencrypted?(warning: string): void
   /** Called when a change succeeded but has a side effect that the user should know about. */

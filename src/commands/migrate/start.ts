@@ -82,6 +82,10 @@ export default class Start extends MigrationCommand<typeof Start> {
     return 'Preparing the new cluster ...'
   }
 
+  protected override preview() {
+    return this.planRunner.preview()
+  }
+
   /** Definitions that the new cluster rejects do not prevent the other queues from being connected. */
   protected override async work() {
     const failure: unknown = await this.planRunner.apply().catch((error) => error)

@@ -28,8 +28,8 @@ export class OldCluster {
   }
 
   /** @param name a profile name or a URL */
-  static async connect(context: Context, name: string, flags: ConnectionFlags): Promise<OldCluster> {
-    const settings = await resolveCluster(name, flags, context)
+  static async connect(context: Context, name: string, flags: ConnectionFlags, isDryRun = false): Promise<OldCluster> {
+    const settings = {...(await resolveCluster(name, flags, context)), isDryRun}
     const client = connect(context.io, settings, {idleMs: 0})
     return new OldCluster(client, settings.profile ?? client.url, settings)
   }

@@ -12,17 +12,16 @@ import {runVia} from '../../helpers/via.js'
 
 /** Writes what a program has loaded by its end: the files, and the modules of Node.js. */
 const recorder = `
-  const {statSync, writeFileSync} = require('node:fs')
+  const {writeFileSync} = require('node:fs')
   process.on('exit', () => {
     const files = Object.keys(require.cache)
-    const sizes = files.map((file) => statSync(file).size)
-    writeFileSync(process.env.LOADED, JSON.stringify({files, sizes, modules: process.moduleLoadList}))
+    writeFileSync(process.env.LOADED, JSON.stringify({files, modules: process.moduleLoadList}))
   })`
 
 describe('a start of list_queues', () => {
   const servers = new Servers()
   const directory = mkdtempSync(join(tmpdir(), 'rmqctl-start-'))
-  let loaded: {files: string[]; sizes: number[]; modules: string[]}
+  let loaded: {files: string[]; modules: string[]}
 
   beforeAll(async () => {
     const file = join(directory, 'recorder.cjs')

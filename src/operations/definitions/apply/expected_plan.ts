@@ -4,21 +4,26 @@ import {toRiskKey} from '../../../model/risks/risk.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
 
-/**
- * Checks that a plan matches one that was reviewed earlier. Message counts may have changed since then.
- *
- * @param reviewedJson the output of `diff --formatter json`
- * @throws ToolError (2) if the plans differ, (65) if the text is not a plan
- */
-export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: Comparison): Promise<void> {
-  let expected: JsonObject
+/** Parses the output of `diff --formatter json`. @throws ToolError (65) if the text is not a plan */
+export async function parseReviewedPlan(json: string): Promise<JsonObject> {
   try {
-    expected = (await parseUserJson(reviewedJson)) as JsonObject
-    if (expected.format !== 1 || !Array.isArray(expected.changes)) throw new SyntaxError()
+    const reviewed = (await parseUserJson(json)) as JsonObject
+    if (reviewed.format !== 1 || !Array.isArray(reviewed.changes)) throw new SyntaxError()
+    // This throws for a list whose items are not objects.
+    listRisks(reviewed)
+    return reviewed
   } catch {
     throw new ToolError('the --expect file is not a plan: create one with diff --formatter json.', 'dataError')
   }
+}
 
+/**
+ * Checks that a plan matches one that was reviewed earlier. Message counts may have changed since then.
+ *
+ * @param expected the result of `parseReviewedPlan`
+ * @throws ToolError (2) if the plans differ
+ */
+export function assertExpectedPlan(expected: JsonObject, {cluster, plan}: Comparison): void {
   const actual = toPlanJson({cluster, plan, missingFlags: []})
   // `outage` is compared, so that a plan that was reviewed as preserving a queue's messages cannot discard them.
   const isSamePlan = isSameJson(toComparablePlan(expected), toComparablePlan(actual))

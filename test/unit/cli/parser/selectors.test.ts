@@ -63,8 +63,11 @@ describe('a pattern that selects objects to change', () => {
   })
 
   it('is accepted as it is in compatibility mode', async () => {
-    const argv = ['grow', 'rabbit@two', 'all', '--queue-pattern', '^', '--dry-run']
-    expect(await runAs('rabbitmq-queues', {}, ...argv)).toMatchObject({exitCode: 0})
+    const argv = ['force_checkpoint', '--queue-pattern', '^']
+    expect(await runAs('rabbitmq-queues', {}, ...argv)).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('--via'),
+    })
   })
 
   it('is checked in every option that takes one', () => {

@@ -223,7 +223,7 @@ describe('with an interrupted run', () => {
     })
 
     it.each([
-      ['--dry-run', 0, /^Dry run: nothing was changed\. It would abort the replacement of 'orders'/],
+      ['--dry-run', 0, /^It would abort the replacement of 'orders'/],
       ['--vhost web', 0, /^Note: the replacement of 'orders' in vhost '\/' is also unfinished, but was not selected/],
       ['--disconnect', 64, /^Error: --abort cannot be combined with --disconnect/],
       ['--allow-data-loss', 64, /^Error: --abort cannot be combined with --allow-data-loss/],
