@@ -28,8 +28,8 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   static override effect = 'read' as const
 
   /** rabbitmqctl accepts --vhost, but processes the whole cluster. */
-  protected override get ownFlag() {
-    return this.explicitVhost === undefined ? super.ownFlag : 'vhost'
+  protected override get extendsVhostFlag() {
+    return true
   }
 
   protected override get avoidsVia() {

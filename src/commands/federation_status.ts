@@ -29,6 +29,10 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
     return `federation links ${onlyDown ? 'which are down ' : ''}on node ${node}`
   }
 
+  protected override get extendsVhostFlag() {
+    return !this.invocation.tool.isCompatibilityMode
+  }
+
   protected override banner() {
     return `Listing ${this.#subject}...`
   }

@@ -47,8 +47,8 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   }
 
   /** rabbitmqctl accepts --vhost, but processes the whole cluster. */
-  protected override get ownFlag() {
-    return this.explicitVhost === undefined ? super.ownFlag : 'vhost'
+  protected override get extendsVhostFlag() {
+    return true
   }
 
   protected override get avoidsVia() {

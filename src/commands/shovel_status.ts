@@ -20,6 +20,10 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   static override flags = vhost
   static override defaultFormatter = 'table' as const
 
+  protected override get extendsVhostFlag() {
+    return !this.invocation.tool.isCompatibilityMode
+  }
+
   protected override banner() {
     return `Shovel status on node ${this.flags.node}`
   }

@@ -54,8 +54,14 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.statics.limits
   }
 
+  /** Whether --vhost narrows the command, although the node's CLI tool ignores it. */
+  protected get extendsVhostFlag(): boolean {
+    return false
+  }
+
   /** The name of an option on the command line that the node's CLI tool would reject or ignore. */
-  protected get ownFlag(): string | undefined {
+  get #ownFlag(): string | undefined {
+    if (this.explicitVhost !== undefined && this.extendsVhostFlag) return 'vhost'
     return findOwnFlag(this.ctor, this.invocation.options.keys())
   }
 
@@ -113,10 +119,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.connection ??= new Connection(await this.resolveSettings())
     const {settings, isShared} = this.connection
     if (this.#isApiOnly) return 'http'
-    if (this.ownFlag !== undefined) {
+    if (this.#ownFlag !== undefined) {
       if (!settings.isViaAlways) return 'http'
       throw new UsageError(
-        `the node's CLI tool does not support --${this.ownFlag} here: omit it, or add --no-via-always`,
+        `the node's CLI tool does not support --${this.#ownFlag} here: omit it, or add --no-via-always`,
       )
     }
     if (settings.isViaAlways) return 'via'
@@ -233,7 +239,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The ways to avoid a response that is too large, as imperative clauses. */
   protected get sizeAdvice(): string[] {
-    return this.#isApiOnly || this.ownFlag ? [] : ["use the node's CLI tool with --via and --via-always"]
+    return this.#isApiOnly || this.#ownFlag ? [] : ["use the node's CLI tool with --via and --via-always"]
   }
 
   override async finally(): Promise<void> {

@@ -128,9 +128,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   /** The node's CLI tool accepts --vhost in a list that spans all virtual hosts, but does not filter by it. */
-  protected override get ownFlag(): string | undefined {
-    const isFiltered = this.query.vhostFilter !== undefined && !this.invocation.tool.isCompatibilityMode
-    return isFiltered ? 'vhost' : super.ownFlag
+  protected override get extendsVhostFlag(): boolean {
+    return this.query.vhostFilter !== undefined && !this.invocation.tool.isCompatibilityMode
   }
 
   /** The columns to print. @param requested the columns on the command line, which are ignored with `-V` */
