@@ -82,7 +82,7 @@ describe('update_policy', () => {
   it('needs --allow-data-loss to drop messages, and reports it in a dry run', async () => {
     broker.addQueue('orders', createMessages(10))
     const stdout = expect.stringMatching(/Risk of message loss:.* queue orders: loses .*add --allow-data-loss/s)
-    expect(await update('max-length=3', '--dry-run')).toMatchObject({exitCode: 0, stdout})
+    expect(await update('max-length=3', '--dry-run')).toMatchObject({exitCode: 2, stdout})
     expect(await update('max-length=3')).toMatchObject({exitCode: 2, stdout})
     expect(broker.writes).toEqual([])
     expect(await update('max-length=3', '--allow-data-loss')).toMatchObject({exitCode: 0})

@@ -93,7 +93,8 @@ it('docs/reference/rabbitmqadmin.md has command lines of rmqctl that are complet
   const all = codes.filter((code) => commands.some((id) => code.startsWith(`${id} `)) && !/…| [<>] | F$/.test(code))
   // A batch refuses these.
   const removals = all.filter((code) => /^get_messages .*--(remove|reject)/.test(code))
-  for (const line of removals) expect(await run('--dry-run', ...line.split(' '))).toMatchObject({exitCode: 0})
+  // With no time for a request, a valid command line times out.
+  for (const line of removals) expect(await run('--timeout=0', ...line.split(' '))).toMatchObject({exitCode: 75})
   const lines = all.filter((code) => !removals.includes(code))
   expect(all.length).toBeGreaterThan(50)
   const file = join(mkdtempSync(join(tmpdir(), 'lines-')), 'lines.txt')

@@ -376,7 +376,7 @@ describe('with an interrupted run', () => {
 
   it('a dry run plans the conversion of a queue that the run has deleted', async () => {
     interrupt()
-    const {exitCode, stdout} = await run('convert_queues', 'orders', '--dry-run')
+    const {exitCode, stdout} = await run('convert_queues', 'orders', '--disconnect', '--dry-run')
     expect(stdout).toMatch(/~ journal +rmqctl-replacing-1 .*\+ queue +orders +quorum/s)
     expect([exitCode, broker.writes]).toEqual([0, []])
   })
