@@ -51,6 +51,12 @@ const downRow = {
 
 /** What each state of test/compatibility/ shows. */
 const configurations: Record<string, {title: string; works: string; refused: string}> = {
+  stock: {
+    title: 'Only the management plugin, as in Docker',
+    works: 'All other commands',
+    refused:
+      'Shovels, federation, stream clients and offsets; `move_messages`, `requeue_messages`, and replacing a queue that has messages or bindings. The error names the plugin.',
+  },
   stopped: {title: 'One of three nodes is stopped', ...downRow},
   killed: {title: 'One of three nodes was killed', ...downRow},
   drained: {
@@ -129,5 +135,5 @@ requirements apply to the operation:
 - The users to disconnect are internal users.
 
 \`--dry-run\` and \`migrate plan\` run the same checks and fail in the same way. If a plan lacks only an option such as
-\`--allow-data-loss\`, the dry run reports the option and succeeds.
+\`--allow-data-loss\`, a [dry run](command-line.md#dry-runs) exits with 2, whereas \`migrate plan\` reports the option and succeeds.
 `

@@ -87,6 +87,12 @@ export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable',
 /** No plugin provides the component of a runtime parameter. The error's subject is the broker's reason. */
 export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (reason) => reason)
 
+/** Names the plugin that a rejected runtime parameter needs, as a sentence. @param reason the broker's */
+export function suggestComponentPlugin(reason: string): string | undefined {
+  const [, name] = /component (shovel|federation)[\w-]* not found/.exec(reason) ?? []
+  return name && `To use this component, run rabbitmq-plugins enable rabbitmq_${name} on every node.`
+}
+
 export const FeatureFlagUnsupported = defineError(
   'FeatureFlagUnsupported',
   'usage',

@@ -3,6 +3,7 @@ import {ActionCommand} from '../cli/base/action.js'
 import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as parameters from '../client/api/parameters.js'
+import {suggestComponentPlugin, UnknownComponent} from '../client/broker_errors.js'
 
 export default class SetParameter extends ActionCommand<typeof SetParameter> {
   static override summary = 'Create or replace a runtime parameter of a component'
@@ -28,6 +29,10 @@ export default class SetParameter extends ActionCommand<typeof SetParameter> {
   protected override async perform() {
     const {component_name: component, name} = this.args
     const value = await parseJsonArgument(this.io, this.args.value)
-    await parameters.set(this.client, {vhost: this.flags.vhost, component, name, value})
+    await parameters.set(this.client, {vhost: this.flags.vhost, component, name, value}).catch((error) => {
+      const advice = error instanceof UnknownComponent && suggestComponentPlugin(error.subject)
+      if (advice) this.io.warn(advice)
+      throw error
+    })
   }
 }

@@ -220,3 +220,13 @@ describe('shovel_status', () => {
     })
   })
 })
+
+it.each([
+  ['', 69, 'enable its plugin rabbitmq_shovel_management'],
+  [{error: 'bad_request', reason: 'another cause'}, 65, 'another cause'],
+])('shovel_status in the vhost / explains a 400 with the body %j', async (body, exitCode, reason) => {
+  mockOverview()
+  management().get('/api/shovels/%2F').reply(400, body)
+  management().get('/api/shovels').optionally().reply(404, notFound)
+  expect(await run('shovel_status', '-p', '/')).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
+})

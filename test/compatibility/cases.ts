@@ -1,4 +1,5 @@
 import {expect, onTestFinished, vi} from 'vitest'
+import {path as encodePath} from '../../src/client/http/path.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
@@ -6,7 +7,7 @@ import {rejectAll} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {clusterPollOptions} from '../safety/nodes.js'
 import {waitForConsumers} from '../safety/statistics.js'
-import {consume, messageIds} from './fixture.js'
+import {consume, messageIds, sharedVhost} from './fixture.js'
 import type {State} from './states.js'
 
 /** What a case can use. */
@@ -42,6 +43,8 @@ export interface Case {
   isLocal?: true
   /** `one version` and `all nodes` are needs only in a cluster. */
   needs?: ('statistics' | 'one version' | 'all nodes')[]
+  /** The plugin that it needs besides the management plugin. */
+  plugin?: 'shovel' | 'federation' | 'stream'
   /** Restricts the case to some states. */
   when?: (state: State) => boolean
   /** Runs if the version supports the case. */
@@ -59,10 +62,12 @@ export interface Case {
 }
 
 export const hasDownNode = ({incident}: State) => incident === 'stopped' || incident === 'killed'
+const isStock = (state: State) => state.isStock === true
+const hasPlugins = (state: State) => !state.isStock
 const isCluster = ({incident}: State) => incident !== undefined
 const isSingleNode = (state: State) => !isCluster(state)
 const statistics: Case = {needs: ['statistics']}
-const streamClients: Case = {since: '3.9', ...statistics}
+const streamClients: Case = {plugin: 'stream', since: '3.9', ...statistics}
 const healthCheck: Case = {since: '3.8.10'}
 
 const quorum = {durable: true, arguments: {'x-queue-type': 'quorum'}}
@@ -82,7 +87,7 @@ const createStream: Request = [
   {durable: true, arguments: {'x-queue-type': 'stream', 'x-max-age': '7D'}},
 ]
 const inTarget = {target: messageIds}
-const replacement: Case = {since: '3.8', needs: ['statistics', 'one version']}
+const replacement: Case = {plugin: 'shovel', since: '3.8', needs: ['statistics', 'one version']}
 
 /** Polls the API until the first item of a list has a field, and returns that item. */
 async function awaitListed(broker: Broker, path: string, field: string, value: string) {
@@ -130,10 +135,13 @@ const access: Record<string, Case | Case[]> = {
   },
   list_user_limits: [{args: '--user worker'}, {args: '--global'}],
   set_permissions: {args: '{vhost} a b c', leaves: ['/permissions/{vhost}/{vhost}', {configure: 'a', read: 'c'}]},
-  set_permissions_globally: {args: '{vhost} a b c', leaves: ['/permissions/shop/{vhost}', {configure: 'a'}]},
+  set_permissions_globally: {
+    args: '{vhost} a b c',
+    leaves: [`${encodePath`/permissions/${sharedVhost}`}/{vhost}`, {configure: 'a'}],
+  },
   clear_permissions: {args: '{vhost}', leaves: ['/permissions/{vhost}/{vhost}', null]},
   list_permissions: {shows: /^worker\t\.\*/m},
-  list_user_permissions: {args: 'worker', shows: /^shop\t\.\*/m},
+  list_user_permissions: {args: 'worker', shows: /^(shop|\/)\t\.\*/m},
   set_topic_permissions: {args: '{vhost} events a b', since: '3.7', leaves: [topicGrant[1], [{write: 'a'}]]},
   clear_topic_permissions: {args: '{vhost}', since: '3.7', setUp: [topicGrant], leaves: [topicGrant[1], null]},
   list_user_topic_permissions: {args: 'worker'},
@@ -150,7 +158,7 @@ const vhosts: Record<string, Case | Case[]> = {
     },
   ],
   delete_vhost: {args: '{vhost}', leaves: ['/vhosts/{vhost}', null], messages: {}},
-  list_vhosts: {shows: /^shop$/m},
+  list_vhosts: {shows: /^(shop|\/)$/m},
   set_vhost_tags: {args: '{vhost} a', since: '3.8.22', leaves: ['/vhosts/{vhost}', {tags: ['a']}]},
   update_vhost_metadata: {
     args: '{vhost} --description d',
@@ -203,7 +211,7 @@ const parameters: Record<string, Case | Case[]> = {
     leaves: ['/operator-policies/{vhost}/old', {definition: {'max-length': 5, expires: 9000}}],
   },
   clear_policy: {args: 'limit', leaves: ['/policies/{vhost}/limit', null]},
-  list_policies: {shows: /^shop\tlimit\t/m},
+  list_policies: {shows: /^(shop|\/)\tlimit\t/m},
   set_operator_policy: {
     args: 'new ^x {"max-length":1}',
     since: '3.7',
@@ -218,10 +226,14 @@ const parameters: Record<string, Case | Case[]> = {
   'diagnostics:list_policies_that_match': {args: 'orders', since: '3.10', shows: /limit/},
   set_parameter: {
     args: 'federation-upstream up {"uri":"amqp://"}',
+    plugin: 'federation',
     leaves: ['/parameters/federation-upstream/{vhost}/up', {name: 'up'}],
   },
-  clear_parameter: {args: 'shovel carry', setUp: [createShovel], leaves: [createShovel[1], null]},
-  list_parameters: {shows: /^federation-upstream\torigin/m},
+  clear_parameter: [
+    {args: 'shovel carry', when: hasPlugins, setUp: [createShovel], leaves: [createShovel[1], null]},
+    {args: 'shovel carry', when: isStock, exitCode: 69, shows: /does not exist/},
+  ],
+  list_parameters: {shows: ({state}) => (state.isStock ? /parameters for vhost/ : /^federation-upstream\torigin/m)},
   set_global_parameter: {args: '{vhost} "x"', leaves: ['/global-parameters/{vhost}', {value: 'x'}]},
   clear_global_parameter: {
     args: '{vhost}',
@@ -229,16 +241,23 @@ const parameters: Record<string, Case | Case[]> = {
     leaves: ['/global-parameters/{vhost}', null],
   },
   list_global_parameters: {shows: /^region\t"north"$/m},
-  set_cluster_name: {args: '{vhost}', leaves: ['/cluster-name', {name: expect.stringMatching(/^case/)}]},
+  set_cluster_name: {args: '{vhost}', leaves: ['/cluster-name', {name: expect.stringMatching(/^(case|\/)/)}]},
   declare_shovel: [
     {
       args: 'carry --src-queue target --dest-queue source --src-prefetch-count 5 --dest-add-forward-headers',
+      plugin: 'shovel',
       leaves: [createShovel[1], {value: {'ack-mode': 'on-confirm'}}],
     },
-    {args: 'carry --src-queue target --dest-exchange amq.fanout', setUp: [createShovel], shows: /already exists/},
-    {args: 'carry --src-queue source --dest-exchange amq.fanout', exitCode: 2, shows: /unroutable/},
+    {
+      args: 'carry --src-queue target --dest-exchange amq.fanout',
+      plugin: 'shovel',
+      setUp: [createShovel],
+      shows: /already exists/,
+    },
+    {args: 'carry --src-queue source --dest-exchange amq.fanout', plugin: 'shovel', exitCode: 2, shows: /unroutable/},
     {
       args: 'carry --src-queue source --dest-uri amqp:///shop --dest-queue stranded',
+      plugin: 'shovel',
       when: hasDownNode,
       needs: ['all nodes'],
     },
@@ -246,21 +265,33 @@ const parameters: Record<string, Case | Case[]> = {
   declare_federation_upstream: [
     {
       args: 'up --uri amqp:// --max-hops 2',
+      plugin: 'federation',
       leaves: ['/parameters/federation-upstream/{vhost}/up', {value: {'max-hops': 2}}],
     },
-    {args: 'up --uri amqp:// --queue-type quorum', since: '3.13.1'},
+    {args: 'up --uri amqp:// --queue-type quorum', plugin: 'federation', since: '3.13.1'},
   ],
-  delete_shovel: {args: 'carry', setUp: [createShovel], leaves: [createShovel[1], null]},
+  delete_shovel: [
+    {args: 'carry', when: hasPlugins, setUp: [createShovel], leaves: [createShovel[1], null]},
+    {args: 'carry', when: isStock, exitCode: 69, shows: /was not found/},
+  ],
   restart_shovel: {
     args: 'carry',
+    plugin: 'shovel',
     since: '3.7',
     async setUp({broker, vhost}) {
       const value = JSON.parse(JSON.stringify(shovel).replaceAll('{vhost}', vhost))
-      await sendRequest(broker, 'PUT', `/parameters/shovel/${vhost}/carry`, {value})
+      await sendRequest(broker, 'PUT', encodePath`/parameters/shovel/${vhost}/carry`, {value})
       await awaitListed(broker, '/shovels', 'state', 'running')
     },
   },
-  restart_federation_link: {args: 'nosuch', exitCode: 69, shows: /Link with the given ID was not found/},
+  shovel_status: {plugin: 'shovel'},
+  federation_status: {plugin: 'federation'},
+  restart_federation_link: {
+    args: 'nosuch',
+    plugin: 'federation',
+    exitCode: 69,
+    shows: /Link with the given ID was not found/,
+  },
 }
 
 const topology: Record<string, Case | Case[]> = {
@@ -304,7 +335,7 @@ const topology: Record<string, Case | Case[]> = {
     {args: 'busy consumers=1', ...statistics},
     {args: 'stranded', when: hasDownNode, needs: ['all nodes']},
   ],
-  await: {args: 'check_queue -p shop orders'},
+  await: {args: `check_queue -p ${sharedVhost} orders`},
   top: [{shows: /orders.*10/}, {when: hasDownNode, shows: /stranded/}],
   declare_exchange: {args: 'new --type fanout', leaves: ['/exchanges/{vhost}/new', {type: 'fanout'}]},
   delete_exchange: {args: 'events', leaves: ['/exchanges/{vhost}/events', null]},
@@ -323,8 +354,11 @@ const topology: Record<string, Case | Case[]> = {
     args: 'source',
     before: '4.0',
     async setUp({broker, vhost}) {
-      await sendRequest(broker, 'PUT', `/policies/${vhost}/ha`, {pattern: '^source$', definition: {'ha-mode': 'all'}})
-      const isMirrored = async () => (await sendRequest(broker, 'GET', `/queues/${vhost}/source`)).slave_nodes
+      await sendRequest(broker, 'PUT', encodePath`/policies/${vhost}/ha`, {
+        pattern: '^source$',
+        definition: {'ha-mode': 'all'},
+      })
+      const isMirrored = async () => (await sendRequest(broker, 'GET', encodePath`/queues/${vhost}/source`)).slave_nodes
       await vi.waitUntil(isMirrored, clusterPollOptions)
     },
   },
@@ -343,9 +377,10 @@ const messages: Record<string, Case | Case[]> = {
     {isGlobal: true, args: '-p shop stranded', when: hasDownNode, needs: ['all nodes']},
   ],
   move_messages: [
-    {args: 'source target', since: '3.8', shows: /10 messages moved/, messages: inTarget},
+    {args: 'source target', plugin: 'shovel', since: '3.8', shows: /10 messages moved/, messages: inTarget},
     {
       args: 'source amq.fanout --to-exchange',
+      plugin: 'shovel',
       since: '3.8',
       setUp: [['POST', '/bindings/{vhost}/e/amq.fanout/q/target', {}]],
       messages: inTarget,
@@ -354,13 +389,14 @@ const messages: Record<string, Case | Case[]> = {
   ],
   requeue_messages: {
     args: 'dead',
+    plugin: 'shovel',
     since: '3.10',
     async setUp({broker, vhost}) {
       const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead'}
-      await sendRequest(broker, 'PUT', `/queues/${vhost}/dead`, {durable: true})
-      await sendRequest(broker, 'PUT', `/policies/${vhost}/retry`, {pattern: '^source$', definition})
+      await sendRequest(broker, 'PUT', encodePath`/queues/${vhost}/dead`, {durable: true})
+      await sendRequest(broker, 'PUT', encodePath`/policies/${vhost}/retry`, {pattern: '^source$', definition})
       await rejectAll(broker, vhost, 'source', messageIds.length)
-      const path = `/queues/${vhost}?disable_stats=true&enable_queue_totals=true&columns=name,messages`
+      const path = encodePath`/queues/${vhost}?disable_stats=true&enable_queue_totals=true&columns=name,messages`
       await expect.poll(() => sendRequest(broker, 'GET', path)).toContainEqual({name: 'dead', messages: 10})
     },
   },
@@ -400,7 +436,15 @@ const replicas: Record<string, Case | Case[]> = {
     setUp: [['PUT', '/exchanges/{vhost}/invoices', {type: 'direct', arguments: {'x-super-stream': true}}]],
     leaves: ['/exchanges/{vhost}/invoices', null],
   },
-  'streams:list_stream_tracking': {args: 'nosuch', since: '3.13', exitCode: 69, shows: /The stream does not exist/},
+  'streams:list_stream_tracking': [
+    {args: 'nosuch', since: '3.13', exitCode: 69, shows: /The stream does not exist/},
+    {
+      args: 'log',
+      when: isStock,
+      plugin: 'stream',
+      always: ({broker}) => sendRequest(broker, 'PUT', '/queues/%2F/log', createStream[2]),
+    },
+  ],
   'streams:set_stream_retention_policy': {args: 'log 7D', since: '3.9', setUp: [createStream]},
 }
 
@@ -428,7 +472,7 @@ const clients: Record<string, Case | Case[]> = {
 async function connectClient({broker, vhost}: CaseContext): Promise<void> {
   const connection = await consume(broker, vhost, 'target', vhost)
   onTestFinished(() => connection.close().catch(() => {}))
-  const path = meetsMinVersion('4.3', broker.version) ? `/connections/username/${vhost}` : '/connections'
+  const path = meetsMinVersion('4.3', broker.version) ? encodePath`/connections/username/${vhost}` : '/connections'
   await awaitListed(broker, `${path}?disable_stats=true`, 'vhost', vhost)
 }
 
@@ -449,7 +493,10 @@ const diagnostics: Record<string, Case | Case[]> = {
       when: ({user}) => user !== 'monitoring',
       // Without statistics, a queue without consumers goes unnoticed, and the finding about that is a warning.
       exitCode: ({state}) => (state.statisticsSetting ? 0 : 69),
-      shows: (context) => new RegExp(describeIncident(context) || '"orders" in vhost "shop" has 10 messages'),
+      shows: (context) =>
+        new RegExp(
+          describeIncident(context) || `"orders"${context.state.isStock ? '' : ' in vhost "shop"'} has 10 messages`,
+        ),
     },
     {
       when: ({user}) => user === 'monitoring',
@@ -495,8 +542,8 @@ const diagnostics: Record<string, Case | Case[]> = {
   check_if_any_deprecated_features_are_used: {since: '3.13'},
   has_reached_target_cluster_size: {since: '4.2.4', isLocal: true},
   'plugins:directories': {since: '3.10.13', shows: /^Enabled plugins file: \//m},
-  'plugins:list': {...statistics, shows: /rabbitmq_shovel/},
-  'plugins:is_enabled': {args: 'rabbitmq_shovel', ...statistics},
+  'plugins:list': {...statistics, shows: /rabbitmq_management/},
+  'plugins:is_enabled': {args: 'rabbitmq_management', ...statistics},
   'diagnostics:listeners': {...statistics, shows: /protocol: amqp/},
   'diagnostics:log_location': {...statistics, shows: /\.log/},
   'diagnostics:memory_breakdown': {shows: /^code: [\d.]+ gb \([1-9][\d.]*%\)$/m},
@@ -517,12 +564,24 @@ const diagnostics: Record<string, Case | Case[]> = {
 }
 
 const newQueue = {queues: [{vhost: '{vhost}', name: 'new', durable: true, auto_delete: false, arguments: {}}]}
+const newLinks: Case[] = (
+  [
+    ['shovel', 'shovel', shovel],
+    ['federation', 'federation-upstream', {uri: 'amqp://'}],
+  ] as const
+).map(([plugin, component, value]) => ({
+  args: '{file}',
+  file: {parameters: [{vhost: '{vhost}', component, name: 'new', value}]},
+  when: isStock,
+  plugin,
+}))
 const newQuorumQueue = {queues: [{...newQueue.queues[0], ...quorum}]}
 
 const definitions: Record<string, Case | Case[]> = {
   dump: [{shows: /name: orders/}, {when: isCluster, shows: /destination: stranded/}],
   export_definitions: {args: '-', shows: /"name": ?"orders"/},
   import_definitions: [
+    ...newLinks,
     {args: '{file}', file: newQueue, leaves: ['/queues/{vhost}/new', {durable: true}]},
     {args: '{file}', file: newQuorumQueue, since: '3.8', leaves: ['/queues/{vhost}/new', {type: 'quorum'}]},
     {
@@ -547,7 +606,7 @@ const definitions: Record<string, Case | Case[]> = {
     },
   ],
   api: [
-    {args: 'vhosts/{vhost}?columns=name', shows: /^\{"name":"case\d+"\}$/},
+    {args: 'vhosts/{vhost}?columns=name', shows: /^\{"name":"(case\d+|\/)"\}$/},
     {
       args: 'policies/{vhost}/raw --method PUT --input {file}',
       file: policy,
@@ -555,6 +614,7 @@ const definitions: Record<string, Case | Case[]> = {
     },
   ],
   apply: [
+    ...newLinks,
     {
       label: 'new vhost',
       args: '{file}',
@@ -594,7 +654,7 @@ const definitions: Record<string, Case | Case[]> = {
     {
       args: '{file} --replace --disconnect',
       file: {queues: [{name: 'target', arguments: {'x-max-length': 99}}]},
-      ...replacement,
+      needs: ['statistics', 'one version'],
       since: '3.10.8',
       when: ({version, statisticsSetting}) => version !== '3.6.15' && !statisticsSetting,
       async always(context) {
@@ -613,6 +673,7 @@ const definitions: Record<string, Case | Case[]> = {
     {
       isGlobal: true,
       args: '-p shop stranded --dry-run',
+      exitCode: 2,
       when: hasDownNode,
       shows: /if you can, start or restart the node first/,
     },

@@ -1,6 +1,7 @@
 import {join} from 'node:path'
 import {beforeAll, describe, expect, inject, it} from 'vitest'
 import {readCommands} from '../../scripts/manifest.js'
+import {path as encodePath} from '../../src/client/http/path.js'
 import {shellSplit} from '../../src/lib/shell_split.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {CommandOutcome} from '../helpers/broker/index.js'
@@ -13,6 +14,7 @@ import {type Command, listApiCommands, prepareCase, useScratchVhost} from './pre
 import {targetVersion} from './states.js'
 
 const state = inject('state')
+const scratchVhost = state.isStock ? '/' : undefined
 const manifest = {commands: readCommands()}
 
 let fixture: Fixture
@@ -32,8 +34,9 @@ function listCauses({
   since,
   before,
   isLocal,
+  plugin,
   needs = [],
-}: Pick<Case, 'since' | 'before' | 'isLocal' | 'needs'>): RegExp[] {
+}: Pick<Case, 'since' | 'before' | 'isLocal' | 'plugin' | 'needs'>): RegExp[] {
   const servingVersion = fixture.broker.version
   const oldestVersion = isLocal ? servingVersion : fixture.cluster.nodes[0].version
   const {incident, statisticsSetting} = state
@@ -42,6 +45,7 @@ function listCauses({
       !meetsMinVersion(since, oldestVersion) &&
       `RabbitMQ ${oldestVersion} does not have .* added in \\d|[Bb]efore (RabbitMQ )?${since}`,
     before && meetsMinVersion(before, servingVersion) && `RabbitMQ ${servingVersion} (cannot|does not)`,
+    plugin && state.isStock && `rabbitmq_${plugin}`,
     needs.includes('statistics') && statisticsSetting,
     needs.includes('one version') &&
       incident === 'upgraded' &&
@@ -78,7 +82,7 @@ function expectExplained({exitCode, stdout, stderr}: CommandOutcome, causes: Reg
 async function runCase(command: Command, testCase: Case): Promise<void> {
   const {broker, env, last} = fixture
   const {writes} = command
-  const vhost = writes ? await useScratchVhost(broker) : sharedVhost
+  const vhost = writes ? await useScratchVhost(broker, scratchVhost) : sharedVhost
   const context: CaseContext = {broker, vhost, state, lastNode: last.node}
   const {exitCode = 0, shows = /^/, leaves, messages = {source: messageIds}} = testCase
   const causes = listCauses(testCase)
@@ -86,8 +90,17 @@ async function runCase(command: Command, testCase: Case): Promise<void> {
   const {argv, fill} = await prepareCase(fixture, command, isSupported ? testCase : {...testCase, setUp: []}, context)
   const definitionsBefore = writes && (await sendRequest(broker, 'GET', '/definitions'))
 
-  const outcome = await runRmqctl(broker, argv, {...asRmqctl, env})
+  const run = (...options: string[]) => runRmqctl(broker, [...argv, ...options], {...asRmqctl, env})
+  const dryRun = writes && command.isExtension && (await run('--dry-run'))
+  if (dryRun)
+    expect(await sendRequest(broker, 'GET', '/definitions'), 'a dry run changes nothing').toEqual(definitionsBefore)
+  // Some commands without a --vhost of their own are narrowed by the global one.
+  if (state.isStock && !writes && !command.flags.vhost) expect((await run('-p', vhost)).stderr).not.toMatch(unexplained)
 
+  const outcome = await run()
+
+  // Only the response to a write tells whether the user may make it.
+  if (dryRun && outcome.exitCode !== 77) expect(dryRun.exitCode, dryRun.stderr + outcome.stderr).toBe(outcome.exitCode)
   if (expectExplained(outcome, causes)) {
     if (!writes) return
     expect(await sendRequest(broker, 'GET', '/definitions'), 'a refusal changes nothing').toEqual(definitionsBefore)
@@ -131,7 +144,7 @@ it.runIf(hasDownNode(state))('rabbitmqadmin lists the queue of a node that is do
 
 it(`migrate moves every message to ${targetVersion}, where the users can log in`, async () => {
   const target = await fixture.startTarget()
-  const vhost = await useScratchVhost(fixture.broker)
+  const vhost = await useScratchVhost(fixture.broker, scratchVhost)
   const causes = listCauses({needs: ['statistics', 'one version']})
   const clusters = ['--config', join(fixture.directory, 'config.toml'), '--from', 'old', '--to', 'new', '-p', vhost]
   const run = (step: string, args: string[]) => runRmqctl(target, ['migrate', step, ...clusters, ...args], asRmqctl)
@@ -140,7 +153,7 @@ it(`migrate moves every message to ${targetVersion}, where the users can log in`
       await expect.poll(async () => (await run('status', ['--formatter', 'json'])).stdout).not.toMatch(/"old":[^0]/)
     const outcome = await run(step, args)
     if (expectExplained(outcome, causes)) {
-      expect((await callApi(target, 'GET', `/vhosts/${vhost}`)).status).toBe(404)
+      expect((await callApi(target, 'GET', encodePath`/vhosts/${vhost}`)).status).toBe(404)
       return expect(await drainVhost(fixture.broker, vhost)).toEqual({source: messageIds})
     }
     expect(outcome.exitCode, `${step}: ${outcome.stdout}${outcome.stderr}`).toBe(0)
@@ -154,7 +167,7 @@ it('has cases only for commands that exist', () => {
   expect(Object.keys(cases).filter((id) => !(id in manifest.commands))).toEqual([])
 })
 
-it('has lost no message of the queues that the commands only read', async () => {
+it.skipIf(state.isStock)('has lost no message of the queues that the commands only read', async () => {
   const contents = await fixture.recoverAndDrain()
   expect(contents).toEqual(contents.map(() => messageIds))
 })

@@ -2,7 +2,8 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import amqp from 'amqplib'
-import {expect, vi} from 'vitest'
+import {expect, inject, vi} from 'vitest'
+import {path as encodePath} from '../../src/client/http/path.js'
 import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, type StartOptions, startBroker, startCluster} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
@@ -13,8 +14,8 @@ import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {clusterPollOptions, runCtl, takeDown} from '../safety/nodes.js'
 import {type State, targetVersion} from './states.js'
 
-/** The virtual host that commands only read. */
-export const sharedVhost = 'shop'
+/** The virtual host that commands only read. On a stock broker, those that write replace it afterwards. */
+export const sharedVhost = inject('state')?.isStock ? '/' : 'shop'
 
 /** The payloads of the messages in each filled queue. */
 export const messageIds = Array.from({length: 10}, (_, index) => String(index))
@@ -41,15 +42,20 @@ async function prepareLogin(user: State['user']): Promise<Login> {
  * consumer, the quorum queue `replicated`, and in a cluster the queue `stranded` with messages on the last node.
  */
 export async function startFixture(state: State) {
-  const {version, incident, statisticsSetting, user} = state
+  const {version, incident, statisticsSetting, user, isStock = false} = state
   const login = await prepareLogin(user)
-  const options = {version, hasDefaultIntervals: true, config: statisticsSetting ? [`${statisticsSetting} = true`] : []}
+  const options = {
+    version,
+    isStock,
+    hasDefaultIntervals: true,
+    config: statisticsSetting ? [`${statisticsSetting} = true`] : [],
+  }
   const cluster = await startCluster({...options, ...login.startOptions, size: incident ? 3 : 1})
   const [first] = cluster.nodes
   const last = cluster.nodes.at(-1) as Broker
   const directory = mkdtempSync(join(tmpdir(), 'compatibility-'))
 
-  await populate(first, last)
+  await populate(first, last, isStock)
   if (incident) await causeIncident(cluster, incident)
   // In the mixed cluster the new node serves, since that is where the old ones are overlooked.
   const broker = incident === 'upgraded' ? last : first
@@ -99,29 +105,29 @@ export async function startFixture(state: State) {
 
 export type Fixture = Awaited<ReturnType<typeof startFixture>>
 
-async function populate(first: Broker, last: Broker): Promise<void> {
+async function populate(first: Broker, last: Broker, isStock: boolean): Promise<void> {
   const put = (path: string, body: object) => sendRequest(first, 'PUT', path, body)
   await put('/users/worker', {password: 's3cret', tags: ''})
   await put('/users/watcher', {password: 's3cret', tags: 'monitoring'})
   await createVhost(first, sharedVhost, ['guest', 'worker'])
-  await put(`/policies/${sharedVhost}/limit`, {
+  await put(encodePath`/policies/${sharedVhost}/limit`, {
     pattern: '^orders$',
     definition: {'max-length': 1000},
     'apply-to': 'queues',
   })
-  await put(`/parameters/federation-upstream/${sharedVhost}/origin`, {value: {uri: 'amqp://'}})
+  if (!isStock) await put(encodePath`/parameters/federation-upstream/${sharedVhost}/origin`, {value: {uri: 'amqp://'}})
   await put('/global-parameters/region', {value: 'north'})
-  await put(`/queues/${sharedVhost}/busy`, {durable: true})
+  await put(encodePath`/queues/${sharedVhost}/busy`, {durable: true})
   if (meetsMinVersion('3.8', first.version))
-    await put(`/queues/${sharedVhost}/replicated`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+    await put(encodePath`/queues/${sharedVhost}/replicated`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
   for (const [name, node] of first === last
     ? [['orders', first] as const]
     : ([
         ['orders', first],
         ['stranded', last],
       ] as const)) {
-    await sendRequest(node, 'PUT', `/queues/${sharedVhost}/${name}`, {durable: true})
-    await sendRequest(node, 'POST', `/bindings/${sharedVhost}/e/amq.topic/q/${name}`, {routing_key: name})
+    await sendRequest(node, 'PUT', encodePath`/queues/${sharedVhost}/${name}`, {durable: true})
+    await sendRequest(node, 'POST', encodePath`/bindings/${sharedVhost}/e/amq.topic/q/${name}`, {routing_key: name})
     await fillQueue(node, sharedVhost, name, messageIds.length)
   }
 }
@@ -137,7 +143,7 @@ async function causeIncident(cluster: Cluster, incident: NonNullable<State['inci
 
 /** Connects as the user `worker`, and consumes from a queue without acknowledging. */
 export async function consume(broker: Broker, vhost: string, queue: string, username = 'worker') {
-  const url = `amqp://${username}:s3cret@127.0.0.1:${broker.amqpPort}/${vhost}`
+  const url = `amqp://${encodeURIComponent(username)}:s3cret@127.0.0.1:${broker.amqpPort}/${encodeURIComponent(vhost)}`
   const connection = await amqp.connect(url, {clientProperties: {connection_name: 'packer'}})
   connection.on('error', () => {})
   const channel = await connection.createChannel()
@@ -149,8 +155,8 @@ export async function consume(broker: Broker, vhost: string, queue: string, user
 async function awaitStatistics(broker: Broker, nodeCount: number): Promise<void> {
   const get = async (path: string) => (await callApi(broker, 'GET', path)).body
   await vi.waitFor(async () => {
-    expect(await get(`/queues/${sharedVhost}/busy`)).toMatchObject({consumers: 1})
-    expect(await get(`/queues/${sharedVhost}/orders`)).toMatchObject({messages: messageIds.length})
+    expect(await get(encodePath`/queues/${sharedVhost}/busy`)).toMatchObject({consumers: 1})
+    expect(await get(encodePath`/queues/${sharedVhost}/orders`)).toMatchObject({messages: messageIds.length})
     expect(await get('/channels')).toMatchObject([{consumer_count: 1, connection_details: {}}])
     expect(await get('/connections')).toMatchObject([{state: 'running'}])
     const nodes: {applications?: []}[] = await get('/nodes')
@@ -164,19 +170,19 @@ async function awaitStatistics(broker: Broker, nodeCount: number): Promise<void>
  */
 export async function createScratchVhost(broker: Broker, vhost: string): Promise<void> {
   const put = (path: string, body: object) => sendRequest(broker, 'PUT', path, body)
-  await put(`/users/${vhost}`, {password: 's3cret', tags: 'management'})
-  await put(`/vhosts/${vhost}`, {})
-  for (const user of ['guest', vhost]) await put(`/permissions/${vhost}/${user}`, allPermissions)
-  await put(`/policies/${vhost}/limit`, {pattern: '^none$', definition: {'max-length': 5}})
-  await put(`/exchanges/${vhost}/events`, {type: 'topic', durable: true})
-  for (const name of ['source', 'target']) await put(`/queues/${vhost}/${name}`, {durable: true})
-  await sendRequest(broker, 'POST', `/bindings/${vhost}/e/events/q/source`, {routing_key: 'old'})
+  await put(encodePath`/users/${vhost}`, {password: 's3cret', tags: 'management'})
+  await put(encodePath`/vhosts/${vhost}`, {})
+  for (const user of ['guest', vhost]) await put(encodePath`/permissions/${vhost}/${user}`, allPermissions)
+  await put(encodePath`/policies/${vhost}/limit`, {pattern: '^none$', definition: {'max-length': 5}})
+  await put(encodePath`/exchanges/${vhost}/events`, {type: 'topic', durable: true})
+  for (const name of ['source', 'target']) await put(encodePath`/queues/${vhost}/${name}`, {durable: true})
+  await sendRequest(broker, 'POST', encodePath`/bindings/${vhost}/e/events/q/source`, {routing_key: 'old'})
   await fillQueue(broker, vhost, 'source', messageIds.length)
 }
 
 /** Consumes the messages of all queues of a virtual host, and returns them by queue name. Streams are skipped. */
 export async function drainVhost(broker: Broker, vhost: string): Promise<Record<string, string[]>> {
-  const {status, body} = await callApi(broker, 'GET', `/queues/${vhost}?columns=name,type&disable_stats=true`)
+  const {status, body} = await callApi(broker, 'GET', encodePath`/queues/${vhost}?columns=name,type&disable_stats=true`)
   const queues: {name: string; type?: string}[] = status === 200 ? body : []
   const contents: Record<string, string[]> = {}
   for (const {name} of queues.filter(({type}) => type !== 'stream')) {

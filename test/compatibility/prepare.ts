@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {onTestFinished} from 'vitest'
 import {readCommands} from '../../scripts/manifest.js'
 import {ApiCommand} from '../../src/cli/base/api.js'
+import {path as encodePath} from '../../src/client/http/path.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {sendRequest} from '../helpers/live/requests.js'
@@ -27,13 +28,13 @@ export type Command = Awaited<ReturnType<typeof listApiCommands>>[number]
 let scratchCount = 0
 
 /** Creates a virtual host for one test, and deletes what the test may have created. */
-export async function useScratchVhost(broker: Broker): Promise<string> {
-  const vhost = `case${++scratchCount}`
+export async function useScratchVhost(broker: Broker, vhost = `case${++scratchCount}`): Promise<string> {
   onTestFinished(async () => {
-    await callApi(broker, 'DELETE', `/vhosts/${vhost}/deletion/protection`)
+    await callApi(broker, 'DELETE', encodePath`/vhosts/${vhost}/deletion/protection`)
     for (const kind of ['vhosts', 'users'])
-      for (const name of [vhost, `${vhost}-new`]) await callApi(broker, 'DELETE', `/${kind}/${name}`)
+      for (const name of [vhost, `${vhost}-new`]) await callApi(broker, 'DELETE', encodePath`/${kind}/${name}`)
   })
+  await callApi(broker, 'DELETE', encodePath`/vhosts/${vhost}`)
   await createScratchVhost(broker, vhost)
   return vhost
 }
@@ -46,8 +47,11 @@ export async function useScratchVhost(broker: Broker): Promise<string> {
 export async function prepareCase({directory}: Fixture, {id, flags}: Command, testCase: Case, context: CaseContext) {
   const {broker, vhost} = context
   const values = {vhost, node: broker.node, port: broker.amqpPort, file: join(directory, 'definitions.json')}
+  // After a slash, the name is part of a path or a URI.
   const fill = (text: string) =>
-    text.replace(/\{(vhost|node|port|file)\}/g, (_, name: keyof typeof values) => `${values[name]}`)
+    text
+      .replaceAll('/{vhost}', encodePath`/${vhost}`)
+      .replace(/\{(vhost|node|port|file)\}/g, (_, name: keyof typeof values) => `${values[name]}`)
   const {args = '', file, setUp = []} = testCase
   if (file) writeFileSync(values.file, fill(JSON.stringify(file)))
   if (!Array.isArray(setUp)) await setUp(context)

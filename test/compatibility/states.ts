@@ -9,6 +9,8 @@ export interface State {
   incident?: 'stopped' | 'killed' | 'drained' | 'upgraded'
   /** The setting that disables the statistics. */
   statisticsSetting?: string
+  /** Whether it has only the management plugin, and the commands use the virtual host `/`. */
+  isStock?: true
   /** Who runs the commands. By default, an internal administrator. */
   user?: 'oauth' | 'http-backend' | 'monitoring'
 }
@@ -23,6 +25,7 @@ export const targetVersion = '4.2.5'
 
 export const states: readonly State[] = [
   ...onVersions(testedVersions, {name: 'healthy'}),
+  ...onVersions([...clusterVersions, '4.3'], {name: 'stock', isStock: true}),
   ...onVersions(clusterVersions, {name: 'stopped', incident: 'stopped'}),
   ...onVersions(clusterVersions, {name: 'killed', incident: 'killed'}),
   ...onVersions(clusterVersions, {name: 'drained', incident: 'drained'}),

@@ -237,13 +237,15 @@ export async function remove(client: HttpClient, vhost: string, name: string): P
 /**
  * Restarts a dynamic shovel: `DELETE /api/shovels/vhost/{vhost}/{name}/restart`.
  *
- * @throws ShovelNotFound (69)
+ * @throws ShovelNotFound (69), PluginDisabled (69)
  * @throws ToolError (69) if the shovel exists but the API does not report its state
  */
 export async function restart(client: HttpClient, vhost: string, name: string): Promise<void> {
   try {
     await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {outcomeIfLost: 'unknown'})
   } catch (error) {
+    // An unknown path allows only GET.
+    if (HttpError.is(error, 405)) throw new PluginDisabled('shovels', 'rabbitmq_shovel_management')
     if (!HttpError.is(error, 404)) throw error
     if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
     const user = await session.whoami(client)

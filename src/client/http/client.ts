@@ -16,6 +16,7 @@ import {type Guard, sendWithCurrentChecks} from './guards.js'
 import type {Login} from './login.js'
 import type {AccountSettings, ChangeRequest, ConnectionLimits, Tunnel} from './options.js'
 import {describeSource, parseResponse} from './parse_response.js'
+import {findDisabledPluginError} from './plugin_endpoints.js'
 import {
   type HttpResponse,
   hasBrokerHeaders,
@@ -491,7 +492,7 @@ export class HttpClient {
       return response
     }
     if ([400, 404, 405].includes(response.status)) await this.#assertEndpointExists(request)
-    const error = toResponseError(request, response)
+    const error = findDisabledPluginError(request.path, response) ?? toResponseError(request, response)
     const mayHaveWrongPrefix = this.#failover.current.hasPrefix && this.#failover.recentRequests.length === 0
     // A 404 may also mean that the path prefix is wrong or that the node is shutting down. In both cases the overview
     // fails too.

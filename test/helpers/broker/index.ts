@@ -83,6 +83,8 @@ export interface StartOptions {
   hasDefaultIntervals?: boolean
   /** Additional plugins to enable, if the installation has them. */
   plugins?: string[]
+  /** Whether the management plugin is the only default plugin, as in the Docker image. */
+  isStock?: boolean
   /** Whether the nodes have the host names `mq1`, `mq2` and so on, which only Erlang resolves, instead of `localhost`. */
   hasHostNames?: boolean
   /** Logs slow or persistent steps, such as an installation. */
@@ -177,7 +179,7 @@ function launch(
     // 3.6 reads only Erlang terms, and appends the extension to RABBITMQ_CONFIG_FILE.
     if (matchesVersion('3.6', version)) write(`${name}/rabbitmq.conf.config`, buildClassicConfig(listenAddress, ports))
     write(`${name}/advanced.config`, hasDefaultIntervals ? '[].\n' : fastTicksConfig)
-    const enabledPlugins = [...defaultPlugins, ...extraPlugins].filter(
+    const enabledPlugins = [...(options.isStock ? ['rabbitmq_management'] : defaultPlugins), ...extraPlugins].filter(
       (plugin) => availablePlugins?.includes(plugin) ?? true,
     )
     write(`${name}/enabled_plugins`, `[${enabledPlugins.join(',')}].\n`)

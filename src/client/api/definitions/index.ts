@@ -13,7 +13,7 @@ import {
 import {isObject, isSameJson, type Json, type JsonObject, stringify} from '../../../lib/json.js'
 import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
 import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
-import {rejectionError, VhostNotFound} from '../../broker_errors.js'
+import {rejectionError, suggestComponentPlugin, VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.js'
@@ -359,7 +359,8 @@ function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
   const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []
   if (vhost !== undefined) return new VhostNotFound(JSON.parse(vhost) as string)
   const isNothingImported = !hasNewVhosts && /body size limit|parse_json/i.test(reason)
-  return rejectionError(isNothingImported ? reason : `${unquoteBinary(reason).trimEnd()}\n${partialImportNotice}`)
+  const lines = [unquoteBinary(reason).trimEnd(), suggestComponentPlugin(reason), partialImportNotice]
+  return rejectionError(isNothingImported ? reason : lines.filter(Boolean).join('\n'))
 }
 
 const partialImportNotice = 'Some of the definitions may have been imported.'

@@ -1,5 +1,5 @@
 import {countBy} from '../../../lib/collections.js'
-import {HttpError, ToolError, translateStatus} from '../../../lib/errors.js'
+import {HttpError, ignoreError, StatisticsDisabled, ToolError, translateStatus} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {resolveEffectivePolicy} from '../../../model/effective_policy.js'
 import {ignoreNotFound, PluginDisabled, StreamUnavailable} from '../../broker_errors.js'
@@ -118,7 +118,7 @@ async function list<T extends Partial<StreamClient>>(
 /**
  * Fetches the tracking information of a stream: `GET /api/stream/{vhost}/{name}/tracking` (since 3.13).
  *
- * @throws StreamUnavailable (69)
+ * @throws StreamUnavailable (69), PluginDisabled (69)
  * @throws ToolError (69) before 3.13
  */
 export async function getTracking(client: HttpClient, vhost: string, name: string, type: 'all' | 'offset' | 'writer') {
@@ -128,6 +128,9 @@ export async function getTracking(client: HttpClient, vhost: string, name: strin
   } catch (error) {
     if (!HttpError.is(error, 404, 503)) throw error
     const queue = await ignoreNotFound(client.get<{type: string}>(path`/queues/${vhost}/${name}`, {columns: 'type'}))
+    // A disabled plugin causes a 404 too, which this listing reports.
+    if (queue?.type === 'stream' && error.status === 404)
+      await countSubscriptions(client, vhost).catch(ignoreError(StatisticsDisabled))
     throw new StreamUnavailable(name, queue?.type === 'stream')
   }
 }

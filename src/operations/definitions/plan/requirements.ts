@@ -93,6 +93,9 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
   const createdCounts = [...countBy(creations, ({item}) => String(item.vhost))]
   const newQueues = new Map(createdCounts.filter(([vhost]) => !newVhosts.includes(vhost)))
   const blockedUsers = [...new Set(replacements.flatMap((change) => change.effects.blockedUsers ?? []))]
+  const hasUpstream = changes.some(
+    ({action, item}) => action === 'create' && String(item.component).startsWith('federation-upstream'),
+  )
   const hasShovel = changes.some(
     ({kind, action, item}) => kind === parameter && action !== 'delete' && item.component === 'shovel',
   )
@@ -124,6 +127,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       additionalQueues: newQueues,
       raisedLimits: collectRaisedLimits(changes),
     },
+    hasUpstream && {purpose: 'create federation upstreams', plugins: ['rabbitmq_federation']},
     hasShovel && {purpose: 'create shovels', plugins: ['rabbitmq_shovel']},
     {
       purpose: 'delete queues, exchanges and bindings',

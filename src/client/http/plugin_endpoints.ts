@@ -1,0 +1,28 @@
+import {HttpError} from '../../lib/errors.js'
+
+/** The plugins that add endpoints to the management API, by the first segment of their paths. */
+const pluginsByResource = new Map([
+  ['shovels', 'rabbitmq_shovel_management'],
+  ['federation-links', 'rabbitmq_federation_management'],
+  ['stream', 'rabbitmq_stream_management'],
+])
+
+/**
+ * Recognises the endpoint of a disabled plugin. RabbitMQ looks an unknown path up among its static files, and responds with an
+ * empty 400 instead of 404 if a name has a slash or a backslash, as the virtual host `/` does (seen on 3.13.7 to 4.3).
+ *
+ * @param path including `/api`
+ * @returns the empty 400 as a 404, so that callers need to expect only that; `undefined` for any other response
+ */
+export function findDisabledPluginError(
+  path: string,
+  {status, text}: {status: number; text: string},
+): HttpError | undefined {
+  const [pathname = ''] = path.split('?')
+  const plugin = pluginsByResource.get(pathname.split('/')[2] ?? '')
+  if (!plugin || status !== 400 || text !== '' || !/%(2F|5C)/i.test(pathname)) return undefined
+  return new HttpError(404, '', {
+    summary: `the broker has no endpoint ${pathname}`,
+    detail: `enable its plugin ${plugin}.`,
+  })
+}
