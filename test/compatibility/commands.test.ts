@@ -151,7 +151,13 @@ it(`migrate moves every message to ${targetVersion}, where the users can log in`
   for (const [step, args] of Object.entries(migrationSteps)) {
     if (step === 'finish')
       await expect.poll(async () => (await run('status', ['--formatter', 'json'])).stdout).not.toMatch(/"old":[^0]/)
+    const exportBoth = () =>
+      Promise.all([fixture.broker, target].map((each) => sendRequest(each, 'GET', '/definitions')))
+    const definitionsBefore = await exportBoth()
+    const dryRun = await run(step, [...args, '--dry-run'])
+    expect(await exportBoth(), `a dry run of ${step} changes nothing`).toEqual(definitionsBefore)
     const outcome = await run(step, args)
+    expect(dryRun.exitCode, `${step}: ${dryRun.stderr}`).toBe(outcome.exitCode)
     if (expectExplained(outcome, causes)) {
       expect((await callApi(target, 'GET', encodePath`/vhosts/${vhost}`)).status).toBe(404)
       return expect(await drainVhost(fixture.broker, vhost)).toEqual({source: messageIds})

@@ -1,7 +1,8 @@
+import {setTimeout} from 'node:timers/promises'
 import amqp from 'amqplib'
-import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-
+import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
+import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
@@ -69,6 +70,21 @@ it('purges what matches, and reports which queues cannot be purged', async () =>
     stdout: expect.stringContaining('Not purged (a stream cannot be purged):\n  p-stream\n'),
   })
   expect(await run('check_queue', '-p', vhost, 'p-classic', 'messages=0')).toMatchObject({exitCode: 0})
+})
+
+it('keeps a queue that stops matching while its listing is on the way', async () => {
+  for (const name of ['slow-empty', 'slow-filled']) await send('PUT', `/queues/${vhost}/${name}`, {durable: true})
+  const proxy = new InterceptingProxy(broker.url)
+  onTestFinished(proxy.close)
+  const proxyUrl = await proxy.http(async (request, response) => {
+    const {status, headers, body} = await proxy.forward(request)
+    if (request.url?.startsWith(`/api/queues/${vhost}?`) && request.url.includes('messages'))
+      await Promise.all([publish('slow-filled'), publish('slow-filled'), setTimeout(6000)])
+    response.writeHead(status, headers).end(body)
+  })
+  const argv = ['delete_queue', '-p', vhost, '--match', '^slow-', '--where', 'messages<2', '--yes']
+  expect((await run(...argv, '--url', proxyUrl)).stdout).toContain('(it no longer matches):\n  slow-filled\n')
+  expect((await names()).filter((name) => name.startsWith('slow-'))).toEqual(['slow-filled'])
 })
 
 it('finds a tag among the others of a user', async () => {
