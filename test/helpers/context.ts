@@ -1,3 +1,4 @@
+import {PassThrough} from 'node:stream'
 import {type Context, createContext} from '../../src/output/context.js'
 
 /**
@@ -5,3 +6,9 @@ import {type Context, createContext} from '../../src/output/context.js'
  * given environment.
  */
 export const createTestContext = (env: NodeJS.ProcessEnv = {}): Context => ({...createContext({isQuiet: true}), env})
+
+/** Like `createTestContext`, for code that prints warnings. All output is discarded. */
+export function createSilentContext(): Context {
+  const sink = new PassThrough().resume()
+  return createContext({isQuiet: true, runtime: {stdin: new PassThrough(), stdout: sink, stderr: sink, env: {}}})
+}

@@ -109,6 +109,29 @@ export class FakeBroker {
     this.#hooks.push([request, hook])
   }
 
+  /** Like `on`, for the first matching request only. */
+  once(request: RegExp, hook: Hook): void {
+    let count = 0
+    this.on(request, (body, names) => (count++ === 0 ? hook(body, names) : undefined))
+  }
+
+  /** Rejects the first matching request with 429, and calls `change` before the client can repeat it. */
+  holdUp(request: RegExp, change: () => unknown): void {
+    this.once(request, () => {
+      change()
+      return [429]
+    })
+  }
+
+  #refuseDeletion(name: string, query: URLSearchParams): Reply | undefined {
+    const refuse = (state: string): Reply => [
+      400,
+      {error: 'bad_request', reason: `queue '${name}' in vhost '/' ${state}`},
+    ]
+    if (query.has('if-empty') && this.getPayloads(name)?.length) return refuse('not empty')
+    return query.has('if-unused') && this.consumedQueues.has(name) ? refuse('in use') : undefined
+  }
+
   #handle(method: string, url: URL, body: Fields): Reply | Promise<Reply> {
     const path = url.pathname.replace(/^\/api|\/%2F(?=\/|$)/g, '')
     const request = `${method} ${path}`
@@ -118,8 +141,10 @@ export class FakeBroker {
       const reply = pattern.test(request) && hook(body, names)
       if (reply) return reply
     }
+    const refusal = request.startsWith('DELETE /queues/') && this.#refuseDeletion(names[0] ?? '', url.searchParams)
+    if (refusal) return refusal
     if (method !== 'GET') return this.#write(`${method} ${kind}`, names, body)
-    if (url.pathname === '/api/vhosts/%2F') return [200, {name: '/'}]
+    if (url.pathname === '/api/vhosts/%2F') return [200, {name: '/', description: '', tags: []}]
     if (/^\/api\/vhosts\/[^/]+$/.test(url.pathname)) return [404, notFound]
     const result = this.#read(kind, names)
     if (result === undefined) return [404, notFound]
