@@ -124,24 +124,30 @@ async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promi
   io.error(`The output may be missing ${pluralize(count, 'message')} removed from '${queue}'. ${recoveryNote}`)
 }
 
-/** Opens the file first, so that no message is removed from its queue and then cannot be written. */
+/**
+ * Opens the file first, so that no message is removed from its queue and then cannot be written. After a failure, the file
+ * is deleted only if it is new and empty.
+ */
 async function writePayload(path: string, fetchMessages: FetchMessages): Promise<JsonObject[]> {
   const throwWriteError = throwFileError(path, 'written')
-  const file = await open(path, 'a').catch(throwWriteError)
+  const newFile = await open(path, 'ax').catch(() => undefined)
+  const file = newFile ?? (await open(path, 'a').catch(throwWriteError))
   let isWritten = false
   try {
     const messages = await fetchMessages()
     const [message] = messages
     if (!message) throw new AdminCommandError('The queue is empty: no file was written.')
     const {payload, payload_encoding: encoding} = message
-    await file.truncate().catch(throwWriteError)
+    // A device or a pipe, such as /dev/null, can be neither truncated nor synced.
+    const isRegularFile = (await file.stat()).isFile()
+    if (isRegularFile) await file.truncate().catch(throwWriteError)
     await file.writeFile(Buffer.from(String(payload), encoding === 'base64' ? 'base64' : 'utf8')).catch(throwWriteError)
-    await file.sync().catch(throwWriteError)
+    if (isRegularFile) await file.sync().catch(throwWriteError)
     isWritten = true
     return messages
   } finally {
     const {size} = await file.stat()
     await file.close()
-    if (!isWritten && size === 0) await rm(path, {force: true})
+    if (newFile && !isWritten && size === 0) await rm(path, {force: true})
   }
 }

@@ -1,9 +1,11 @@
+import {existsSync, readFileSync, symlinkSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-
+import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.js'
 import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {runAs, withStreams} from '../../../helpers/run.js'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 mockNetwork()
 
@@ -98,5 +100,56 @@ describe('rabbitmqadmin', () => {
       exitCode: 1,
       stderr: expect.stringContaining('Access refused'),
     })
+  })
+})
+
+describe('rabbitmqadmin get', () => {
+  const remove = 'get queue=orders ackmode=ack_requeue_false'
+
+  it.each([
+    ['4.2.5', 'ackmode=ack_requeue_ture'],
+    ['4.2.5', 'ackmode=ack_requeue_false count=2 payload_file=FILE'],
+    ['3.6.15', 'ackmode=reject_requeue_false'],
+  ])('fetches nothing on %s with %s', async (version, args) => {
+    broker = new FakeBroker(version)
+    expect(await admin(`get queue=orders ${args.replace('FILE', writeTemporaryFile('payload', ''))}`)).toMatchObject({
+      exitCode: 1,
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('saves the removed message if it is interrupted', async () => {
+    const [interrupt, readRecovered] = [captureShutdownHooks(), captureRecoveryFiles()]
+    broker.on(/^POST /, () => void interrupt())
+    // A real signal would end the process, so that no exit code would contradict the report.
+    await expect(admin(remove)).rejects.toThrow('The output may be missing 1 message')
+    expect(readRecovered()).toEqual(['m1'])
+  })
+
+  it('saves the removed message if the output cannot be flushed', async () => {
+    const readRecovered = captureRecoveryFiles()
+    const stdout = {
+      isTTY: false,
+      write(text: string) {
+        if (text === '') throw new Error('The output is gone.')
+      },
+    }
+    await withStreams({stdout}).runAs('rabbitmqadmin', {}, ...remove.split(' '))
+    expect(readRecovered()).toEqual(['m1'])
+  })
+
+  it.each(['earlier', ''])('leaves a payload file with %j as it is if the queue is empty', async (content) => {
+    const file = writeTemporaryFile('payload', content)
+    broker.addQueue('orders')
+    for (const path of [file, `${file}.new`]) await admin(`${remove} payload_file=${path}`)
+    expect([file, `${file}.new`].map(existsSync)).toEqual([true, false])
+    expect(readFileSync(file, 'utf8')).toBe(content)
+  })
+
+  it('writes a payload to a device, and does not delete it', async () => {
+    const link = `${writeTemporaryFile('payload', '')}.link`
+    symlinkSync('/dev/null', link)
+    const {exitCode} = await admin(`get queue=orders payload_file=${link}`)
+    expect([exitCode, existsSync(link)]).toEqual([0, true])
   })
 })
