@@ -1,8 +1,11 @@
 import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-
 import {HttpClient} from '../../../src/client/http/client.js'
 import {exitCodes, NothingChanged} from '../../../src/lib/errors.js'
+import {moveRequirements} from '../../../src/operations/messages/move/move.js'
+import {requeueRequirements} from '../../../src/operations/messages/move/requeue.js'
 import {preflight, type Requirements} from '../../../src/operations/preflight.js'
+import {queueReplacementRequirements} from '../../../src/operations/recreate/requirements.js'
+import {restartRequirements} from '../../../src/operations/restart/plan.js'
 import {useFakeClock} from '../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {accessRefused, createMessages, FakeBroker} from '../../helpers/fake_broker.js'
@@ -10,6 +13,7 @@ import {notFound, origin} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/network.js'
 import {run} from '../../helpers/run.js'
 import {createSettings} from '../../helpers/settings.js'
+import {createToken} from '../../helpers/tokens.js'
 
 mockNetwork()
 
@@ -106,6 +110,39 @@ describe('preflight', () => {
     ['nodes that the user may not see', stable, {'/nodes': accessRefused}],
   ])('accepts %s', async (_, requirements, responses) => {
     await expect(check(requirements, responses)).resolves.toBeUndefined()
+  })
+})
+
+describe('the requirements', () => {
+  const version = (rabbitmq_version: string) => overview({rabbitmq_version})
+
+  it.each<[string, string, Partial<Requirements>, Responses]>([
+    ['a replacement', 'must list clients', queueReplacementRequirements, noStatistics],
+    ['a replacement', 'a majority', queueReplacementRequirements, nodes({}, stopped)],
+    [
+      'a replacement',
+      'different versions',
+      queueReplacementRequirements,
+      nodes({applications: [{name: 'rabbit', version: '3.13.7'}]}),
+    ],
+    ['a replacement', 'quorum queues', queueReplacementRequirements, version('3.7.28')],
+    ['a move', 'current message counts', moveRequirements, version('3.7.28')],
+    ['a requeue', 'x- headers', requeueRequirements, version('3.9.29')],
+    ['a restart', 'must list clients', restartRequirements, noStatistics],
+    ['a new virtual host', 'needs permissions', {newVhosts: ['web']}, {...version('3.6.15'), ...restricted}],
+    [
+      'a new queue',
+      'raise max-queues',
+      {additionalQueues: new Map([['/', 1]])},
+      {'/vhost-limits': [200, [{vhost: '/', value: {'max-queues': 2}}]]},
+    ],
+  ])('of %s are checked: %s', async (_, reason, requirements, responses) => {
+    await expect(check(requirements, responses)).rejects.toThrow(reason)
+  })
+
+  it('include a token that outlasts the operation', async () => {
+    expect(await run('move_messages', 'orders', 'other', '--token', createToken(60))).toMatchObject({exitCode: 77})
+    expect(broker.writes).toEqual([])
   })
 })
 

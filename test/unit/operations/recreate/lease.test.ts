@@ -169,3 +169,33 @@ describe('a lease whose node is down', () => {
     expect([...broker.queues.keys()]).toEqual(['lease-1'])
   })
 })
+
+describe('a lease that another run holds', () => {
+  const refuseOnce = () =>
+    broker.once(/^PUT /, () => [
+      400,
+      {error: 'bad_request', reason: "inequivalent arg 'x-max-length' for queue 'lease' in vhost '/'"},
+    ])
+
+  it('is not acquired', async () => {
+    refuseOnce()
+    expect(await takeLease()).toBeUndefined()
+  })
+
+  it('is lost if that run has moved it during a suspension', async () => {
+    const lease = await takeLease()
+    broker.addQueue('lease-1')
+    suspend(5001)
+    await expect(lease.assertHeld()).rejects.toThrow(LeaseLostError)
+  })
+
+  it('stays lost after that run has released it', async () => {
+    const lease = await takeLease()
+    refuseOnce()
+    suspend(5001)
+    await expect(lease.assertHeld()).rejects.toThrow(LeaseLostError)
+    vi.advanceTimersByTime(1250)
+    await lease.release()
+    expect(broker.writes).toEqual([renewal, renewal])
+  })
+})

@@ -273,6 +273,16 @@ describe('with an interrupted run', () => {
     expect(broker.globalParameters.has(journalName)).toBe(!isAborted)
   })
 
+  it.each([
+    ['--match selects another queue', createItem('orders'), ['--match', '^other$'], 0],
+    ['the run replaces an exchange', createItem('orders', {kind: 'exchange'}), [], 0],
+    ['a name is combined with --all-vhosts', createItem('orders'), ['--all-vhosts', 'orders'], 64],
+  ])('convert_queues --abort writes nothing if %s', async (_, item, args, exitCode) => {
+    storeJournal({...createJournal(), items: [item]})
+    expect(await run('convert_queues', '--abort', ...args)).toMatchObject({exitCode})
+    expect(broker.writes).toEqual([])
+  })
+
   it('declares the queue from the file, not from the journal', async () => {
     interrupt()
     expect(await applyQueue('type: classic', '--replace', '--disconnect')).toMatchObject({exitCode: 0})

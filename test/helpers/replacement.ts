@@ -1,0 +1,26 @@
+import type {JsonObject} from '../../src/lib/json.js'
+import {type ReplacementItem, temporaryObjectName} from '../../src/operations/recreate/item.js'
+import type {Journal} from '../../src/operations/recreate/journal.js'
+
+export const classic = {'x-queue-type': 'classic'}
+export const quorum = {'x-queue-type': 'quorum'}
+
+/** The name of the temporary queue of `orders`. */
+export const temporary = temporaryObjectName({kind: 'queue', name: 'orders'})
+
+/** Describes the replacement of the durable queue `orders` by its old and new arguments. */
+export const createItem = (from: JsonObject = classic, to: JsonObject = quorum): ReplacementItem => ({
+  kind: 'queue',
+  vhost: '/',
+  name: 'orders',
+  from: {durable: true, auto_delete: false, arguments: from},
+  to: {durable: true, auto_delete: false, arguments: to},
+})
+
+/** Creates the journal of a run that converts `orders` to a quorum queue. */
+export const createJournal = (overrides: Partial<Journal> = {}): Journal => ({
+  vhost: '/',
+  items: [createItem()],
+  blockedUsers: [],
+  ...overrides,
+})

@@ -1,0 +1,132 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {copyBindings, moveBindings} from '../../../../src/operations/recreate/bindings.js'
+import {abortExchange, replaceExchange} from '../../../../src/operations/recreate/exchange.js'
+import {replaceAll} from '../../../../src/operations/recreate/index.js'
+import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
+import {IncompleteReplacementError} from '../../../../src/operations/recreate/rollback.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createSilentContext} from '../../../helpers/context.js'
+import {FakeBroker} from '../../../helpers/fake_broker.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
+import {mockNetwork, omittedQueues} from '../../../helpers/network.js'
+import {createItem} from '../../../helpers/replacement.js'
+
+mockNetwork()
+
+const from = {type: 'direct', durable: true, auto_delete: false, internal: false, arguments: {}}
+const item: ReplacementItem = {kind: 'exchange', vhost: '/', name: 'events', from, to: {...from, type: 'fanout'}}
+const temporary = temporaryObjectName(item)
+const deletion = /^DELETE \/exchanges\/events$/
+
+let broker: FakeBroker
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeBroker('3.12.13')
+  broker.addExchange('events', 'direct')
+  broker.addQueue('orders')
+  broker.bind('events', 'orders', 'paid')
+})
+
+const replace = () => replaceExchange(connectToMock(), item)
+const listKeys = () => broker.bindings.filter(({source}) => source === 'events').map(({routing_key: key}) => key)
+
+/** Before 3.13, the API omits the bindings of such a queue. */
+function addQueueThatIsDown(): void {
+  broker.addQueue('hidden').overrides = {state: 'down'}
+  omittedQueues.push({vhost: '/', name: 'hidden', type: 'classic', state: 'down'})
+}
+
+describe('replacing an exchange', () => {
+  it.each([
+    ['another client has declared it again', () => broker.addExchange('events', 'headers')],
+    ['a queue may have hidden bindings', addQueueThatIsDown],
+  ])('does not delete it if %s', async (_, arrange) => {
+    arrange()
+    await expect(replace()).rejects.toThrow()
+    expect(broker.writes).not.toContain('DELETE /exchanges/events')
+  })
+
+  it('keeps the temporary exchange if it may have hidden bindings', async () => {
+    broker.once(deletion, addQueueThatIsDown)
+    await expect(replace()).rejects.toThrow(IncompleteReplacementError)
+    expect(broker.exchanges.has(temporary)).toBe(true)
+  })
+
+  it('keeps a binding that is added while the deletion is held up', async () => {
+    broker.holdUp(deletion, () => broker.bind('events', 'orders', 'late'))
+    await replace()
+    expect(listKeys()).toEqual(['paid', 'late'])
+  })
+
+  it('keeps a binding that the import lacks', async () => {
+    broker.once(/^POST \/definitions/, () => broker.bind(temporary, 'orders', 'late'))
+    await replace()
+    expect(listKeys()).toEqual(['paid', 'late'])
+  })
+
+  it('creates the bindings of the temporary exchange again, since an interrupted run may have broken them', async () => {
+    broker.bind(temporary, 'orders', 'paid')
+    await replace()
+    expect(broker.writes).toContain(`POST /bindings/e/${temporary}/q/orders`)
+  })
+
+  it('creates it together with its bindings and its own topic permissions', async () => {
+    const grant = {user: 'app', vhost: '/', exchange: 'events', write: '^paid$', read: ''}
+    const grants = [grant, {...grant, exchange: 'other', write: '.*'}]
+    broker.on(/^GET .*topic-permissions/, () => [200, grants])
+    broker.on(/^PUT \/topic-permissions/, (body) => void grants.push({...grant, ...body}))
+    broker.on(/^(PUT|DELETE) \/topic-permissions/, () => [204])
+    const imports: object[] = []
+    broker.on(/^POST \/definitions/, (body) => void imports.push(body))
+    await replace()
+    expect(imports).toMatchObject([{topic_permissions: [grant], bindings: [{source: 'events', routing_key: 'paid'}]}])
+  })
+
+  it('never makes the temporary exchange auto-delete', async () => {
+    let declaration: unknown
+    broker.once(deletion, () => {
+      declaration = broker.exchanges.get(temporary)
+    })
+    await replaceExchange(connectToMock(), {...item, to: {...from, auto_delete: true}})
+    expect(declaration).toMatchObject({auto_delete: false})
+  })
+
+  it('declares it again in a rollback, even without a temporary exchange', async () => {
+    broker.exchanges.clear()
+    await abortExchange(connectToMock(), item)
+    expect(broker.exchanges.get('events')).toMatchObject(from)
+  })
+
+  it('does not begin after an interruption', async () => {
+    await replaceAll(connectToMock(), createSilentContext().io, [item], {signal: AbortSignal.abort()})
+    expect(broker.exchanges.get('events')).toMatchObject(from)
+  })
+
+  it('keeps the journal and the block of its users while it lacks its bindings', async () => {
+    let limit: unknown = 5
+    broker.on(/^GET \/user-limits/, () => [200, [{user: 'app', value: {'max-connections': limit}}]])
+    broker.on(/^PUT \/user-limits/, ({value}) => {
+      limit = value
+    })
+    broker.on(/^(PUT \/user-limits|DELETE \/connections)/, () => [204])
+    broker.on(/^POST \/definitions/, () => {
+      broker.addExchange('events', 'fanout')
+      return [400, {error: 'bad_request', reason: 'refused'}]
+    })
+    await expect(
+      replaceAll(connectToMock(), createSilentContext().io, [item], {blockedUsers: ['app']}),
+    ).rejects.toThrow(IncompleteReplacementError)
+    expect([limit, broker.globalParameters.size]).toEqual([0, 1])
+  })
+})
+
+describe('a topic binding on Mnesia', () => {
+  it.each([
+    ['copied', copyBindings],
+    ['moved', moveBindings],
+  ])('is %s with an import, which an interruption cannot break', async (_, transfer) => {
+    broker.addExchange('events', 'topic')
+    await transfer(connectToMock(), createItem(), 'other')
+    expect(broker.writes[0]).toBe('POST /definitions')
+  })
+})

@@ -1,0 +1,316 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {ChecksumWriter, createPolicyStore} from '../../../../src/operations/checksums.js'
+import {abortRuns} from '../../../../src/operations/recreate/abort.js'
+import {blockClients, unblockClients} from '../../../../src/operations/recreate/block_clients.js'
+import {type ReplaceOptions, replaceAll, resumeRun} from '../../../../src/operations/recreate/index.js'
+import {
+  checksumOf,
+  isVerified,
+  type Journal,
+  listJournals,
+  toRecord,
+} from '../../../../src/operations/recreate/journal.js'
+import {reconstructJournal} from '../../../../src/operations/recreate/lost_journal.js'
+import {inspectRun} from '../../../../src/operations/recreate/recovery.js'
+import {IncompleteReplacementError} from '../../../../src/operations/recreate/rollback.js'
+import {ReplacementRun} from '../../../../src/operations/recreate/run.js'
+import {finishPendingMoves, listShovelsToStop, restoreShovels} from '../../../../src/operations/recreate/shovels.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createSilentContext} from '../../../helpers/context.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {classic, createItem, createJournal, quorum, temporary} from '../../../helpers/replacement.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+/** The connection limit of the user `web`. */
+let limit: unknown
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeBroker()
+  broker.addQueue('orders', [], classic)
+  limit = 5
+  broker.on(/^GET \/user-limits/, () => [200, [{user: 'web', value: {'max-connections': limit}}]])
+  broker.on(/^(PUT|DELETE) \/user-limits/, ({value}) => {
+    limit = value
+  })
+  broker.on(/^(PUT|DELETE) \/(user-limits|connections|vhosts)/, () => [204])
+})
+
+const name = 'rmqctl-replacing-1'
+const shovel = {
+  vhost: '/',
+  component: 'shovel',
+  name: 'feed',
+  value: {'src-uri': 'amqp://', 'src-queue': 'orders', 'dest-uri': 'amqp://remote'},
+}
+const refuse = (request: RegExp) => broker.on(request, () => [400, {error: 'bad_request', reason: 'refused'}])
+const replace = (options: ReplaceOptions = {}, items = [createItem()]) =>
+  replaceAll(connectToMock(), createSilentContext().io, items, options)
+const addPolicy = (policy: string) =>
+  broker.policies.set(policy, {name: policy, pattern: '^none$', 'apply-to': 'queues', priority: 0, definition: {}})
+
+/** Stores the journal of an interrupted run, and returns that run. */
+function interrupt(overrides: Partial<Journal> = {}) {
+  const journal = createJournal(overrides)
+  broker.globalParameters.set(name, toRecord(journal))
+  return inspectRun(connectToMock(), {name, journal}, {includes: () => true, includesVhost: () => true})
+}
+
+describe('a blocked user', () => {
+  it('has its limit in the stored journal before it is set to 0', async () => {
+    const journal = createJournal({blockedUsers: [{user: 'web'}]})
+    const saved: unknown[] = []
+    await blockClients(connectToMock(), journal, async () => void saved.push(journal.blockedUsers, limit))
+    expect([saved, limit]).toEqual([[[{user: 'web', limit: 5}], 5], 0])
+  })
+
+  it('gets the limit back that an operator has set since an interruption', async () => {
+    const journal = createJournal({blockedUsers: [{user: 'web', limit: 1}]})
+    await blockClients(connectToMock(), journal, async () => {})
+    await unblockClients(connectToMock(), journal)
+    expect(limit).toBe(5)
+  })
+
+  it('stays blocked if the run has not blocked it', async () => {
+    limit = 0
+    await unblockClients(connectToMock(), createJournal({blockedUsers: [{user: 'web'}]}))
+    expect(limit).toBe(0)
+  })
+
+  it('stays blocked after a failure while the queue is missing', async () => {
+    refuse(/^PUT \/queues\/orders/)
+    await expect(replace({blockedUsers: ['web']})).rejects.toThrow(IncompleteReplacementError)
+    expect(limit).toBe(0)
+  })
+
+  it('is unblocked after a failure if the queue exists, and the shovels are restored', async () => {
+    broker.shovels.set(shovel.name, shovel.value)
+    refuse(/^GET \/vhost-limits/)
+    await expect(replace({blockedUsers: ['web'], shovels: [shovel]})).rejects.toThrow('refused')
+    expect([limit, [...broker.shovels.keys()]]).toEqual([5, ['feed']])
+  })
+})
+
+describe('a run', () => {
+  it('blocks nobody and deletes nothing if the broker refuses shovels', async () => {
+    refuse(/^PUT \/parameters/)
+    expect(await replace({blockedUsers: ['web']})).toBe(false)
+    expect(broker.writes.filter((write) => /user-limits|orders/.test(write))).toEqual([])
+  })
+
+  it('raises the delivery limit of a quorum queue before it blocks users', async () => {
+    broker.addQueue('orders', [], quorum)
+    const policies: object[] = []
+    broker.on(/^PUT \/policies/, (body) => void policies.push({...body, limit}))
+    await replace({blockedUsers: ['web'], signal: AbortSignal.abort()}, [createItem(quorum, classic)])
+    expect(policies).toMatchObject([{limit: 5, definition: {'delivery-limit': 1_000_000}}])
+  })
+
+  it('leaves out a name with a newline, which the broker would strip, and keeps the default queue type', async () => {
+    await expect(replace({defaultType: 'quorum'}, [createItem(), {...createItem(), name: 'oth\ner'}])).resolves.toBe(
+      false,
+    )
+    expect(broker.queues.get('orders')?.type).toBe('quorum')
+    expect(broker.writes).not.toContain('PUT /vhosts')
+    broker.requests.length = 0
+    await replace({}, [{...createItem(), name: 'oth\ner'}])
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([true, false])('sets the default queue type only if all queues are replaced: %s', async (isReplaced) => {
+    await replace({defaultType: 'quorum', signal: isReplaced ? undefined : AbortSignal.abort()})
+    expect(broker.writes.includes('PUT /vhosts')).toBe(isReplaced)
+  })
+
+  it('deletes only its own policies', async () => {
+    for (const policy of ['limits', name]) addPolicy(policy)
+    await replace()
+    expect([...broker.policies.keys()]).toEqual(['limits', name])
+  })
+
+  it.each([
+    ['active', 'temporary'],
+    ['interrupted', 'differs'],
+  ])('does not start beside an %s run for the same queue', async (state, exit) => {
+    await interrupt()
+    if (state === 'active') broker.addQueue(name)
+    refuse(/^PUT /)
+    await expect(replace()).rejects.toMatchObject({exit})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('gives way to a run that has started at the same time', async () => {
+    broker.once(/^PUT \/global/, () => void broker.globalParameters.set(name, toRecord(createJournal())))
+    await expect(replace()).rejects.toThrow('is unfinished')
+    expect(broker.queues.get('orders')?.type).toBe('classic')
+  })
+})
+
+describe('the recovery of a run', () => {
+  const abort = async (overrides: Partial<Journal>) =>
+    abortRuns(connectToMock(), [await interrupt(overrides)], new AbortController().signal)
+  const resume = async () =>
+    resumeRun(connectToMock(), createSilentContext().io, await interrupt(), {
+      items: [createItem()],
+      changedItems: [createItem()],
+    })
+
+  it('takes no permission to lose messages from the journal', async () => {
+    const unfinished = await interrupt({items: [{...createItem(), allowsLoss: true, discardsIfUnavailable: true}]})
+    expect(await ReplacementRun.recover(connectToMock(), unfinished, async ({journal}) => journal.items)).toMatchObject(
+      [{allowsLoss: false, discardsIfUnavailable: false}],
+    )
+  })
+
+  it('does nothing if another process has finished it', async () => {
+    const unfinished = await interrupt()
+    broker.globalParameters.clear()
+    await expect(ReplacementRun.recover(connectToMock(), unfinished, async () => 'recovered')).resolves.toBeUndefined()
+  })
+
+  it('is refused if a shovel has begun to use the queue', async () => {
+    broker.shovels.set(shovel.name, shovel.value)
+    await expect(resume()).rejects.toThrow("the shovel 'feed' uses the queue")
+  })
+
+  it('declares the old queue again if it cannot continue', async () => {
+    broker.queues.clear()
+    refuse(/^PUT \/parameters/)
+    await expect(resume()).rejects.toMatchObject({exit: 'partial'})
+    expect(broker.queues.get('orders')?.type).toBe('classic')
+  })
+
+  it('restores a missing exchange in an abort', async () => {
+    const from = {type: 'direct', durable: true, auto_delete: false, internal: false, arguments: {}}
+    await abort({items: [{kind: 'exchange', vhost: '/', name: 'events', from, to: {...from, type: 'topic'}}]})
+    expect(broker.exchanges.get('events')).toMatchObject(from)
+  })
+
+  it.each([
+    [classic, false],
+    [quorum, true],
+  ])('sets the default queue type in an abort if the queue has %j: %s', async (args, isSet) => {
+    broker.addQueue('orders', [], args)
+    await abort({defaultType: 'quorum'})
+    expect(broker.writes.includes('PUT /vhosts')).toBe(isSet)
+  })
+
+  it('leaves no default queue type to a later abort once a queue is rolled back', async () => {
+    refuse(/^PUT \/queues\/other/)
+    await abort({defaultType: 'quorum', items: [createItem(), {...createItem(), name: 'other'}]})
+    expect(broker.globalParameters.get(name)).toMatchObject({items: [{name: 'other'}]})
+    expect(broker.globalParameters.get(name)).not.toHaveProperty('defaultType')
+  })
+})
+
+describe('a temporary queue without a journal', () => {
+  beforeEach(() => void broker.addQueue(temporary, createMessages(2), quorum))
+
+  async function confirmAbort() {
+    const {exitCode, stderr} = await run('convert_queues', '--abort', 'orders')
+    expect([exitCode, stderr, broker.writes]).toEqual([2, expect.stringContaining('its journal is missing'), []])
+    await run('convert_queues', '--abort', 'orders', ...stderr.trim().split(' ').slice(-2))
+  }
+
+  it('is emptied after a confirmation, which deletes only the policies of runs without a journal', async () => {
+    await interrupt({items: [{...createItem(), name: 'other'}]})
+    for (const policy of ['limits', name, 'rmqctl-replacing-lost']) addPolicy(policy)
+    await confirmAbort()
+    expect(broker.getPayloads('orders')).toEqual(['m1', 'm2'])
+    expect([...broker.policies.keys()]).toEqual(['limits', name])
+  })
+
+  it('keeps its messages if the queue would let them expire', async () => {
+    broker.addQueue('orders', [], {...classic, 'x-message-ttl': 1000})
+    await confirmAbort()
+    expect(broker.getPayloads(temporary)).toEqual(['m1', 'm2'])
+  })
+
+  it('is left to a run that is active', async () => {
+    broker.addQueue(name)
+    await expect(reconstructJournal(connectToMock(), '/', [])).rejects.toMatchObject({exit: 'temporary'})
+  })
+})
+
+describe('a stored journal', () => {
+  const binding = {
+    vhost: '/',
+    source: 'events',
+    destination: 'orders',
+    destination_type: 'queue',
+    routing_key: '',
+    arguments: {},
+  }
+  const withItem = (fields: object) => ({items: [{...createItem(), ...fields}]})
+
+  it.each<[string, object]>([
+    ['a virtual host that no path can name', {vhost: '..', items: []}],
+    ['a user that no path can name', {keptOut: [{user: '..'}]}],
+    ['a queue that no path can name', withItem({name: '..'})],
+    ['a queue with a newline', withItem({name: 'ord\ners'})],
+    ['the temporary queue of another run', withItem({name: temporary})],
+    ['a binding in another virtual host', withItem({bindings: [{...binding, vhost: 'web'}]})],
+    ['a binding of an exchange', withItem({bindings: [{...binding, destination_type: 'exchange'}]})],
+    ['a new definition in another virtual host', withItem({to: {...createItem().to, vhost: 'web'}})],
+  ])('is ignored if it has %s', async (_, fields) => {
+    broker.globalParameters.set(name, {...toRecord(createJournal()), ...fields})
+    expect(await listJournals(connectToMock())).toEqual([])
+  })
+
+  it('is used only under a name that rmqctl could have generated', async () => {
+    for (const each of [name, `${name}\n`])
+      broker.globalParameters.set(each, toRecord(createJournal(withItem({bindings: [binding]}))))
+    expect(await listJournals(connectToMock())).toMatchObject([{name}])
+  })
+
+  it.each<[Partial<Journal>, boolean]>([
+    [{}, true],
+    [{blockedUsers: [{user: 'web'}]}, false],
+    [{defaultType: 'stream'}, false],
+  ])('with %j is verified by the checksum of a policymaker: %s', async (fields, expected) => {
+    const stored = {name, journal: createJournal(fields)}
+    await createPolicyStore(connectToMock(), '/', name).write([checksumOf(stored)])
+    expect(await isVerified(connectToMock(), stored)).toBe(expected)
+  })
+
+  it('has both checksums while it is written, and only the new one afterwards', async () => {
+    const events: unknown[] = []
+    const store = {read: async () => [], write: async (checksums: readonly string[]) => void events.push(checksums)}
+    await new ChecksumWriter('old').write(store, 'new', async () => events.push('journal'))
+    expect(events).toEqual([['old', 'new'], 'journal', ['new']])
+  })
+})
+
+describe('the shovels of a virtual host', () => {
+  it.each(['amqp:///web', 'amqp://remote/%2F'])('are not stopped for a queue of the same name at %s', async (uri) => {
+    broker.shovels.set(shovel.name, {...shovel.value, 'src-uri': uri})
+    expect(await listShovelsToStop(connectToMock(), [createItem()], [shovel])).toEqual([])
+  })
+
+  it('are not overwritten if someone has created them again', async () => {
+    broker.shovels.set(shovel.name, {})
+    await restoreShovels(connectToMock(), [shovel])
+    expect(broker.writes).toEqual([])
+  })
+
+  it('are not taken for pending moves of a queue', async () => {
+    broker.shovels.set(shovel.name, shovel.value)
+    broker.shovels.set('rmqctl-move-1', {...shovel.value, 'src-queue': 'other'})
+    await finishPendingMoves(connectToMock(), [createItem()])
+    expect(broker.writes).toEqual([])
+  })
+
+  it('may finish a pending move before a run begins', async () => {
+    const {messages} = broker.addQueue('orders', createMessages(3), classic)
+    broker.shovels.set('rmqctl-move-1', shovel.value)
+    broker.on(/^GET \/parameters\/shovel\/rmqctl-move-1$/, () => {
+      if (!messages.pop()) broker.shovels.clear()
+    })
+    await replace({signal: AbortSignal.abort()})
+    expect(messages).toEqual([])
+  })
+})
