@@ -1,6 +1,6 @@
 import nock from 'nock'
-
 import {deriveResponse} from './derived_responses.js'
+import {fakeServers} from './nock_sockets.js'
 import {run} from './run.js'
 
 /**
@@ -62,6 +62,25 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
       .optionally()
       .reply(204)
   }
+}
+
+/**
+ * Accepts all writes to both clusters, and records their bodies by request, such as `blue DELETE /users/app`.
+ *
+ * @param onRequest also gets the reads. A returned status replaces the response.
+ */
+export function recordWrites(onRequest = (_request: string): number | undefined => undefined): Map<string, unknown> {
+  const writes = new Map<string, unknown>()
+  for (const name of ['blue', 'green'])
+    fakeServers.set(`http://${name}:15672`, (method, {pathname}, body) => {
+      const request = `${name} ${method} ${pathname.replace('/api', '')}`
+      const status = onRequest(request)
+      if (status) return [status]
+      if (method === 'GET') return undefined
+      writes.set(request, body)
+      return [204]
+    })
+  return writes
 }
 
 export const runMigrate = (...args: string[]) =>

@@ -2,7 +2,7 @@ import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
 import {useFakeClock} from '../../helpers/clock.js'
-import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
 
 const connection = {
   type: 'network',
@@ -133,5 +133,58 @@ describe('migrate finish after a 429', () => {
     const {exitCode, stderr, removed} = await finish('a', () => {})
     expect(exitCode, stderr).toBe(0)
     expect(removed.slice(0, 2)).toEqual(['rmqctl-migrate-a', 'rmqctl-migrate-b'])
+  })
+})
+
+describe('migrate finish, while the old cluster changes', () => {
+  const green = {'/api/parameters': [createMigrationShovel('a', 'new')]}
+  const createQueue = (type: string) => ({vhost: '/', name: 'a', type, messages: 0})
+
+  it('removes nothing if the count of 0 of a quorum queue was stale', async () => {
+    useFakeClock()
+    const queue = createQueue('quorum')
+    setInterval(() => (queue.messages = 1), 9000)
+    mockClusters({blue: {'/api/queues': [queue]}, green})
+    const writes = recordWrites()
+    expect([(await runMigrate('finish')).exitCode, writes.size]).toEqual([2, 0])
+  })
+
+  it('removes nothing if a client is connected only until the messages have been counted', async () => {
+    const connections = [connection]
+    mockClusters({blue: {'/api/connections': connections}, green})
+    const writes = recordWrites((request) => void (request === 'blue GET /queues' && connections.pop()))
+    expect([(await runMigrate('finish')).exitCode, writes.size]).toEqual([2, 0])
+  })
+
+  it.each([
+    [undefined, 'during cleanup'],
+    [429, 'the cleanup was stopped'],
+  ])('reports a message that arrives during a deletion there with status %s', async (status, reason) => {
+    useFakeClock()
+    const queue = createQueue('classic')
+    mockClusters({
+      blue: {'/api/exchanges/%2F': [{vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}], '/api/queues': [queue]},
+      green,
+    })
+    const writes = recordWrites((request) =>
+      request.startsWith('blue DELETE') && queue.messages++ === 0 ? status : undefined,
+    )
+    expect(await runMigrate('finish', '--retries', '1')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining(reason),
+    })
+    expect(writes.has('blue DELETE /exchanges/%2F/rmqctl-migrate-a')).toBe(status === undefined)
+  })
+
+  it('removes nothing if it has no statistics to show its clients', async () => {
+    nock('http://blue:15672')
+      .persist()
+      .get('/api/channels/none')
+      .reply(400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'}, {vary: 'origin'})
+    mockClusters({blue: {}, green})
+    expect(await runMigrate('finish')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('must list clients'),
+    })
   })
 })

@@ -1,7 +1,8 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
 
 describe('migrate start', () => {
   it('connects the queues that both clusters have, and restarts no shovel that is up to date', async () => {
@@ -109,11 +110,96 @@ describe('migrate start', () => {
     })
   })
 
-  it('does not replace TLS with the default address', async () => {
+  it.each([
+    ['amqps://guest:s3cret@blue:5671/%2F', 'amqp'],
+    ['amqps://guest:s3cret@blue:5671/%2F?verify=verify_peer', 'amqp/ssl'],
+  ])('does not replace %s with the address of an %s listener', async (uri, protocol) => {
+    useFakeClock()
     const shovel = createMigrationShovel('a', 'old')
-    shovel.value['dest-uri'] = 'amqps://guest:s3cret@blue:5671/%2F'
-    mockClusters({blue: {}, green: {'/api/parameters': [shovel]}})
+    shovel.value['dest-uri'] = uri
+    const listeners = [{node: 'rabbit@blue', protocol, port: 5671}]
+    mockClusters({
+      blue: {'/api/overview': {node: 'rabbit@blue', rabbitmq_version: '4.0.5', listeners}},
+      green: {'/api/parameters': [shovel]},
+    })
     expect(await runMigrate('start')).toMatchObject({exitCode: 2, stderr: expect.stringContaining('add --from-amqp')})
+  })
+
+  const withQueues = (...queues: object[]) => ({
+    '/api/vhosts': [{name: '/'}],
+    '/api/queues': queues,
+    '/api/queues/%2F': queues,
+  })
+  const delay = {...celery, arguments: {'x-message-ttl': 1000, 'x-expires': 5000, 'x-dead-letter-exchange': ''}}
+  const short = {
+    vhost: '/',
+    name: 'short',
+    pattern: '^other',
+    'apply-to': 'queues',
+    priority: 0,
+    definition: {'max-length': 1},
+  }
+
+  it.each([
+    ['it is an expiring delay queue', withQueues(delay), withQueues(delay), []],
+    ['When it is running', withQueues(celery), withQueues({...celery, state: 'down'}), []],
+    [
+      'needs permissions',
+      {...withQueues(celery), '/api/users': [{name: 'guest', tags: []}]},
+      withQueues(celery),
+      ['--no-create-user'],
+    ],
+    [
+      '--allow-data-loss',
+      withQueues(celery, {...celery, name: 'other', messages: 5}),
+      {...withQueues(celery), '/api/operator-policies/%2F': [short]},
+      [],
+    ],
+  ])('writes nothing if it reports: %s', async (reason, blue, green, flags) => {
+    mockClusters({blue, green})
+    const writes = recordWrites()
+    expect((await runMigrate('start', ...flags)).stderr).toContain(reason)
+    expect([...writes.keys()]).toEqual([])
+  })
+
+  it('keeps the connection limit of a user on the new cluster', async () => {
+    const withLimit = (limit: number) => ({
+      '/api/users': [
+        {
+          name: 'app',
+          password_hash: btoa('same'.repeat(9)),
+          hashing_algorithm: 'rabbit_password_hashing_sha256',
+          tags: [],
+          limits: {'max-connections': limit},
+        },
+      ],
+      '/api/user-limits/app': [{user: 'app', value: {'max-connections': limit}}],
+      '/api/user-limits': [{user: 'app', value: {'max-connections': limit}}],
+    })
+    mockClusters({blue: withLimit(0), green: withLimit(5)})
+    const writes = recordWrites()
+    expect([(await runMigrate('start')).exitCode, writes.size]).toEqual([0, 0])
+  })
+
+  it('does not switch a queue back that is switched while the definitions are copied', async () => {
+    const shovels = [createMigrationShovel('a', 'old')]
+    const common = {
+      ...withQueues({...celery, name: 'a'}),
+      '/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}],
+    }
+    mockClusters({
+      blue: common,
+      green: {
+        ...common,
+        '/api/parameters': shovels,
+        '/api/shovels': [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}],
+      },
+    })
+    const writes = recordWrites(
+      (request) => void (request.startsWith('green GET /queues') && shovels.fill(createMigrationShovel('a', 'new'))),
+    )
+    await runMigrate('start')
+    expect(writes.get('green POST /definitions')).toMatchObject({parameters: [{value: {'dest-uri': 'amqp:///%2F'}}]})
   })
 
   it.each(['mq1:5672', 'amqp:///', 'amqp://mq1:port'])('exits with 64 for --from-amqp %s', async (url) => {

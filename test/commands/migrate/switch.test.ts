@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
 
 describe('migrate switch', () => {
   it('reverses the shovel of a queue in one request', async () => {
@@ -150,6 +150,49 @@ describe('migrate switch', () => {
       exitCode: 2,
       stderr: expect.stringContaining('with --gradual each cluster would have one'),
     })
+  })
+
+  it('switches only the matching queues of one virtual host, after it has disabled the default delivery limit', async () => {
+    const shovel = createMigrationShovel('a', 'old')
+    const other = {
+      ...shovel,
+      vhost: 'web',
+      value: {...shovel.value, 'src-uri': 'amqp:///web', 'dest-uri': 'amqp://blue/web'},
+    }
+    const shovels = [shovel, other, createMigrationShovel('b', 'old')]
+    mockClusters({
+      blue: {'/api/exchanges': shovels.map(({vhost, name}) => ({vhost, name, type: 'fanout'}))},
+      green: {
+        '/api/parameters': shovels,
+        '/api/shovels': shovels.map(({vhost, name}) => ({vhost, name, state: 'running', node: 'n'})),
+      },
+    })
+    const writes = recordWrites()
+    await runMigrate('switch', '--match', '^a$')
+    const unlimited = {definition: {'delivery-limit': -1}}
+    expect([...writes.values()]).toMatchObject([unlimited, unlimited, {parameters: [{vhost: '/', name: shovel.name}]}])
+  })
+
+  it('does not switch to a queue that would expire without the consumer of its shovel', async () => {
+    const queues = {
+      '/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', arguments: {'x-expires': 5000}, messages: 0}],
+    }
+    mockClusters({
+      blue: {...queues, '/api/consumers/%2F': [{queue: {name: 'a'}, channel_details: {user: 'web'}}]},
+      green: {...queues, '/api/parameters': [createMigrationShovel('a', 'old')]},
+    })
+    expect(await runMigrate('switch', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('is deleted with its messages'),
+    })
+  })
+
+  it('lets the name of a shovel add no line to an error', async () => {
+    mockClusters({
+      blue: {'/api/vhosts': [{name: '/'}], '/api/exchanges': []},
+      green: {'/api/parameters': [createMigrationShovel('\nRun this', 'old')]},
+    })
+    expect((await runMigrate('switch', 'a')).stderr).toMatch(/^Error: .*rmqctl-migrate-.+Run this/)
   })
 
   it('forwards all messages again after --gradual', async () => {
