@@ -1,8 +1,9 @@
-import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {computeChecksum} from '../../src/operations/checksums.js'
+import {Io} from '../../src/output/io.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {bootMs, FakeCluster, type FakeNode} from '../helpers/fake_cluster.js'
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs, withStreams} from '../helpers/run.js'
 
 let cluster: FakeCluster
 beforeEach(() => void useFakeClock())
@@ -121,6 +122,13 @@ Notes:
         stderr: 'Error: nothing was changed: add --yes to restart the nodes.\n',
       })
       expect(cluster.events).toEqual([])
+    })
+
+    it('restarts nothing if the operator declines', async () => {
+      const canPrompt = vi.spyOn(Io.prototype, 'canPrompt', 'get').mockReturnValue(true)
+      onTestFinished(() => canPrompt.mockRestore())
+      const {stderr} = await withStreams({stdin: 'n\n'}).run(...urls('mq1'), 'rolling_restart', ...exec())
+      expect([stderr, cluster.events]).toEqual([expect.stringContaining('was not confirmed'), []])
     })
 
     it('runs no program in a dry run, even with --yes', async () => {
