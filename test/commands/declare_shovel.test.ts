@@ -1,5 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {declareLink} from '../../src/operations/links/declare.js'
+import {shovel} from '../../src/operations/links/shovel.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
+import {connectToMock} from '../helpers/mock_client.js'
 import {runAs} from '../helpers/run.js'
 
 const local = 'amqp:///%2F'
@@ -20,6 +24,7 @@ beforeEach(() => {
   })
 })
 
+const options = {replace: false, 'allow-data-loss': false, 'dry-run': false}
 const rmqctl = (line: string) => runAs('rmqctl', {EU: remote}, ...line.split(' '))
 const declare = (line: string) => rmqctl(`declare_shovel mover ${line}`)
 
@@ -54,6 +59,34 @@ describe('declare_shovel', () => {
     })
     expect(broker.writes).toEqual([])
     expect((await declare('-q --src-queue a --dest-queue b --replace')).stdout).toBe('The shovel was replaced\n')
+  })
+
+  it('does not overwrite a shovel that is created while its request is held up', async () => {
+    useFakeClock()
+    broker = new FakeBroker()
+    for (const name of ['a', 'b']) broker.addQueue(name)
+    broker.holdUp(/^PUT /, () => broker.shovels.set('mover', {...value, 'dest-queue': 'other'}))
+    expect(await declare('--src-queue a --dest-queue b --retries 1')).toMatchObject({exitCode: 65})
+    expect(broker.shovels.get('mover')).toMatchObject({'dest-queue': 'other'})
+  })
+
+  it('creates no shovel to a queue that is down', async () => {
+    broker.addQueue('b').overrides = {state: 'down'}
+    expect(await declare('--src-queue a --dest-queue b')).toMatchObject({exitCode: 69})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('shows no password from a setting that differs', async () => {
+    broker.shovels.set('mover', {...value, 'dest-publish-properties': {reply_to: 'amqp://app:hunter2@mq'}})
+    await expect(declareLink(connectToMock(), shovel, {vhost: '/', name: 'mover', value}, options)).rejects.toThrow(
+      /reply_to.*\*\*\*/,
+    )
+  })
+
+  it.each(['hunt%65r2', 'hunter2'])('hides the password %s in the reason of a rejection', async (password) => {
+    broker.on(/^PUT /, () => [400, {error: 'bad_request', reason: `cannot use ${password} here`}])
+    const link = {vhost: '/', name: 'other', value: {...value, 'dest-uri': 'amqp://app:hunt%65r2@mq'}}
+    await expect(declareLink(connectToMock(), shovel, link, options)).rejects.toThrow('cannot use **** here')
   })
 
   it('does not delete the temporary queue of a shovel from an exchange', async () => {

@@ -1,6 +1,8 @@
 import {existsSync, readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
+import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 import {writeTemporaryFile} from '../helpers/stub_broker.js'
 
@@ -74,6 +76,62 @@ describe('get_messages', () => {
     })
     expect(broker.writes).toEqual([])
   })
+
+  it('rejects nothing if the dead-letter queue goes down while a request is held up', async () => {
+    useFakeClock()
+    broker.addQueue('orders', createMessages(1), {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
+    const failed = broker.addQueue('failed')
+    broker.holdUp(/^POST /, () => (failed.overrides = {state: 'down'}))
+    expect(await run('get_messages', 'orders', '--reject', '--retries', '1')).toMatchObject({exitCode: 69})
+    expect(broker.getPayloads('orders')).toEqual(['m1'])
+  })
+
+  it('sends no request to a queue whose node is down', async () => {
+    broker.on(/^GET \/nodes/, () => [
+      200,
+      [
+        {name: 'rabbit@one', running: true},
+        {name: 'rabbit@two', running: false},
+      ],
+    ])
+    omittedQueues.push({vhost: '/', name: 'orders', type: 'classic', state: 'down'})
+    expect(await run(...backup)).toMatchObject({exitCode: 69})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    [[], ['null']],
+    [['--allow-data-loss'], []],
+  ])('removes a message that JSON cannot restore only with consent: %j', async (flags, remaining) => {
+    broker.addQueue('orders', [{payload: 'null', headers: {note: 'undefined'}}])
+    await run(...backup, ...flags)
+    expect(broker.getPayloads('orders')).toEqual(remaining)
+  })
+
+  it.each([
+    ['2', 65, ['m1', 'm2', 'm3']],
+    ['3', 0, []],
+  ])(
+    'removes redelivered messages that a peek reorders only all together: --count %s',
+    async (count, exitCode, remaining) => {
+      const {messages} = broker.addQueue('orders', createMessages(3), {'x-queue-type': 'quorum'})
+      broker.on(/^POST /, (body) => {
+        const fetched = messages.splice(0, Number(body.count))
+        const fields = {
+          exchange: '',
+          routing_key: 'orders',
+          properties: [],
+          payload_encoding: 'string',
+          redelivered: true,
+          message_count: messages.length,
+        }
+        if (body.ackmode === 'ack_requeue_true') messages.push(...fetched)
+        return [200, fetched.map((message) => ({...fields, ...message}))]
+      })
+      expect(await run(...backup, '--count', count)).toMatchObject({exitCode})
+      expect(broker.getPayloads('orders')?.sort()).toEqual(remaining)
+    },
+  )
 
   it('exits with 77 if the broker refuses access', async () => {
     broker.on(/^POST /, () => accessRefused)

@@ -254,6 +254,42 @@ describe('move_messages', () => {
     })
   })
 
+  it.each([
+    ['a', 'a', 64],
+    ['a\n', 'b', 65],
+  ])('writes nothing for a move from %j to %j', async (source, destination, exitCode) => {
+    broker.addQueue(source, createMessages(3))
+    expect(await run('move_messages', source, destination)).toMatchObject({exitCode})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('writes nothing if the destination is down', async () => {
+    broker.addQueue('b').overrides = {state: 'down'}
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 69})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['drop-head', 3, []],
+    ['reject-publish', 3, [2]],
+    ['drop-head', 4, [3]],
+  ])('counts a destination with %s at %i again if its shovel is held up', async (overflow, limit, sizes) => {
+    const {messages} = broker.addQueue('b', [], {'x-max-length': limit, 'x-overflow': overflow})
+    broker.holdUp(/^PUT \/parameters/, () => messages.push({payload: 'other'}))
+    // This ends a move that would ask for too many messages again and again.
+    broker.on(/^GET \/exchanges\/rmqctl/, () => (broker.requests.length > 200 ? accessRefused : undefined))
+    await run('move_messages', 'a', 'b', '--retries', '1')
+    expect(broker.startedShovels.map((shovel) => shovel['src-delete-after'])).toEqual(sizes)
+  })
+
+  it('starts no further shovel after an outage', async () => {
+    broker.addQueue('a', createMessages(1001))
+    let count = 0
+    broker.on(/^GET \/parameters\/shovel\//, () => (count++ < 2 ? [500] : undefined))
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 3})
+    expect(contents().a).toHaveLength(1)
+  })
+
   it('publishes to an exchange', async () => {
     broker.addExchange('events', 'fanout')
     broker.bind('events', 'b')
@@ -360,6 +396,12 @@ describe('move_messages', () => {
       })
       expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
       expect(deletedAt).toBeGreaterThan(endsAt)
+    })
+
+    it('keeps the policies of the virtual host', async () => {
+      broker.policies.set('own', {name: 'own', pattern: '^none$', 'apply-to': 'queues', priority: 0, definition: {}})
+      await run('move_messages', 'a', 'b')
+      expect([...broker.policies.keys()]).toEqual(['own'])
     })
 
     it('keeps the objects of a move out of another queue', async () => {

@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {FakeBroker} from '../helpers/fake_broker.js'
 import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -12,6 +13,29 @@ describe('publish_message', () => {
     const file = writeDefinitionsFile('hello')
     const {exitCode, stderr} = await run('publish_message', '--dry-run', '--routing-key', 'invoices', '--file', file)
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: 'Dry run: nothing was changed.\n'})
+  })
+
+  it('does not report success for a message that no queue has received', async () => {
+    new FakeBroker()
+    expect(await run('publish_message', '--routing-key', 'missing', 'hello')).toMatchObject({exitCode: 69})
+  })
+
+  it.each([
+    [[], 'old'],
+    [['--allow-data-loss'], 'restored'],
+  ])('restores into a full queue only with consent: %j', async (flags, payload) => {
+    const broker = new FakeBroker()
+    broker.addQueue('orders', [{payload: 'old'}], {'x-max-length': 1})
+    const message = {
+      queue: 'orders',
+      exchange: '',
+      routing_key: 'orders',
+      properties: {},
+      payload: 'restored',
+      payload_encoding: 'string',
+    }
+    await run('publish_message', '--from', writeDefinitionsFile(JSON.stringify(message)), ...flags)
+    expect(broker.getPayloads('orders')).toEqual([payload])
   })
 
   it('reports which permissions an administrator lacks', async () => {

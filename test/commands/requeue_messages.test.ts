@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {generateMoveName} from '../../src/operations/temporary.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
@@ -119,6 +120,62 @@ describe('requeue_messages', () => {
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
     await run('requeue_messages', 'failed')
     expect(broker.getPayloads('orders')).toEqual(['old', 'from orders'])
+  })
+
+  it.each([
+    ['exclusive', toFailed, {exclusive: true}],
+    ['down, and dead-letters elsewhere', {'x-dead-letter-exchange': 'other'}, {state: 'down'}],
+  ])('keeps the messages of a queue that is %s', async (_, args, overrides) => {
+    broker.addQueue('orders', [], args).overrides = overrides
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    await run('requeue_messages', 'failed')
+    expect(broker.getPayloads('failed')).toEqual(['from orders'])
+  })
+
+  it('keeps a message that may have come through either of two queues', async () => {
+    broker.addExchange('retry', 'fanout')
+    for (const name of ['orders', 'mails']) broker.bind('retry', name)
+    broker.addQueue('delay', [], {'x-dead-letter-exchange': 'retry'})
+    broker.addQueue('failed', [{payload: 'old', headers: {'x-first-death-queue': 'delay'}}])
+    await run('requeue_messages', 'failed')
+    expect(broker.getPayloads('failed')).toEqual(['old'])
+  })
+
+  it.each(['from the start', 'after a delay'])('moves nothing to a queue that expires %s', async (when) => {
+    broker.addQueue('failed', [deadLetter('orders')])
+    const expire = () => broker.addQueue('orders', [], {...toFailed, 'x-expires': 1000})
+    if (when === 'from the start') expire()
+    else broker.holdUp(/^PUT \/parameters/, expire)
+    expect(await run('requeue_messages', 'failed', '--retries', '1')).toMatchObject({exitCode: 2})
+    expect(broker.getPayloads('failed')).toEqual(['from orders'])
+  })
+
+  it('puts an exchange in front of each queue that outlasts the queue', async () => {
+    broker.addQueue('failed', [deadLetter('orders')])
+    const declarations: object[] = []
+    broker.on(/^PUT \/exchanges\/.*-origin/, (body) => void declarations.push(body))
+    await run('requeue_messages', 'failed')
+    expect(declarations).toMatchObject([{auto_delete: false}, {auto_delete: false}])
+  })
+
+  it('purges only its own counter queues, also if there are so many that it lists all queues', async () => {
+    for (let index = 0; index < 18; index++) broker.addQueue(`other-${index}`, [], toFailed)
+    broker.addQueue(
+      'failed',
+      Array.from({length: 1001}, () => deadLetter('orders')),
+    )
+    await run('requeue_messages', 'failed')
+    expect(broker.getPayloads('orders')).toHaveLength(1001)
+  })
+
+  it('ends the shovel of an earlier move first', async () => {
+    broker.addQueue('failed')
+    const name = generateMoveName({vhost: '/', name: 'failed'})
+    broker.shovels.set(name, {'src-queue': 'failed'})
+    // Unless it is deleted, the shovel ends by itself much later.
+    setInterval(() => broker.shovels.clear(), 10_000)
+    await run('requeue_messages', 'failed')
+    expect(broker.writes).toEqual([`DELETE /parameters/shovel/${name}`])
   })
 
   it('moves nothing while a queue that dead-letters here is down', async () => {

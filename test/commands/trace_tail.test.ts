@@ -1,7 +1,8 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+import {createToken} from '../helpers/tokens.js'
 
 describe('trace_tail', () => {
   for (const args of [
@@ -60,6 +61,48 @@ describe('trace_tail on a broker', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it('declares a queue that no policy can make reject or dead-letter its copies', async () => {
+    let args: unknown
+    broker.on(/^PUT \/queues/, (body) => {
+      args = body.arguments
+    })
+    await run('trace_tail', '--exchange', 'events', '--timeout', '1')
+    expect(args).toMatchObject({
+      'x-overflow': 'drop-head',
+      'x-dead-letter-exchange': expect.stringMatching(/-nowhere$/),
+    })
+  })
+
+  it('warns if a topic binding that it could not import is interrupted', async () => {
+    broker.on(/^POST \/definitions/, () => [405])
+    broker.on(/^POST \/bindings/, () => [504, {}])
+    expect((await run('trace_tail', '--exchange', 'events')).stderr).toContain("check that 'events'")
+  })
+
+  it.each([
+    ['without --enable', [], true],
+    ['while another run needs it', ['--enable'], false],
+  ])('leaves tracing on %s', async (_, flags, isOtherEnding) => {
+    broker.on(/^GET \/vhosts$/, () => [200, {name: '/', tracing: true}])
+    const {name} = broker.addQueue('rmqctl-trace-off-other')
+    if (isOtherEnding) broker.on(/^POST \/queues/, () => void broker.queues.delete(name))
+    expect(await run('trace_tail', '--timeout', '1', ...flags)).toMatchObject({exitCode: 0})
+    expect(broker.writes).not.toContain('PUT /vhosts')
+  })
+
+  it('turns tracing off before its token expires', async () => {
+    const states: unknown[] = []
+    broker.on(/^PUT \/vhosts/, ({tracing}) => {
+      states.push(tracing)
+      return [204]
+    })
+    broker.once(/^POST \/queues/, () => void vi.advanceTimersByTime(15_000))
+    expect(await run('trace_tail', '--enable', '--timeout', '17', '--token', createToken(33))).toMatchObject({
+      exitCode: 77,
+    })
+    expect(states).toEqual([true, false])
+  })
+
   it('changes nothing if tracing is off', async () => {
     expect(await run('trace_tail')).toMatchObject({exitCode: 69, stderr: expect.stringContaining('tracing is off')})
     expect(broker.writes).toEqual([])
@@ -74,7 +117,7 @@ describe('trace_tail on a broker', () => {
     broker.addExchange('events', type, extra)
     const definition = {'alternate-exchange': 'rest'}
     broker.on(/^GET \/policies/, () => [200, [{vhost: '/', name: 'fallback', pattern: '', priority: 0, definition}]])
-    expect(await run('trace_tail', '--exchange', 'events')).toMatchObject({
+    expect(await run('trace_tail', '--exchange', 'events', '--timeout', '1')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining(reason),
     })

@@ -2,17 +2,21 @@ import fs from 'node:fs'
 import {syncBuiltinESMExports} from 'node:module'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-
 import type {Message} from '../../../../src/client/api/messages/index.js'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {backUpMessages} from '../../../../src/operations/messages/backup/backup.js'
+import {BackupFile, BackupFileError} from '../../../../src/operations/messages/backup/backup_file.js'
+import {Drain, type DrainOptions} from '../../../../src/operations/messages/backup/drain.js'
 import {MessageRestorer} from '../../../../src/operations/messages/backup/restore.js'
 import {useFakeClock} from '../../../helpers/clock.js'
-import {createTestContext} from '../../../helpers/context.js'
+import {createSilentContext, createTestContext} from '../../../helpers/context.js'
+import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {createSettings} from '../../../helpers/settings.js'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 mockNetwork()
 
@@ -39,11 +43,7 @@ describe('a backup to a file', () => {
     })
     vi.spyOn(fs, 'fstatSync').mockReturnValue(fs.statSync(import.meta.filename))
     vi.spyOn(fs, 'fsyncSync').mockImplementation(() => void events.push('fsync'))
-    syncBuiltinESMExports()
-    onTestFinished(() => {
-      vi.restoreAllMocks()
-      syncBuiltinESMExports()
-    })
+    applyFileSpies()
 
     const print = async () => void events.push('print')
     await backUpMessages(client, createTestContext(), {
@@ -60,6 +60,113 @@ describe('a backup to a file', () => {
 
     expect(events).toEqual(['read', 'print', 'flush', 'fsync', 'remove'])
   })
+})
+
+const removal = {
+  vhost: '/',
+  name: 'orders',
+  count: 2,
+  ackMode: 'remove',
+  isChunked: true,
+  peek: <T>(request: () => Promise<T>) => request(),
+} as const
+const backup = {...removal, isBackup: true, isOrderUnsafe: false, print: async () => {}}
+
+/** Makes the spies on `fs` apply to its named exports, until the test ends. */
+function applyFileSpies(): void {
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  })
+}
+
+describe('a backup file', () => {
+  it('never overwrites a file, and only its owner can read it', () => {
+    const path = writeTemporaryFile('backup', 'earlier')
+    expect(() => new BackupFile(path)).toThrow('already exists')
+    new BackupFile(`${path}.new`).close()
+    expect(fs.statSync(`${path}.new`).mode & 0o777).toBe(0o600)
+  })
+
+  it('keeps its complete messages if the disk fails, and a recovery file gets a removed one that it lacks', async () => {
+    const file = new BackupFile(`${writeTemporaryFile('backup', '')}.new`)
+    const readRecovered = captureRecoveryFiles()
+    const {messages} = broker.addQueue('orders', createMessages(2))
+    broker.on(/^POST /, ({ackmode}) => {
+      // A consumer takes the message that has been saved.
+      if (ackmode === 'ack_requeue_false') messages.shift()
+    })
+    vi.spyOn(fs, 'fsyncSync').mockImplementation(() => {
+      if (file.count > 0) throw new Error('The disk is full.')
+    })
+    applyFileSpies()
+    await expect(backUpMessages(client, createSilentContext(), {...backup, file})).rejects.toThrow(BackupFileError)
+    file.abort()
+    expect(fs.existsSync(file.path)).toBe(true)
+    expect(fs.readFileSync(file.path, 'utf8').match(/"m\d"/g)).toEqual(['"m1"'])
+    expect(readRecovered()).toEqual(['m2'])
+  })
+})
+
+describe('an interrupted backup', () => {
+  it('awaits the removal in flight, and saves what the reader of a pipe may have missed', async () => {
+    const [interrupt, readRecovered] = [captureShutdownHooks(), captureRecoveryFiles()]
+    broker.addQueue('orders', createMessages(2))
+    vi.spyOn(fs, 'fstatSync').mockReturnValue({isFIFO: () => true, isFile: () => false} as fs.Stats)
+    applyFileSpies()
+    let interruption: Promise<unknown> | undefined
+    broker.on(/^POST /, () => {
+      if (broker.writes.length === 4) interruption = interrupt()
+    })
+    await backUpMessages(client, createSilentContext(), backup)
+    await interruption
+    expect(readRecovered()).toEqual(['m1', 'm2'])
+  })
+})
+
+describe('a drain', () => {
+  const createDrain = (options: Partial<DrainOptions>) =>
+    new Drain(client, {
+      ...removal,
+      savesToFile: true,
+      save: async () => {},
+      findBlocker: async () => undefined,
+      ...options,
+    })
+
+  it('starts no removal once it is stopped', async () => {
+    broker.addQueue('orders', createMessages(1))
+    const drain = await new Promise<Drain>((resolve) => {
+      const stopped: Drain = createDrain({
+        count: 1,
+        async save() {
+          await stopped.stop()
+          setImmediate(resolve, stopped)
+        },
+      })
+      void stopped.run()
+    })
+    await drain.stop()
+    expect(broker.getPayloads('orders')).toEqual(['m1'])
+  })
+
+  it.each([
+    [undefined, ['m2']],
+    ['requeued', ['m1', 'm2']],
+  ] as const)(
+    'removes the messages before a blocked one only if they keep their order: %s',
+    async (reorders, remaining) => {
+      broker.addQueue('orders', createMessages(2))
+      const drain = createDrain({
+        isChunked: false,
+        reorders,
+        findBlocker: async ({payload}) => (payload === 'm2' ? 'blocked' : undefined),
+      })
+      await expect(drain.run()).rejects.toThrow('blocked')
+      expect(broker.getPayloads('orders')).toEqual(remaining)
+    },
+  )
 })
 
 describe('a restore', () => {
@@ -111,6 +218,67 @@ describe('a restore', () => {
     broker.addQueue('orders', [{payload: 'old'}], {'x-max-length': 2})
     await expect(restore(message('m1'), message('m2'))).rejects.toMatchObject({exit: 'differs'})
     expect(broker.getPayloads('orders')).toEqual(['old', 'm1'])
+  })
+
+  it('gives no copy to the queue that has the name of the routing key', async () => {
+    for (const name of ['orders', 'audit']) broker.addQueue(name)
+    await restore({...message('m1'), routing_key: 'audit'})
+    expect(['orders', 'audit'].map(broker.getPayloads)).toEqual([['m1'], []])
+  })
+
+  it.each([{policy: 'fallback'}, {arguments: {'alternate-exchange': 'rest'}}])(
+    'avoids an exchange with %j, which may divert the message',
+    async (fields) => {
+      broker.addQueue('orders')
+      broker.addExchange('events', 'direct', fields)
+      broker.bind('events', 'orders', 'another key')
+      await restore(message('m1', 'events'))
+      expect(broker.writes).not.toContain('POST /exchanges/events/publish')
+    },
+  )
+
+  it('fails if even the temporary exchange does not route the message', async () => {
+    broker.addQueue('orders')
+    broker.on(/publish$/, () => [200, {routed: false}])
+    await expect(restore(message('m1'))).rejects.toThrow("there is no queue 'orders'")
+  })
+
+  it('declares no exchange for a queue that does not exist', async () => {
+    await expect(restore(message('m1', 'events'))).rejects.toThrow("there is no queue 'orders'")
+    expect(broker.writes).toEqual([])
+  })
+
+  it('publishes nothing after it is closed', async () => {
+    broker.addQueue('orders')
+    const restorer = new MessageRestorer(client, '/', false)
+    await restorer.close()
+    await expect(restorer.publish('orders', message('m1'))).rejects.toThrow()
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['orders', 5, ['old', 'm1']],
+    ['orders', 1, ['old']],
+    ['late', 1, ['old']],
+  ])('checks the queue %s again if it gets a limit of %i while a publish is held up', async (name, limit, payloads) => {
+    broker.addExchange('events', 'fanout')
+    broker.bind('events', broker.addQueue('orders').name)
+    broker.holdUp(/publish$/, () =>
+      broker.bind('events', broker.addQueue(name, [{payload: 'old'}], {'x-max-length': limit}).name),
+    )
+    const [restorer, first] = [new MessageRestorer(connectToMock(), '/', false), message('m1', 'events')]
+    await restorer.assertKept(undefined, first)
+    await restorer.publish(undefined, first).catch((error) => expect(error).toMatchObject({exit: 'differs'}))
+    expect(broker.getPayloads(name)).toEqual(payloads)
+  })
+
+  it('adds up what several queues would send to one dead-letter queue', async () => {
+    const args = {'x-max-length': 0, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
+    for (const name of ['orders', 'mails']) broker.addQueue(name, [], args)
+    broker.addQueue('dead', [], {'x-max-length': 1})
+    const restorer = new MessageRestorer(client, '/', false)
+    await restorer.assertKept('orders', message('m1'))
+    await expect(restorer.assertKept('mails', message('m2'))).rejects.toMatchObject({exit: 'differs'})
   })
 
   it('fails if the queue does not exist', async () => {

@@ -1,10 +1,11 @@
-import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
+import {mkdtempSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterEach, describe, expect, it, vi} from 'vitest'
 import type {ReceivedMessage} from '../../../../src/client/api/messages/index.js'
 import {RecoveryBuffer} from '../../../../src/operations/messages/backup/recovery_buffer.js'
+import {captureRecoveryFiles} from '../../../helpers/early_exit.js'
 
 const message = {payload: 'ä "1"', queue: 'q'} as ReceivedMessage
 const missing = '/no/such/directory'
@@ -25,6 +26,12 @@ describe('messages that a reader may have missed', () => {
     const {count, file = ''} = (await keep().writeToFile()) ?? {}
     expect([count, file.startsWith(home), JSON.parse(readFileSync(file, 'utf8'))]).toEqual([1, true, message])
     rmSync(home, {recursive: true})
+  })
+
+  it('are saved in a file that only its owner can read', async () => {
+    captureRecoveryFiles()
+    const {file = ''} = (await keep().writeToFile()) ?? {}
+    expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
   it('are returned if no directory is writable', async () => {

@@ -115,6 +115,24 @@ describe('the loop that polls a shovel', () => {
     expect(broker.shovels.size).toBe(0)
   })
 
+  it('lets the shovel finish after an interruption', async () => {
+    onPoll(() => {
+      if (seconds() > 0) broker.shovels.clear()
+    })
+    await followShovel({signal: AbortSignal.abort()})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('keeps a shovel that publishers outpace', async () => {
+    broker.on(/^GET \/parameters/, () => {
+      vi.advanceTimersByTime(4000)
+      queue.overrides = {messages_ready: queue.messages.push({payload: 'new'}) - 1}
+      if (seconds() > 40) broker.shovels.clear()
+    })
+    await followShovel()
+    expect(broker.writes).toEqual([])
+  })
+
   it('outlasts a restart of the broker, and reports possible duplicates', async () => {
     onPoll(() => {
       if (seconds() > 18) broker.shovels.clear()

@@ -1,0 +1,122 @@
+import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {MoveInProgressError, TemporaryRoute, withRouteCleanup} from '../../../../src/operations/messages/move/route.js'
+import {openExchangeDestination} from '../../../../src/operations/messages/move/source_destination.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {FakeBroker} from '../../../helpers/fake_broker.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
+import {mockNetwork} from '../../../helpers/network.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeBroker('3.12.13')
+  for (const name of ['a', 'b']) broker.addQueue(name)
+})
+
+const source = {vhost: '/', name: 'a', type: 'classic'}
+const putOnOtherNode = () => (broker.addQueue('b').overrides = {node: 'rabbit@two'})
+
+describe('a temporary route', () => {
+  const open = () => TemporaryRoute.toQueue(connectToMock(), source, {vhost: '/', name: 'b'})
+
+  it('is deleted with its queue, so that it cannot confirm and drop messages', async () => {
+    await open()
+    expect([...broker.exchanges.values()]).toMatchObject([{auto_delete: true}])
+  })
+
+  it('falls back on a queue that rejects everything if a node failure can unbind the destination', async () => {
+    putOnOtherNode()
+    const {exchange} = await open()
+    expect(broker.exchanges.get(`${exchange}-guard-0`)).toMatchObject({
+      arguments: {'alternate-exchange': `${exchange}-reject`},
+    })
+    expect(broker.queues.get(`${exchange}-reject-0`)?.arguments).toMatchObject({
+      'x-max-length': 0,
+      'x-overflow': 'reject-publish',
+    })
+  })
+
+  it.each([
+    ['topic', 'rejected'],
+    ['direct', 'fulfilled'],
+  ])('repeats an interrupted binding only if that cannot be broken: %s', async (type, status) => {
+    const route = new TemporaryRoute(connectToMock(), source, '/')
+    broker.once(/^POST \/bindings/, () => Promise.reject(Object.assign(new Error('reset'), {code: 'ECONNRESET'})))
+    expect(
+      await Promise.allSettled([route.bind(await route.addExchange(type), {name: 'b', type: 'queue'})]),
+    ).toMatchObject([{status}])
+  })
+
+  it('stays open for a shovel that the broker will resume', async () => {
+    const close = vi.fn(async () => {})
+    await expect(
+      withRouteCleanup({close}, () => Promise.reject(new MoveInProgressError('down', 'partial'))),
+    ).rejects.toThrow('down')
+    expect(close).not.toHaveBeenCalled()
+  })
+})
+
+describe('a route to an exchange', () => {
+  const open = (from = source) => openExchangeDestination(connectToMock(), {vhost: '/', name: 'events'}, from, 3, false)
+  const withAlternate = {arguments: {'alternate-exchange': 'rest'}}
+
+  function addBoundExchange(name: string, type: string, fields = {}): void {
+    broker.addExchange(name, type, fields)
+    broker.bind(name, 'b', 'paid')
+  }
+
+  /** Routes `events` through another exchange of this type. */
+  function addChain(type: string, fields = {}): void {
+    broker.addExchange('events', 'direct', fields)
+    addBoundExchange('inner', type)
+    broker.bind('events', 'inner', 'paid', {destination_type: 'exchange'})
+  }
+
+  it.each<[string, () => unknown]>([
+    ['is down', () => (broker.addQueue('b').overrides = {state: 'down'})],
+    ['keeps at most 2 messages', () => broker.addQueue('b', [], {'x-max-length': 2})],
+    ['if its node stops', putOnOtherNode],
+    ['has no bindings', () => broker.bindings.pop()],
+    ['drops unroutable messages', () => broker.addExchange('events', 'x-delayed-message')],
+  ])('is refused with the reason: %s', async (reason, arrange) => {
+    addBoundExchange('events', 'fanout')
+    arrange()
+    await expect(open()).rejects.toThrow(reason)
+    expect(broker.writes).toEqual([])
+  })
+
+  it('is refused if a later exchange may drop messages, which an alternate exchange does not get', async () => {
+    addBoundExchange('rest', 'fanout')
+    addChain('direct', withAlternate)
+    await expect(open()).rejects.toThrow('drops unroutable messages')
+  })
+
+  it('is refused only if a node failure can unbind a queue behind a later exchange', async () => {
+    addChain('fanout')
+    await open()
+    putOnOtherNode()
+    await expect(open()).rejects.toThrow('if its node stops')
+  })
+
+  it('is refused if unroutable messages cannot return to the virtual host of the source', async () => {
+    addBoundExchange('events', 'direct')
+    await expect(open({...source, vhost: 'web'})).rejects.toThrow('drops unroutable messages')
+  })
+
+  it.each([
+    ['direct', true],
+    ['fanout', false],
+  ])('returns unroutable messages despite a %s alternate exchange: %s', async (type, mayRequeue) => {
+    addBoundExchange('rest', type)
+    addBoundExchange('events', 'direct', withAlternate)
+    expect(await open()).toMatchObject({mayRequeue})
+  })
+
+  it('returns unroutable messages if its only queue is auto-delete', async () => {
+    addBoundExchange('events', 'fanout')
+    broker.addQueue('b').overrides = {auto_delete: true}
+    expect(await open()).toMatchObject({mayRequeue: true})
+  })
+})
