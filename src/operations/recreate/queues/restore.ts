@@ -52,8 +52,12 @@ export async function restoreQueues(
     if (!member.hasTempQueue) return
     const unavailableQueue = unavailableQueues.find(({name}) => name === item.name || name === tempQueue.name)
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
+    let isRepeated = false
     const assertNoLoss = async () => {
-      const reason = await findLoss(member)
+      // The policies that were loaded for the group may have changed while the shovel was held up.
+      const findCurrentLoss = isRepeated ? await loadDestinations(group, 'live', [member]) : findLoss
+      isRepeated = true
+      const reason = await findCurrentLoss(member)
       if (reason) throw new LossPredicted(reason)
     }
     let reason: string | undefined
@@ -100,11 +104,12 @@ function createLeftoverError({item, tempQueue}: QueueReplacement, reason: string
  * an interruption, and arguments or policies may have changed.
  *
  * @param destination whether to check the queues that the plan has, or those that were last listed
+ * @param candidates the members whose queues to load
  * @returns a function that says, as a clause, why a member's queue would lose messages that its old queue kept
  */
-export async function loadDestinations(group: QueueGroup, destination: 'planned' | 'live') {
+export async function loadDestinations(group: QueueGroup, destination: 'planned' | 'live', candidates = group.members) {
   const {client, vhost} = group
-  const members = group.members.filter(({hasTempQueue}) => hasTempQueue)
+  const members = candidates.filter(({hasTempQueue}) => hasTempQueue)
   if (members.length === 0) return async () => undefined
   const declaredQueues = members.map(
     ({item, queue}) => (destination === 'live' && queue) || toPlannedQueue(item.name, item.to),

@@ -385,6 +385,26 @@ describe('the messages of a temporary queue', () => {
     expectKept()
   })
 
+  it.each([
+    [1, []],
+    [2, ['m1', 'm2']],
+  ])(
+    'return only if they fit a policy that is set while their shovel is held up: max-length %i',
+    async (limit, payloads) => {
+      broker.addQueue('orders', [], quorum)
+      const policy = {
+        name: 'short',
+        pattern: '^orders$',
+        'apply-to': 'quorum_queues',
+        priority: 0,
+        definition: {'max-length': limit},
+      }
+      broker.holdUp(/^PUT \/parameters/, () => broker.policies.set(policy.name, policy))
+      await runPhases(createItem(), restoreQueues)
+      expect(broker.getPayloads('orders')).toEqual(payloads)
+    },
+  )
+
   it('return if they fit exactly', async () => {
     broker.addQueue('orders', [], short)
     await runPhases(createItem(classic, short), restoreQueues)
