@@ -307,7 +307,7 @@ describe('the output', () => {
       const KEY = 's3cret, "hunter2"\nx'
       write('defs/key', KEY)
       const definitions = {
-        rmqctl: {vhost: 'v', owns: {name: ''}},
+        rmqctl: {vhost: 'v', owns: {name: '.*'}},
         vhosts: [{name: 'v', description: 'd', tags: 't', default_queue_type: 'classic'}],
         exchanges: [{name: 'e', type: 'topic', arguments: [['k', 'v']]}],
         queues: [{name: 'q', type: 'classic', arguments: {'x-queue-type': 'classic', 'x-dead-letter-exchange': 'e'}}],
