@@ -1,6 +1,6 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
-
 import type {StartedBroker} from '../helpers/broker/index.js'
+import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {Workstation} from '../helpers/live/routes.js'
 import {ReverseProxies} from '../helpers/reverse_proxies.js'
@@ -34,5 +34,32 @@ describe('--http-header behind Traefik', () => {
     user.writeProfiles({default: {url, http_header: header}})
     expect(await user.run(['doctor', '--verbose'])).toMatchObject({exitCode: 0})
     expect(await user.run(['--url', url, 'list_users'])).toMatchObject({exitCode: 69})
+  })
+})
+
+describe('behind a gateway that answers writes with "Login failed"', () => {
+  const refuse = respondWith(
+    401,
+    {'content-type': 'application/json'},
+    '{"error":"not_authorised","reason":"Login failed"}',
+  )
+
+  it.for([
+    'add_vhost new',
+    'add_user new s3cret',
+    'declare_queue new',
+    'set_policy new ^new$ {"max-length":1}',
+    'set_permissions guest .* .* .*',
+  ])('%s exits with 77 after one repetition at most', async (line, {onTestFinished}) => {
+    const gateway = new InterceptingProxy(broker.url)
+    onTestFinished(gateway.close)
+    let writeCount = 0
+    const gatewayUrl = await gateway.http((request, ...rest) => {
+      if (request.method === 'GET') return passThrough(request, ...rest)
+      writeCount++
+      return refuse(request, ...rest)
+    })
+    expect(await user.run(['--url', gatewayUrl, ...line.split(' ')])).toMatchObject({exitCode: 77})
+    expect(writeCount).toBeLessThanOrEqual(2)
   })
 })

@@ -2,7 +2,7 @@ import {clock} from '../../lib/clock.js'
 import type {RetryDelays} from './delays.js'
 import type {HttpRequest} from './endpoint.js'
 import type {Guard} from './guards.js'
-import type {RequestAttempt} from './response.js'
+import {isFailedLogin, type RequestAttempt} from './response.js'
 
 /** A guard of a client. */
 export interface GuardState {
@@ -29,8 +29,10 @@ const mayHaveTakenEffect = (attempt: RequestAttempt) =>
 export function observeAttempts(original: HttpRequest, {delays, guards = [], inFlight}: AttemptOptions): HttpRequest {
   let previousAttemptAt: number | undefined
   let isUncertain = false
+  const refusingUrls = new Set<string>()
   const request: HttpRequest = {
     ...original,
+    refusingUrls,
     async intercept(attempt) {
       if (previousAttemptAt !== undefined) delays.add(previousAttemptAt)
       previousAttemptAt = undefined
@@ -38,6 +40,7 @@ export function observeAttempts(original: HttpRequest, {delays, guards = [], inF
       previousAttemptAt = clock.now()
       inFlight?.add(request)
       const result = await attempt()
+      if (result.response && isFailedLogin(result.response)) refusingUrls.add(result.response.url)
       isUncertain ||= mayHaveTakenEffect(result)
       if (isUncertain) for (const state of guards) state.firstWrite ??= request
       else inFlight?.delete(request)

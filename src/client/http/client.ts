@@ -20,9 +20,11 @@ import {findDisabledPluginError} from './plugin_endpoints.js'
 import {
   type HttpResponse,
   hasBrokerHeaders,
+  isFailedLogin,
   isGatewayError,
   isHtml,
   proxyBlockedError,
+  refusedWriteError,
   toResponseError,
 } from './response.js'
 import {runCheck} from './revalidation.js'
@@ -491,6 +493,7 @@ export class HttpClient {
       this.#failover.recordSuccess(request)
       return response
     }
+    if (request.method !== 'GET' && isFailedLogin(response)) throw refusedWriteError(request, response)
     if ([400, 404, 405].includes(response.status)) await this.#assertEndpointExists(request)
     const error = findDisabledPluginError(request.path, response) ?? toResponseError(request, response)
     const mayHaveWrongPrefix = this.#failover.current.hasPrefix && this.#failover.recentRequests.length === 0

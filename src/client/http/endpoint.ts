@@ -60,6 +60,8 @@ export interface HttpRequest {
   responseTimeoutMs?: number | Promise<number> | undefined
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
+  /** The endpoints that have refused the login of a write. It outlasts the restarts of the write after an OutdatedCheck. */
+  refusingUrls?: ReadonlySet<string>
   /** Called in place of each attempt, after any wait for a rate limiter. */
   intercept?: (attempt: () => Promise<RequestAttempt>) => Promise<RequestAttempt>
 }

@@ -206,7 +206,8 @@ export class Failover {
         return endpoint.send(request, this.#allocateBudget(endpoint, endpointsLeft), sender)
       }
       const probe: Send = (sender) => endpoint.send({method: 'GET', path: '/api/whoami'}, probeBudget, sender)
-      const attempt = await (credentials ? send(credentials) : endpoint.target.login.send(send, probe))
+      const wasRefused = request.refusingUrls?.has(endpoint.url)
+      const attempt = await (credentials ? send(credentials) : endpoint.target.login.send(send, probe, wasRefused))
       const isLast = --endpointsLeft === 0
       // The request would be as slow on another node, unless this one no longer responds to anything.
       const mayBeFrozen = !isLast && request.method === 'GET' && attempt.error instanceof ResponseOverdue

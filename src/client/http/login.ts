@@ -92,17 +92,18 @@ export class Login {
    * broker authenticates a request before it acts.
    *
    * @param probe tests the credentials. It has its own timeout, because other requests depend on its result.
+   * @param wasRefused whether the login of this request has failed before, so that this is its one repetition
    * @throws LoginRefused (77) if the broker refuses the credentials, or has done so before
    * @throws ToolError if a refused token cannot be renewed, and LoginRefused once that has lasted a minute
    */
-  async send(send: Send, probe: Send): Promise<RequestAttempt> {
+  async send(send: Send, probe: Send, wasRefused = false): Promise<RequestAttempt> {
     if (this.#isAtLimit) {
       let cancelTimer = () => {}
       const overdue = new Promise((resolve) => (cancelTimer = clock.setTimer(() => resolve('overdue'), maxQueueingMs)))
       while (this.#isAtLimit) if ((await Promise.race([overdue, ...this.#inFlight])) === 'overdue') break
       cancelTimer()
     }
-    const attempt = this.#sendWithRecovery(send, probe)
+    const attempt = this.#sendWithRecovery(send, probe, wasRefused)
     const release = () => this.#inFlight.delete(settled)
     const settled: Promise<unknown> = attempt.then(release, release)
     this.#inFlight.add(settled)
@@ -113,8 +114,8 @@ export class Login {
     return this.#inFlight.size >= maxUnconfirmedRequests && clock.now() - this.#acceptedAt > confirmedForMs
   }
 
-  async #sendWithRecovery(send: Send, probe: Send): Promise<RequestAttempt> {
-    for (let isRepeated = false; ; isRepeated = true) {
+  async #sendWithRecovery(send: Send, probe: Send, wasRefused: boolean): Promise<RequestAttempt> {
+    for (let isRepeated = wasRefused; ; isRepeated = true) {
       const recovery = this.#recovery
       await recovery?.catch(() => {})
       if (this.#refusal) throw this.#refusal

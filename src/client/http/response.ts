@@ -127,6 +127,16 @@ export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label
   detail: identity.advice,
 })
 
+/**
+ * Creates the error (77) for a write whose login has failed twice, although the credentials were not found to be wrong. It
+ * is not an HttpError, so that no caller falls back to another write, as for a missing permission.
+ */
+export function refusedWriteError(request: RequestLine, response: HttpResponse): ToolError {
+  const {summary, detail} = describeFailedLogin(response)
+  const hint = `If reads succeed, a gateway may be refusing ${formatRequest(request)}.`
+  return new ToolError({summary, detail: `${detail} ${hint}`}, 'noPermission')
+}
+
 /** Creates the error (69) for a path that a reverse proxy blocks although it forwards others. */
 export const proxyBlockedError = ({method, path}: RequestLine, {label, status}: HttpResponse): ToolError =>
   unavailableError(

@@ -19,8 +19,8 @@ beforeEach(() => {
 
 const listAccepted = () => accepted.map(({line}) => line)
 
-/** A request is rejected with 429 and this `Retry-After`, which may be empty, or its connection is reset. */
-type Fault = {retryAfter: string} | 'reset'
+/** A request is rejected with 429 and this `Retry-After`, which may be empty, its connection is reset, or its login fails. */
+type Fault = {retryAfter: string} | 'reset' | 'login'
 
 async function connect(findFault: (line: string) => Fault | undefined): Promise<HttpClient> {
   const port = await servers.decodingProxy((request, response) => {
@@ -30,6 +30,7 @@ async function connect(findFault: (line: string) => Fault | undefined): Promise<
       vi.advanceTimersByTime(10)
       return void response.socket?.resetAndDestroy()
     }
+    if (fault === 'login') return void response.writeHead(401, brokerHeaders).end('{"reason":"Login failed"}')
     if (fault) return void response.writeHead(429, {'retry-after': fault.retryAfter}).end()
     if (line.endsWith('whoami%2F')) return void response.writeHead(400, brokerHeaders).end()
     accepted.push({line, at: clock.now()})
@@ -195,4 +196,23 @@ it('counts the delays of concurrent requests once', () => {
     delays.add(start + fromMs)
   }
   expect([0, 3500, 5000, 10_000].map((ms) => delays.sumSince(start + ms))).toEqual([4000, 1500, 1000, 0])
+})
+
+describe('a checked write whose login fails', () => {
+  it('is repeated only once if a gateway allows only reads', async () => {
+    let writeCount = 0
+    const client = await connect((line) => (line.startsWith('DELETE') && ++writeCount ? 'login' : undefined))
+    await expect(checkAndDelete(client)).rejects.toMatchObject({
+      // After an HttpError, a caller may fall back to another write.
+      name: 'ToolError',
+      exitCode: 77,
+      message: expect.stringContaining('a gateway may be refusing DELETE /api/a'),
+    })
+    expect(writeCount).toBe(2)
+  })
+
+  it('succeeds after a new check if the failure passes', async () => {
+    await checkAndDelete(await withFaults('DELETE', 'login'))
+    expect(listAccepted()).toEqual(['GET /a', 'GET /whoami', 'GET /a', 'DELETE /a'])
+  })
 })
