@@ -6,6 +6,7 @@ import {queueColumns} from '../cli/views/queues.js'
 import type {Queue} from '../client/api/queues/index.js'
 import * as queues from '../client/api/queues/index.js'
 import {listUnavailable} from '../client/api/queues/unavailable.js'
+import {withZeroRates} from '../client/api/statistics.js'
 import {isNumber} from '../lib/erlang/term.js'
 import {countsFromStatistics} from '../model/queue.js'
 import {countOf, describeOutage, isAvailable, totalFields, withOutageState} from '../model/queue_counts.js'
@@ -81,7 +82,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const subject = `'${name}' in vhost '${vhost}'`
     const fields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
     const [[found], [outage]] = await Promise.all([
-      queues.list(client, vhost, fields, {name}),
+      queues.list(client, vhost, fields, {name}).then((listed) => withZeroRates(client, listed, fields, 'consumers')),
       listUnavailable(client, vhost, [name], mayBeUnresponsive),
     ])
     if (!found) return fail(`there is no queue ${subject}.`)

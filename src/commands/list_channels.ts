@@ -2,6 +2,7 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {encodeConnectionName} from '../cli/views/connection_names.js'
 import * as channels from '../client/api/channels.js'
 import {listWithSharedNames, withClientNames} from '../client/api/connections/index.js'
+import {withZeroRates} from '../client/api/statistics.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {
   type Columns,
@@ -62,14 +63,17 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     const {client} = this
     const vhost = this.query.vhostFilter
     const hasClientNames = requiredFields.includes('user_provided_name')
-    const fields = hasClientNames ? [...requiredFields, 'connection_details.name'] : requiredFields
+    const fields = [...requiredFields]
+    if (hasClientNames) fields.push('connection_details.name')
+    if (fields.some((field) => field.startsWith('message_stats.'))) fields.push('consumer_count')
     const connectionOf = ({connection_details: connection}: Channel) => connection?.name
-    const items = await listWithSharedNames(
+    const listed = await listWithSharedNames(
       client,
       vhost,
       (scope) => channels.list(client, fields, scope),
       connectionOf,
     )
+    const items = await withZeroRates(client, listed, fields, 'consumer_count')
     return hasClientNames ? withClientNames(client, items, connectionOf, vhost) : items
   }
 }

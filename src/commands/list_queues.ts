@@ -3,6 +3,7 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
+import {withZeroRates} from '../client/api/statistics.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {groupBy} from '../lib/collections.js'
 import {type Row, TermMap} from '../lib/erlang/term.js'
@@ -54,7 +55,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     }
     if (requiredFields.includes('effective_policy_definition') && !this.printer.isObjectFormat)
       this.#printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
-    return queues.withLeaders(this.client, listed, requiredFields)
+    const withRates = await withZeroRates(this.client, listed, requiredFields, 'consumers')
+    return queues.withLeaders(this.client, withRates, requiredFields)
   }
 
   /** Where rabbitmqctl leaves the count of an unavailable queue empty, a terminal shows why. */

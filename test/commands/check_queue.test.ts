@@ -128,6 +128,23 @@ describe('check_queue', () => {
     expect(await check('messages=7')).toEqual(passed)
   })
 
+  const rate = 'message_stats.redeliver_details.rate'
+  const unknownRate = failed(`${rate} is empty, or not known yet`)
+  it.each([
+    ['no traffic', 'basic', {}, passed],
+    ['only other events', 'basic', {message_stats: []}, passed],
+    ['redeliveries', 'basic', {message_stats: {redeliver_details: {rate: 6}}}, failed(`${rate} is 6, more than 5`)],
+    ['no statistics', 'basic', {consumers: undefined}, unknownRate],
+    ['no rates', 'none', {}, unknownRate],
+  ])('compares the redelivery rate of a queue with %s', async (_, mode, item, outcome) => {
+    queue([{name: 'q', ...item}])
+      .get('/api/overview')
+      .query(({columns}) => columns === 'rates_mode')
+      .optionally()
+      .reply(200, {rates_mode: mode})
+    expect(await check('--max', `${rate}=5`)).toEqual(outcome)
+  })
+
   it('lists every failed condition', async () => {
     queue([{name: 'q', type: 'quorum', consumers: 0}])
     expect(await check('type=classic', 'consumers=2')).toEqual(

@@ -39,6 +39,19 @@ describe('list_channels', () => {
     })
   }
 
+  it.each([
+    ['basic', '0.5\t0\n\t\n'],
+    ['none', '0.5\t\n\t\n'],
+  ])('prints an absent rate as 0 only with rates and statistics: rates_mode %s', async (mode, stdout) => {
+    const rates = 'message_stats.publish_details.rate,message_stats.deliver_get_details.rate'
+    get(`name,${rates},consumer_count`).reply(200, [channel, {name: 'new'}])
+    management()
+      .get('/api/overview')
+      .query({columns: 'rates_mode', disable_stats: 'true'})
+      .reply(200, {rates_mode: mode})
+    expect(await run('-s', 'list_channels', rates)).toEqual({exitCode: 0, stdout, stderr: ''})
+  })
+
   for (const [column, cell, json] of [
     ['name', '127.0.0.1:50123 -> 127.0.0.1:5672 (2)', '"127.0.0.1:50123 -> 127.0.0.1:5672 (2)"'],
     ['number', '2', '2'],
@@ -47,8 +60,6 @@ describe('list_channels', () => {
     ['node', 'rabbit@one', '"rabbit@one"'],
     ['connection_details.name', '127.0.0.1:50123 -> 127.0.0.1:5672', '"127.0.0.1:50123 -> 127.0.0.1:5672"'],
     ['connection_details.peer_port', '50123', '50123'],
-    ['message_stats.publish_details.rate', '0.5', '0.5'],
-    ['message_stats.deliver_get_details.rate', '', '""'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
       for (const [format, stdout] of [

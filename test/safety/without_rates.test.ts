@@ -39,6 +39,15 @@ describe('with management.rates_mode = none', () => {
     }
   })
 
+  it('check_queue does not take an absent rate for 0', async () => {
+    await sendRequest(broker, 'PUT', '/queues/app/idle', {durable: true})
+    const args = ['check_queue', '-p', 'app', 'idle', '--max', 'message_stats.redeliver_details.rate=5']
+    expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('not known'),
+    })
+  })
+
   it('doctor reports that it has no rates', async () => {
     const {findings} = await runDoctor(broker, '/')
     expect(findings).toContainEqual(expect.objectContaining({message: expect.stringContaining('rates_mode is none')}))

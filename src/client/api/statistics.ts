@@ -58,6 +58,29 @@ export const hasRates = async (client: HttpClient) =>
   (await client.get<{rates_mode?: string}>('/overview', {columns: 'rates_mode', ...noStatistics})).rates_mode !== 'none'
 
 /**
+ * Sets the message rates that queues or channels lack to 0, because the broker omits the rate of an event that it has
+ * never counted. They stay unknown if rates are not collected, which takes the request of `hasRates`: `GET /api/overview`.
+ *
+ * Do not select objects to delete by the result. The broker counts neither dead letters nor the traffic of AMQP 1.0
+ * clients (4.2.5), so such a queue may be busy.
+ *
+ * @param fields the requested fields, of which those such as `message_stats.ack_details.rate` are set
+ * @param marker a field that an item has as soon as it has statistics. Other items are returned unchanged.
+ */
+export async function withZeroRates<T extends {message_stats?: object}>(
+  client: HttpClient,
+  items: T[],
+  fields: readonly string[],
+  marker: keyof T,
+): Promise<T[]> {
+  const names = fields.flatMap((field) => /^message_stats\.(\w+_details)\.rate$/.exec(field)?.[1] ?? [])
+  const lacksRate = (item: T) => item[marker] !== undefined && names.some((name) => !(name in {...item.message_stats}))
+  if (!items.some(lacksRate) || !(await hasRates(client))) return items
+  const zeros = Object.fromEntries(names.map((name) => [name, {rate: 0}]))
+  return items.map((item) => (lacksRate(item) ? {...item, message_stats: {...zeros, ...item.message_stats}} : item))
+}
+
+/**
  * Checks that management statistics are enabled, with `hasStatistics`. Without them, most endpoints omit fields or whole
  * objects instead of failing, so call it before reporting that something is absent.
  *
