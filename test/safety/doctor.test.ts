@@ -103,6 +103,41 @@ describe.concurrent('doctor', () => {
     context.expect((await drainQueue(broker, 'stuck', 'jobs')).sort()).toEqual(ids(100).sort())
   })
 
+  it.for([
+    {type: 'classic', prefetch: 10, rules: ['stuck-consumer', 'growing-queue']},
+    {type: 'quorum', prefetch: 10, rules: ['stuck-consumer', 'growing-queue']},
+    {type: 'classic', prefetch: 1, rules: ['growing-queue']},
+    {type: 'classic', prefetch: 0, rules: ['growing-queue']},
+  ])(
+    'reports in every run only the stuck consumer of a shared channel: $type, prefetch $prefetch',
+    async ({type, prefetch, rules}, context) => {
+      const vhost = `shared-${type}-${prefetch}`
+      await createVhost(broker, vhost)
+      const names = ['stuck', 'healthy', 'rejecting']
+      for (const name of [...names, 'idle']) await declare(vhost, name, {'x-queue-type': type})
+      await fillQueue(broker, vhost, 'stuck', 1200)
+      const channel = await (await connect(context, vhost)).createChannel()
+      await channel.prefetch(prefetch)
+      for (const name of ['stuck', 'idle']) await channel.consume(name, () => {})
+      await channel.consume('healthy', (message) => message && channel.ack(message))
+      await channel.consume('rejecting', (message) => message && channel.reject(message, false))
+      const timer = setInterval(() => names.map((name) => channel.sendToQueue(name, Buffer.alloc(0))), 200)
+      context.onTestFinished(() => clearInterval(timer))
+      // The queue has grown for 75 seconds at first. The runs cover each phase of the samples of its length.
+      for (let count = 375; count <= 500; count += 25) {
+        await waitForCounter(`/queues/${vhost}/healthy`, 'ack', count)
+        context.expect(await runDoctor(broker, vhost)).toMatchObject({
+          exitCode: 69,
+          findings: rules.map((rule) => ({rule, severity: 'error', objects: [{name: 'stuck'}]})),
+        })
+      }
+      const describeQueue = async (name: string) =>
+        JSON.parse((await runRmqctl(broker, ['describe_queue', '-p', vhost, name, '-o', 'json'], asRmqctl)).stdout)
+      context.expect(await describeQueue('stuck')).toMatchObject({findings: rules.map((rule) => ({rule}))})
+      context.expect(await describeQueue('healthy')).toMatchObject({findings: []})
+    },
+  )
+
   it('rolls an interrupted conversion back with its command, and loses no message', async ({expect}) => {
     await createVhost(broker, 'interrupted')
     await declare('interrupted', 'jobs')
@@ -289,4 +324,27 @@ describe.concurrent('doctor', () => {
       pollOptions,
     )
   })
+})
+
+it('an absent rate is 0 in checks and lists, but selects no queue for deletion', async (context) => {
+  const {expect} = context
+  const run = (...args: string[]) => runRmqctl(broker, [...args, '-p', 'rates'], asRmqctl)
+  await createVhost(broker, 'rates')
+  await declare('rates', 'idle')
+  await declare('rates', 'filled', {'x-queue-type': 'quorum'})
+  const channel = await (await connect(context, 'rates')).createChannel()
+  channel.sendToQueue('filled', Buffer.alloc(0))
+  await waitForCounter('/queues/rates/filled', 'publish', 1)
+  await waitForStatistics<{consumer_count?: number}[]>(
+    '/vhosts/rates/channels',
+    ([first]) => first?.consumer_count === 0,
+  )
+  for (const name of ['idle', 'filled']) {
+    const {stdout} = await run('check_queue', name, '--max', 'message_stats.redeliver_details.rate=5', '-o', 'nagios')
+    expect(stdout).toMatch(/^RABBITMQ OK .*redeliver_details\.rate=0;;5/)
+  }
+  const where = ['--where', 'message_stats.deliver_get_details.rate=0']
+  expect((await run('list_queues', '-s', 'name', ...where)).stdout).toBe('filled\nidle\n')
+  expect((await run('list_channels', '-s', 'user', ...where)).stdout).toBe('guest\n')
+  expect((await run('delete_queue', ...where)).stdout).toContain('No queues match')
 })

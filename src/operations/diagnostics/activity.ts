@@ -2,7 +2,7 @@ import type {MetricDetails} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {countPolls} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
-import {addChannelHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.js'
+import {addChannelHistories, addLongHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.js'
 import type {Snapshot} from '../snapshot/snapshot.js'
 import {ClusterView} from './cluster_view.js'
 
@@ -22,7 +22,7 @@ export async function addHistories(client: HttpClient, snapshot: Snapshot, queue
     addQueueHistories(client, snapshot.queues, selected),
     addChannelHistories(client, snapshot.channels),
   ])
-  return {...snapshot, queues, channels}
+  return {...snapshot, queues: await addLongHistories(client, queues), channels}
 }
 
 /** The period that `listRecentIncreases` covers. */

@@ -86,8 +86,12 @@ export class ClusterView {
    * Returns the applications that consume from any of these queues. The broker does not report who publishes to them.
    */
   findConsumingApplications(queues: readonly ResourceRef[]): ClientApplication[] {
-    const consumers = queues.flatMap((queue) => this.#consumers.get(keyOf(queue)) ?? [])
+    const consumers = queues.flatMap((queue) => this.findConsumers(queue))
     return this.findApplications(consumers.map(({channel_details: channel}) => channel.connection_name))
+  }
+
+  findConsumers(queue: ResourceRef): Snapshot['consumers'] {
+    return this.#consumers.get(keyOf(queue)) ?? []
   }
 
   findQueue(ref: ResourceRef): QueueSnapshot | undefined {

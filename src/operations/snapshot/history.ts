@@ -27,6 +27,8 @@ export type QueueSnapshot = Queue & {
   message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver'> &
     PollCounters &
     Partial<Record<'deliver' | 'deliver_no_ack' | 'ack', number>>
+  /** Ten minutes of samples. See `addLongHistories`. */
+  longHistory?: RateStats<'deliver_get' | 'ack'> | undefined
   /** The dead letters that a quorum queue with the `at-least-once` strategy holds until they are confirmed. */
   messages_dlx?: number
   /** The average body size of the ready messages, in bytes. */
@@ -44,6 +46,13 @@ export const recentRatesQuery = {msg_rates_age: '20', msg_rates_incr: '5'}
 /** Requests the last minute of a queue: its length every 15 seconds, and its counters every five. */
 export const lastMinuteQuery = {lengths_age: '60', lengths_incr: '15', msg_rates_age: '60', msg_rates_incr: '5'}
 
+/** Requests the deliveries and acknowledgements of a channel or a queue in the last ten minutes. */
+const tenMinutesQuery = {
+  msg_rates_age: '600',
+  msg_rates_incr: '10',
+  columns: 'message_stats.ack_details.samples,message_stats.deliver_get_details.samples',
+}
+
 /** The object may no longer exist, or its name may not be a valid path segment. */
 const findHistory = <T>(fetchHistory: () => Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(Promise.resolve().then(fetchHistory)).catch(ignoreError(InvalidName))
@@ -60,18 +69,13 @@ export function addChannelHistories(
   client: HttpClient,
   channels: readonly ChannelSnapshot[],
 ): Promise<ChannelSnapshot[]> {
-  const query = {
-    msg_rates_age: '600',
-    msg_rates_incr: '10',
-    columns: 'message_stats.ack_details.samples,message_stats.deliver_get_details.samples',
-  }
   const stalled = channels
     .filter(isStalled)
     .sort((a, b) => Number(b.messages_unacknowledged) - Number(a.messages_unacknowledged))
   const selected = new Set(stalled.slice(0, maxHistoryRequests))
   const addHistory = async (channel: ChannelSnapshot): Promise<ChannelSnapshot> => {
     if (!selected.has(channel)) return isStalled(channel) ? {...channel, lacksHistory: true} : channel
-    return merge(channel, await findHistory(() => getChannel(client, channel.name, query)))
+    return merge(channel, await findHistory(() => getChannel(client, channel.name, tenMinutesQuery)))
   }
   return Promise.all(channels.map(addHistory))
 }
@@ -124,6 +128,28 @@ export async function addQueueHistories(
     return {...merge(queue, statistics), averageMessageBytes: count ? statistics.message_bytes_ready / count : 0}
   })
 }
+
+/**
+ * Adds a `longHistory` to the 50 longest queues whose consumers have held messages throughout the minute of
+ * `addQueueHistories`: `GET /api/queues/{vhost}/{name}` for each.
+ *
+ * @returns all queues, in the same order
+ */
+export function addLongHistories(client: HttpClient, queues: readonly QueueSnapshot[]): Promise<QueueSnapshot[]> {
+  const stalled = queues
+    .filter((queue) => queue.consumers && queue.messages_unacknowledged)
+    .filter(({message_stats: stats}) => isConstant(stats?.deliver_get_details) && isConstant(stats?.ack_details))
+    .sort((a, b) => Number(b.messages) - Number(a.messages))
+  const selected = new Set(stalled.slice(0, maxHistoryRequests))
+  const addHistory = async (queue: QueueSnapshot): Promise<QueueSnapshot> => {
+    const history = await findHistory(() => getStatistics<QueueSnapshot>(client, queue, tenMinutesQuery))
+    return {...queue, longHistory: history?.message_stats}
+  }
+  return Promise.all(queues.map((queue) => (selected.has(queue) ? addHistory(queue) : queue)))
+}
+
+const isConstant = (details: MetricDetails | undefined) =>
+  new Set(details?.samples?.map(({sample}) => sample)).size === 1
 
 async function fetchQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]) {
   if (queues.length <= maxHistoryRequests) {

@@ -14,7 +14,7 @@ import type {Binding} from '../../model/topology.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
 
 /** A queue with its replicas, consumers, bindings and last minute of statistics. */
-export type QueueDetails = Omit<QueueSnapshot, 'message_stats'> & {
+export type QueueDetails = Omit<QueueSnapshot, 'message_stats' | 'longHistory'> & {
   consumer_details?: Consumer[]
   message_stats?: RateStats<'publish' | 'deliver_get' | 'ack'>
   /** Excludes the implicit binding from the default exchange. */

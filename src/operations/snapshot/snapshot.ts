@@ -92,8 +92,9 @@ const channelRates = ['publish', 'drop_unroutable'].flatMap((name) =>
 )
 
 const columns = {
-  queues: 'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready',
-  consumers: 'queue.vhost,queue.name,prefetch_count,channel_details.name,channel_details.connection_name',
+  queues:
+    'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready,messages_unacknowledged',
+  consumers: 'queue.vhost,queue.name,active,prefetch_count,channel_details.name,channel_details.connection_name',
   exchanges:
     'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
   bindings: ['vhost', ...bindingFields].join(),

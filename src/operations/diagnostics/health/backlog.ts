@@ -1,8 +1,10 @@
+import type {MetricDetails} from '../../../client/api/statistics.js'
 import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import {hasBeenDrainedByPolling, hasHadConsumer, isConsumed} from '../activity.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
 import {queueFinding, type Severity} from '../finding.js'
+import {mayBeCelery} from './clients.js'
 import {findReachedLimit} from './limits.js'
 
 /**
@@ -17,13 +19,46 @@ const lengthSamples = ({messages_details: details}: Pick<QueueSnapshot, 'message
  * few samples.
  */
 export function computeGrowthRate(queue: Pick<QueueSnapshot, 'messages_details'>): number | undefined {
-  const [newest, ...older] = lengthSamples(queue)
+  return computeSlope(lengthSamples(queue))
+}
+
+/** Returns the change per second between the oldest and the newest sample. */
+function computeSlope([newest, ...older]: MetricDetails['samples'] = []): number | undefined {
   const oldest = older.at(-1)
   return newest && oldest && ((newest.sample - oldest.sample) * 1000) / (newest.timestamp - oldest.timestamp)
 }
 
 /** Consumers that need longer than this to clear the backlog are too slow. */
 const maxBacklogSeconds = 300
+
+/** A minute of samples cannot tell a lower rate from 0. A few messages may be waiting for one long job. */
+const minMeasurableRate = 1 / 60
+
+/** Returns how many messages per second the consumers of a growing queue have processed, or `undefined` if unknown. */
+function measureConsumeRate(cluster: ClusterView, queue: QueueSnapshot, growth: number): number | undefined {
+  const {message_stats: stats} = queue
+  // The broker counts nothing for a consumer without a channel, such as that of an AMQP 1.0 client (4.2.5).
+  const isCounted = cluster.findConsumers(queue).every(({channel_details: channel}) => channel.name)
+  const [acknowledged, delivered = 0, redelivered = 0] = [
+    stats?.ack_details,
+    stats?.deliver_get_details,
+    stats?.redeliver_details,
+  ].map((details) => computeSlope(details?.samples))
+  // A rejection is not counted, but makes room for the next delivery if messages are waiting.
+  if (isCounted && acknowledged !== undefined)
+    return Math.max(acknowledged, queue.messages_ready ? delivered - redelivered : 0)
+  const publishRate = Number(stats?.publish_details?.avg_rate ?? 0)
+  return publishRate > 0 ? Math.max(0, publishRate - growth) : undefined
+}
+
+/** Whether no message is waiting, and the consumers may be collecting a batch or holding Celery tasks with a countdown. */
+const mayHoldOnPurpose = (cluster: ClusterView, queue: QueueSnapshot) =>
+  queue.messages_ready === 0 &&
+  cluster
+    .findConsumers(queue)
+    .some(
+      (each) => each.prefetch_count > 0 || mayBeCelery(cluster.findConnection(each.channel_details.connection_name)),
+    )
 
 /**
  * Temporary growth is normal. Reports a queue only if it grew in every sample and its backlog exceeds
@@ -38,10 +73,11 @@ export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster)
       ({sample}, index) => index === 0 || sample < Number(samples[index - 1]?.sample),
     )
     if (!newest || growth === undefined || !isGrowingSteadily || !isConsumed(cluster, queue)) return []
-    const publishRate = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
-    const consumeRate = publishRate - growth
-    if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
-    const rates = `${formatPerSecond(publishRate)} published and ${formatPerSecond(consumeRate)} consumed per second`
+    const consumeRate = measureConsumeRate(cluster, queue, growth)
+    if (consumeRate === undefined || (consumeRate === 0 && mayHoldOnPurpose(cluster, queue))) return []
+    if (newest.sample / Math.max(consumeRate, minMeasurableRate) < maxBacklogSeconds) return []
+    // The publish rate of the broker omits dead letters.
+    const rates = `${formatPerSecond(consumeRate + growth)} published and ${formatPerSecond(consumeRate)} consumed per second`
     return {
       ...queueFinding(queue, `has ${formatQuantity(newest.sample, 'message')} and is growing: ${rates}`),
       clients: cluster.findWorkers(queue),

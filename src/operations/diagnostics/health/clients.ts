@@ -4,10 +4,23 @@ import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js
 import type {ClientApplication} from '../../../model/application.js'
 import {countOf, isKnownToReach} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
-import {type ChannelSnapshot, lacksCounts} from '../../snapshot/history.js'
+import {lacksCounts, type QueueSnapshot, type RateStats} from '../../snapshot/history.js'
 import {groupByApplication} from '../../state/clients.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
 import {divisibleFinding, type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
+
+/** The consumers of one channel, or of one queue. The broker has no counters for a single consumer. */
+interface Holder {
+  vhost: string
+  queueNames: string[]
+  connectionNames: (string | undefined)[]
+  unackedCount: number
+  /** 0 if there is none. */
+  prefetchLimit: number
+  /** Whether a consumer has a prefetch limit above 1. */
+  prefetchesSeveral: boolean
+  stats: RateStats<'ack' | 'deliver_get'> | undefined
+}
 
 interface Inactivity {
   ms: number
@@ -19,10 +32,10 @@ interface Inactivity {
 }
 
 /**
- * Measures how long a channel has had no deliveries and no acknowledgements. Deliveries to a new channel are not
+ * Measures how long a channel or a queue has had no deliveries and no acknowledgements. Deliveries to a new channel are not
  * counted for the first few seconds.
  */
-function measureInactivity({message_stats: stats}: ChannelSnapshot): Inactivity {
+function measureInactivity(stats: Holder['stats']): Inactivity {
   if (!stats?.deliver_get_details?.samples?.[0]?.sample) return {ms: 0, isLowerBound: false}
   const [sinceAck, sinceDelivery] = [stats?.ack_details, stats?.deliver_get_details].map(({samples = []} = {}) => {
     const [newest] = samples
@@ -52,26 +65,76 @@ const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
  * A hung consumer looks like one with a long job, or like a Celery worker with countdown tasks. So it is an error only if
  * the consumer has never acknowledged a message, and keeps others waiting because it is at a prefetch limit of several.
  */
-export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) =>
-  cluster.snapshot.channels.flatMap((channel) => findStuckConsumer(cluster, channel) ?? []),
-)
+export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) => {
+  const judge = (holder: Holder) => findStuckConsumer(cluster, holder) ?? []
+  const byChannel = listChannelHolders(cluster).flatMap(judge)
+  const isReported = ({severity, objects: [queue]}: RuleFinding) =>
+    byChannel
+      .filter((other) => severity === 'warning' || other.severity !== 'warning')
+      .some(({objects}) => objects.some(({vhost, name}) => vhost === queue?.vhost && name === queue?.name))
+  // A healthy consumer masks a stuck one in the counters of their channel, but not in those of another queue.
+  const byQueue = listQueueHolders(cluster).flatMap(judge)
+  return [...byChannel, ...byQueue.filter((finding) => !isReported(finding))]
+})
 
-function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): RuleFinding | undefined {
-  const {vhost, connection_details: {name: connection} = {}} = channel
-  const unackedCount = countOf(channel, 'messages_unacknowledged')
-  if (unackedCount === 'unknown' || unackedCount === 0) return undefined
-  const client = cluster.findConnection(connection)
-  const {ms: inactiveMs, isLowerBound} = measureInactivity(channel)
-  if (inactiveMs < thresholdsMs.neverAcknowledged || isBlocked(client)) return undefined
-  const consumers = cluster.snapshot.consumers.filter(({channel_details: {name}}) => name === channel.name)
-  const limits = [channel.global_prefetch_count, ...[channel, ...consumers].map(({prefetch_count: count}) => count)]
-  const prefetchLimit = Math.max(...limits.map((limit) => limit ?? 0))
-  if (unackedCount < prefetchLimit) return undefined
-  const isCelery = mayBeCelery(client)
-  const hasOmittedAck = !isCelery && prefetchLimit > 1 && channel.message_stats?.ack_details?.samples?.[0]?.sample === 0
+const isEmpty = (queue: QueueSnapshot | undefined) => queue?.messages_unacknowledged === 0 && queue.messages_ready === 0
+
+function listChannelHolders(cluster: ClusterView): Holder[] {
+  const consumersByChannel = groupBy(cluster.snapshot.consumers, ({channel_details: {name}}) => name)
+  return cluster.snapshot.channels.flatMap((channel) => {
+    const unackedCount = countOf(channel, 'messages_unacknowledged')
+    if (unackedCount === 'unknown' || unackedCount === 0) return []
+    const consumers = consumersByChannel.get(channel.name) ?? []
+    const limits = [channel.global_prefetch_count, ...[channel, ...consumers].map(({prefetch_count: count}) => count)]
+    const prefetchLimit = Math.max(...limits.map((limit) => limit ?? 0))
+    const affected = consumers.filter(({queue}) => !isEmpty(cluster.findQueue(queue)))
+    return {
+      vhost: channel.vhost,
+      queueNames: [...new Set(affected.map(({queue}) => queue.name))],
+      connectionNames: [channel.connection_details?.name],
+      unackedCount,
+      prefetchLimit,
+      prefetchesSeveral: prefetchLimit > 1,
+      stats: channel.message_stats,
+    }
+  })
+}
+
+function listQueueHolders(cluster: ClusterView): Holder[] {
+  const channels = new Map(cluster.snapshot.channels.map((channel) => [channel.name, channel]))
+  return cluster.queues.flatMap((queue) => {
+    const unackedCount = countOf(queue, 'messages_unacknowledged')
+    if (unackedCount === 'unknown' || unackedCount === 0) return []
+    const consumers = cluster.findConsumers(queue).filter(({active}) => active !== false)
+    // Only the acknowledgements of channels are counted.
+    if (consumers.length === 0 || !consumers.every(({channel_details: {name}}) => channels.has(name))) return []
+    const limits = consumers.map(
+      ({prefetch_count: count, channel_details: {name}}) => count || channels.get(name)?.global_prefetch_count || 0,
+    )
+    return {
+      vhost: queue.vhost,
+      queueNames: [queue.name],
+      connectionNames: [...new Set(consumers.map(({channel_details: channel}) => channel.connection_name))],
+      unackedCount,
+      prefetchLimit: limits.reduce((sum, limit) => sum + limit, 0),
+      prefetchesSeveral: limits.some((limit) => limit > 1),
+      stats: queue.longHistory ?? queue.message_stats,
+    }
+  })
+}
+
+function findStuckConsumer(cluster: ClusterView, holder: Holder): RuleFinding | undefined {
+  const {vhost, connectionNames, unackedCount, stats} = holder
+  const [connection] = connectionNames
+  const clients = connectionNames.map((name) => cluster.findConnection(name))
+  const {ms: inactiveMs, isLowerBound} = measureInactivity(stats)
+  if (inactiveMs < thresholdsMs.neverAcknowledged || clients.some(isBlocked)) return undefined
+  if (unackedCount < holder.prefetchLimit) return undefined
+  const isCelery = clients.some(mayBeCelery)
+  const hasOmittedAck = !isCelery && holder.prefetchesSeveral && stats?.ack_details?.samples?.[0]?.sample === 0
   if (!hasOmittedAck && inactiveMs < thresholdsMs.other) return undefined
   const duration = `${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)}`
-  const consumed = [...new Set(consumers.map(({queue}) => queue.name))].map((name) => ({vhost, name}))
+  const consumed = holder.queueNames.map((name) => ({vhost, name}))
   return divisibleFinding(consumed, (queues) => {
     const finding = {
       objects: subjectsOrVhost(
@@ -80,7 +143,7 @@ function findStuckConsumer(cluster: ClusterView, channel: ChannelSnapshot): Rule
         queues.map(({name}) => name),
       ),
       message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${duration} and acknowledged none`,
-      clients: cluster.findApplications([connection]),
+      clients: cluster.findApplications(connectionNames),
     }
     const hasBacklog = queues.some((queue) => cluster.findQueue(queue)?.messages_ready)
     if (hasOmittedAck && hasBacklog && connection !== undefined)

@@ -389,6 +389,95 @@ describe('the rules of doctor', () => {
   })
 })
 
+describe('a queue whose consumer shares a channel with a healthy one', () => {
+  const constant = (value: number, length = 7) => samples(...Array<number>(length).fill(value))
+  const rising = (step: number) => samples(...[6, 5, 4, 3, 2, 1, 0].map((count) => count * step))
+  const counters = (ack: object, delivered: object) => ({ack_details: ack, deliver_get_details: delivered})
+  const growing = {messages_details: samples(1200, 1200, 1150, 1100, 1050)}
+  const hasAcknowledged = {message_stats: counters(constant(7), constant(17))}
+  const holdsAll = {
+    ...growing,
+    messages_ready: 0,
+    messages_unacknowledged: 1200,
+    message_stats: counters(constant(0), rising(50)),
+  }
+
+  interface Scenario {
+    jobs?: Partial<QueueSnapshot>
+    consumer?: object
+    client?: Partial<Connection>
+    channelStats?: object
+  }
+
+  function findRules({jobs, consumer, client, channelStats = counters(rising(50), rising(50))}: Scenario) {
+    const consume = (name: string) => ({
+      queue: {vhost: '/', name},
+      prefetch_count: 10,
+      channel_details: {name: 'ch', connection_name: 'c'},
+    })
+    const counts = {consumers: 1, messages: 1200, messages_ready: 1190, messages_unacknowledged: 10}
+    const channel = {name: 'ch', vhost: '/', connection_details: {name: 'c'}, messages_unacknowledged: 10}
+    const findings = find({
+      queues: [
+        queue('jobs', {...counts, message_stats: counters(constant(0), constant(10)), ...jobs}),
+        queue('healthy', {consumers: 1, messages_unacknowledged: 0}),
+      ],
+      consumers: [{...consume('jobs'), ...consumer}, consume('healthy')] as Snapshot['consumers'],
+      channels: [{...channel, message_stats: channelStats} as ChannelSnapshot],
+      connections: [{...connection, ...client}],
+    })
+    for (const {objects} of findings) expect(objects).toMatchObject([{name: 'jobs'}])
+    return findings.map(({rule, severity}) => `${rule} ${severity}`)
+  }
+
+  it.each<[string, Scenario, string]>([
+    ['has never acknowledged', {}, 'stuck-consumer error'],
+    ['has an idle neighbour', {channelStats: counters(constant(0), constant(10))}, 'stuck-consumer error'],
+    [
+      'stopped minutes ago',
+      {jobs: {...hasAcknowledged, longHistory: counters(constant(7, 40), constant(17, 40))}},
+      'stuck-consumer warning',
+    ],
+    [
+      'has no prefetch limit and holds ever more',
+      {jobs: holdsAll, consumer: {prefetch_count: 0}},
+      'growing-queue error',
+    ],
+    [
+      'is too slow for dead letters',
+      {jobs: {...growing, message_stats: counters(rising(1), rising(1))}},
+      'growing-queue error',
+    ],
+  ])('is reported if the consumer %s', (_, scenario, expected) => {
+    expect(findRules(scenario)).toEqual([expected])
+  })
+
+  it.each([4.9, 5, 10])(
+    'is reported if it grows by 5 per second without consumption, at a publish rate of %d',
+    (rate) => {
+      const stats = {...hasAcknowledged.message_stats, publish_details: {avg_rate: rate}}
+      expect(findRules({jobs: {...growing, message_stats: stats}})).toEqual(['growing-queue error'])
+    },
+  )
+
+  it.each<[string, Scenario]>([
+    ['has a long job', {jobs: {...hasAcknowledged, messages_details: samples(4, 4, 3, 2, 1)}}],
+    ['has its first job', {jobs: {messages_unacknowledged: 1}, consumer: {prefetch_count: 1}}],
+    ['is below its prefetch limit', {consumer: {prefetch_count: 20}}],
+    ['is blocked', {client: {state: 'blocked'}}],
+    ['rejects messages quickly', {jobs: {...growing, message_stats: counters(constant(0), rising(100))}}],
+    ['collects a batch', {jobs: holdsAll, consumer: {prefetch_count: 5000}}],
+    [
+      'has countdown tasks',
+      {jobs: holdsAll, consumer: {prefetch_count: 0}, client: {client_properties: {product: 'py-amqp'}}},
+    ],
+    ['uses a protocol that is not counted', {jobs: growing, consumer: {channel_details: {}}}],
+    ['has no rates', {jobs: {...growing, message_stats: {}}}],
+  ])('is not reported if the consumer %s', (_, scenario) => {
+    expect(findRules(scenario)).toEqual([])
+  })
+})
+
 describe('a finding about several objects, of which one is ignored', () => {
   const ignores = (_: string, name?: string) => name === 'a'
   function findRemaining(facts: Partial<Snapshot>) {
