@@ -50,6 +50,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/topic_bindings': ['3.10.8', '3.13.7', '4.2.5'],
   'safety/untrusted_journals': ['3.10.8', '4.2.5', '4.3'],
   'safety/upgrade': ['3.13.7'],
+  'safety/vanishing_objects': ['3.13.7', '4.2.5'],
   'safety/without_rates': ['3.10.8', '4.2.5'],
 
   'cluster/doctor': ['3.13.7'],

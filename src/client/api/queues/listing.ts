@@ -311,8 +311,11 @@ export async function listWithAndWithoutTotals(
       })
     return (await mapConcurrently(groups, listGroup)).flat()
   }
-  // A queue that was declared during the wait has a record, but no counts.
-  return [await client.waitFor('an unresponsive queue', split), await listRecords()]
+  const splitReports = await client.waitFor('an unresponsive queue', split)
+  // A queue that was declared during the wait has a record, but no counts. One that was deleted has no record.
+  const currentRecords = await listRecords()
+  const existing = indexByKey(currentRecords)
+  return [splitReports.filter((queue) => existing.has(keyOf(queue))), currentRecords]
 }
 
 /** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */

@@ -1,4 +1,5 @@
 import {expect, it, vi} from 'vitest'
+import {list} from '../../../../src/client/api/queues/listing.js'
 import {queryQueue} from '../../../../src/client/api/queues/single.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {brokerHeaders, useConnections} from '../../../helpers/connections.js'
@@ -17,4 +18,25 @@ it('waits only briefly for a queue that was unresponsive, until it has responded
   for (delayMs of [2000, 16_000, 2000, 0, 2000])
     states.push((await queryQueue(client, {vhost: 'shop', name: 'orders'}, []))?.state)
   expect(states).toEqual(['running', 'unresponsive', 'unresponsive', 'running', 'running'])
+})
+
+it('omits a queue that is deleted while a listing waits for an unresponsive one', async () => {
+  useFakeClock()
+  let queues = ['stuck', 'obsolete'].map((name) => ({vhost: 'shop', name, type: 'classic', state: 'running'}))
+  const port = await servers.http(({url = ''}, response) => {
+    if (url.includes('/obsolete?')) {
+      queues = queues.slice(0, 1)
+      response.writeHead(404, brokerHeaders).end('{"error":"Object Not Found","reason":"Not Found"}')
+    } else if (url.includes('enable_queue_totals')) {
+      // Time passes until the client gives up.
+      const tick = () => {
+        if (response.destroyed || !vi.isFakeTimers()) return
+        vi.advanceTimersByTime(1000)
+        setTimeout(tick, 1)
+      }
+      tick()
+    } else response.writeHead(200, brokerHeaders).end(JSON.stringify(url.includes('/stuck?') ? queues[0] : queues))
+  })
+  const listed = await list(open(`http://127.0.0.1:${port}`), 'shop', ['vhost', 'name', 'messages'], {source: 'queue'})
+  expect(listed).toMatchObject([{name: 'stuck', state: 'unresponsive'}])
 })
