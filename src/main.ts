@@ -178,14 +178,14 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   if (name !== '') {
     const {findClosestMatch} = await import('./lib/suggestion.js')
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
-    if (suggestion) io.error(`\nCommand '${redactedName}' not found. \nDid you mean '${suggestion}'? \n`)
-    else io.error(`\nCommand '${redactedName}' not found. \n`, await pages.formatOverview(context, invocation))
+    if (suggestion) io.errorVerbatim(`\nCommand '${redactedName}' not found. \nDid you mean '${suggestion}'? \n`)
+    else io.errorVerbatim(`\nCommand '${redactedName}' not found. \n`, await pages.formatOverview(context, invocation))
     throw new AlreadyReported(exitCodes.usage)
   }
   const isHelp = rawArgv.at(-1) === '--help' || (rawArgv.at(-1) === '-h' && !tool.isCompatibilityMode)
   const isHelpRequest = isHelp && rawArgv.length === (topic === tool.topic ? 1 : 2)
   if (isHelpRequest) return io.print(`${pages.formatIndex(invocation, io.stdout)}\n`)
-  io.error('', await pages.formatOverview(context, invocation))
+  io.errorVerbatim('', await pages.formatOverview(context, invocation))
   throw new AlreadyReported(exitCodes.usage)
 }
 

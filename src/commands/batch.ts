@@ -85,7 +85,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
     if (isBrief && !this.printer.isQuiet) this.io.log(this.progress())
     stopDeferring()
     const failure = summarizeFailures(jobs, signal.aborted ? `stopped by ${signal.reason}` : undefined)
-    if (failure && signal.aborted) this.io.error(failure.report)
+    if (failure && signal.aborted) this.io.alert(failure.report)
     shutdown.reraise()
     if (failure) throw this.client.login.isRefused ? new LoginRefused(failure.message) : failure
   }

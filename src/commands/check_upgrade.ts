@@ -90,10 +90,10 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const {from, to} = upgrade
     const findings = prependCommandFlags(found, this.connectionArgs)
     const blockerCount = findings.filter(isError).length
-    const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
-    const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
+    const lines = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
+    const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : []
     await this.printer.printResult({
-      text: `${formatHeading(cluster, upgrade)}\n\n${text}${conclusion}${this.#formatFullPathAdvice(from)}`,
+      lines: [formatHeading(cluster, upgrade), '', ...lines, ...conclusion, ...this.#formatFullPathAdvice(from)],
       object: fromJson({cluster, from, to, path: upgrade.path ?? null, findings: findings.map(findingToJson)}),
       rows: findings.map((finding) => Object.entries(toFindingRow(finding))),
     })
@@ -123,13 +123,13 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   }
 
   /** How to check the whole upgrade path, if only its first version was checked. */
-  #formatFullPathAdvice(from: string): string {
+  #formatFullPathAdvice(from: string): string[] {
     const newest = String(knownSeries.at(-1))
     const isFullPath = this.args.version !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
-    if (isFullPath) return ''
+    if (isFullPath) return []
     const {file} = this.flags
     const argv = [...this.connectionArgs, 'check_upgrade', newest]
-    return `To check the full upgrade path: ${formatCommand(file === undefined ? argv : [...argv, '--file', file])}\n`
+    return [`To check the full upgrade path: ${formatCommand(file === undefined ? argv : [...argv, '--file', file])}`]
   }
 }
 
@@ -154,12 +154,12 @@ function formatHeading(cluster: string, {from, to, path}: Upgrade): string {
   return `${cluster} · RabbitMQ ${versions}${detour}`
 }
 
-function formatConclusion({path}: Upgrade, findings: readonly Finding[]): string {
-  if (path?.length === 0) return findings.length === 0 ? 'There is nothing to upgrade.\n' : ''
+function formatConclusion({path}: Upgrade, findings: readonly Finding[]): string[] {
+  if (path?.length === 0) return findings.length === 0 ? ['There is nothing to upgrade.'] : []
   const hasUnknown = findings.some(({category}) => category === 'unknown')
   return hasUnknown
-    ? 'No blockers found. Verify the unknown items manually before you upgrade.\n'
-    : 'No blockers found.\n'
+    ? ['No blockers found. Verify the unknown items manually before you upgrade.']
+    : ['No blockers found.']
 }
 
 const toFindingRow = (finding: Finding): Record<'category' | 'rule' | 'detail' | 'advice', string> => ({

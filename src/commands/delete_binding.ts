@@ -46,10 +46,9 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
       const lines = matches.map(
         (each) => `--routing-key ${JSON.stringify(each.routing_key)} with arguments ${JSON.stringify(each.arguments)}`,
       )
-      throw new ToolError(
-        `${matches.length} bindings match, and none was deleted. Choose one:\n${lines.join('\n')}`,
-        'usage',
-      )
+      throw new ToolError(`${matches.length} bindings match, and none was deleted. Choose one:`, 'usage', {
+        notes: lines,
+      })
     }
     await bindings.remove(this.client, {...binding, ...first})
     // 3.10.8 responds with 204 but keeps the binding if the exchange was imported without `auto_delete`. A failed check

@@ -45,7 +45,7 @@ export default class DescribeExchange extends ApiCommand<typeof DescribeExchange
     const messages = isAnyMessage ? {} : {routingKey, headers: await parsePairs('header', header)}
     const description = await describeExchange(this.client, vhost, this.args.exchange, messages)
     await this.printer.printResult({
-      text: formatExchangeDescription(description, this.io.options.isAscii),
+      lines: formatExchangeDescription(description, this.io.options.isAscii),
       object: fromJson(exchangeDescriptionToJson(description)),
       rows: description.queues.map(({name, routed, outage = ''}) => Object.entries({queue: name, routed, outage})),
     })

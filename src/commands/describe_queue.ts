@@ -34,7 +34,7 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
     const report = {...description, findings: prependCommandFlags(description.findings, this.connectionArgs)}
     const object = queueDescriptionToJson(report)
     await this.printer.printResult({
-      text: formatQueueDescription(report, {...createFindingStyle(this.io.stdout, true), bold: bold(this.io.stdout)}),
+      lines: formatQueueDescription(report, {...createFindingStyle(this.io.stdout, true), bold: bold(this.io.stdout)}),
       object: fromJson(object),
       rows: [Object.entries(object).map(([name, value]) => [name, fromJson(value)])],
     })

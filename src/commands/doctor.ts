@@ -39,7 +39,6 @@ import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
 import {formatDescriptionList, getWrapWidth} from '../output/description_list.js'
 import type {Output} from '../output/io.js'
-import {escapeLineForTerminal} from '../output/terminal.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
 interface Check extends CheckResult {
@@ -101,10 +100,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       return this.printer.printCheck(toDoctorStatus(checks, report && {findings, hidden}, this.flags.ignore && ignored))
     const results = checks.map(({isAccessDenied: _, ...result}) => result)
     await this.printer.printResult({
-      text:
-        describeChecks(this.io.stdout, checks, this.flags.verbose) +
-        this.#describe(findings, checks) +
-        (ignored > 0 ? `${describeIgnored(ignored)}\n` : ''),
+      lines: [
+        ...describeChecks(this.io.stdout, checks, this.flags.verbose),
+        ...this.#describe(findings, checks),
+        ...(ignored > 0 ? [describeIgnored(ignored)] : []),
+      ],
       object: fromJson({checks: results, findings: findings.map(findingToJson), hidden, ignored}),
       rows: [...results.map(toCheckRow), ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
     })
@@ -175,9 +175,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     }
   }
 
-  #describe(findings: readonly Finding[], checks: readonly CheckResult[]): string {
+  #describe(findings: readonly Finding[], checks: readonly CheckResult[]): string[] {
     const has = (status: CheckResult['status']) => checks.some((check) => check.status === status)
-    if (findings.length === 0) return has('failed') ? '' : `No ${has('warning') ? 'other ' : ''}problems found.\n`
+    if (findings.length === 0) return has('failed') ? [] : [`No ${has('warning') ? 'other ' : ''}problems found.`]
     return formatFindingsBySeverity(findings, {
       ...createFindingStyle(this.io.stdout, this.flags.verbose),
       showsRule: true,
@@ -220,16 +220,17 @@ const toFindingRow = (finding: Finding): Row => ({
 })
 
 /** Formats a line for each check, grouped by endpoint. */
-function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string {
+function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string[] {
   const color = stdout.hasColor ? colorizeCell : (text: string) => text
   const visible = checks.filter(({status}) => showsAll || status !== 'ok')
-  const groups = [...groupBy(visible, ({endpoint}) => endpoint)].map(([endpoint, group]) => {
-    const lines = group.map(({check, status, detail, advice}) => {
-      const description = escapeLineForTerminal([detail, advice].filter(Boolean).join(': '))
-      return [`${status.padEnd(7)}  ${check}`, description] as const
-    })
-    const text = formatDescriptionList(lines, getWrapWidth(stdout))
-    return `${endpoint || 'Configuration file'}\n${text.replace(/^ {2}(\w+)/gm, (_, status) => `  ${color(status, 'status')}`)}\n`
+  return [...groupBy(visible, ({endpoint}) => endpoint)].flatMap(([endpoint, group]) => {
+    const items = group.map(
+      ({check, status, detail, advice}) =>
+        [`${status.padEnd(7)}  ${check}`, [detail, advice].filter(Boolean).join(': ')] as const,
+    )
+    const lines = formatDescriptionList(items, getWrapWidth(stdout)).map((line) =>
+      line.replace(/^ {2}(\w+)/, (_, status) => `  ${color(status, 'status')}`),
+    )
+    return [endpoint || 'Configuration file', ...lines, '']
   })
-  return groups.map((group) => `${group}\n`).join('')
 }

@@ -63,7 +63,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       const isSending = () => this.client.changes.inFlight.size > 0
       await publications.interrupt(isSending)
       const next = isSending() ? ' The next one may have been published too.' : ''
-      this.io.error(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
+      this.io.alert(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
       await restorer.close()
     }
     let interruption: Promise<void> | undefined

@@ -22,6 +22,7 @@ import {type RestartResult, RestartRun} from '../operations/restart/restart.js'
 import {summarize} from '../operations/restart/wait.js'
 import {fromJson} from '../output/columns.js'
 import {confirm} from '../output/prompt.js'
+import {joinLines} from '../output/terminal.js'
 
 const defaultTimeoutSeconds = 600
 
@@ -161,9 +162,9 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       await this.#printReport('planned', plan)
       throw new NothingChanged('add --yes to restart the nodes.')
     }
-    const text = `${formatPlan(plan, this.#options)}\n`
-    if (!flags.yes && !(this.#isText && io.stdout.isTTY)) io.notify(text)
-    else if (this.#isText && !(flags.yes && this.printer.isQuiet)) io.print(text)
+    const lines = [...formatPlan(plan, this.#options), '']
+    if (!flags.yes && !(this.#isText && io.stdout.isTTY)) io.notify(joinLines(lines))
+    else if (this.#isText && !(flags.yes && this.printer.isQuiet)) io.printLines(lines)
     if (!flags.yes && !(await confirm(this.context, 'Restart these nodes?')))
       throw new NothingChanged('the restart was not confirmed.')
   }
@@ -173,12 +174,12 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       await this.#printReport('completed', plan, result, formatCompletion(plan, result, this.connectionArgs))
       return this.context.shutdown.reraise()
     }
-    await this.#printReport(result.hasBegun ? 'failed' : 'refused', plan, result, '')
+    await this.#printReport(result.hasBegun ? 'failed' : 'refused', plan, result, [])
     const error = result.hasBegun
       ? new ToolError(formatFailure(plan, result), 'partial')
       : new ToolError(`no node was restarted: ${result.failure}.`, 'differs')
     if (!this.context.signal.aborted) throw error
-    this.io.error(error.report)
+    this.io.alert(error.report)
     this.context.shutdown.reraise()
     throw new AlreadyReported(error.exitCode)
   }
@@ -187,10 +188,10 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     status: RestartStatus,
     plan: RestartPlan,
     result?: RestartResult,
-    text = formatPlan(plan, this.#options),
+    lines = formatPlan(plan, this.#options),
   ) {
     return this.printer.printResult({
-      text,
+      lines,
       object: fromJson(reportToJson(status, plan, this.#options, result, this.connectionArgs)),
       rows: plan.nodes
         .map(nodeToJson)

@@ -134,7 +134,8 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       warnOfNulls(messages)
       const events = messages.map(read).filter(isApplicationEvent)
       for (const message of events)
-        this.io.log(formatter.toLowerCase() === 'string' ? formatTraceEvent(message) : `${await stringify(message)}`)
+        if (formatter.toLowerCase() === 'string') this.io.log(formatTraceEvent(message))
+        else this.io.logVerbatim(`${await stringify(message)}`)
       remaining -= events.length
       if (messages.length === 0 && clock.now() > deadline) {
         if (remaining === Number.POSITIVE_INFINITY) return

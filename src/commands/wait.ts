@@ -85,7 +85,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
   /** Like rabbitmqctl, prints the steps despite --silent. */
   #report(message: string): void {
     if (this.flags.quiet) return
-    if (this.printer.formatterName === 'string') this.io.log(message)
+    if (this.printer.formatterName === 'string') this.io.logVerbatim(message)
     else this.#messages.push(message)
   }
 }

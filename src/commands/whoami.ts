@@ -5,7 +5,6 @@ import {readExpiry} from '../client/http/auth.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {formatApproximateDuration, formatDateTime} from '../lib/numbers.js'
 import {fromJson} from '../output/columns.js'
-import {escapeLineForTerminal} from '../output/terminal.js'
 
 /** The JSON output has all of them. */
 const maxShownVhosts = 20
@@ -49,7 +48,7 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
     ]
     if ('token' in credentials) lines.push(['Token expiry', describeExpiry(expiry)])
     await this.printer.printResult({
-      text: lines.map(([name, text]) => `${`${name}:`.padEnd(15)}${escapeLineForTerminal(text)}\n`).join(''),
+      lines: lines.map(([name, text]) => `${`${name}:`.padEnd(15)}${text}`),
       object: fromJson(result),
       rows: [Object.entries(result).map(([key, value]) => [key, [value].flat().join(', ')])],
     })

@@ -37,6 +37,8 @@ interface ToolErrorOptions extends ErrorOptions {
   layout?: ErrorLayout
   /** Overrides the code that `exit` maps to. */
   exitCode?: number
+  /** The lines that follow the message, such as advice. A newline within a line of rmqctl's own prose is escaped. */
+  notes?: readonly string[]
 }
 
 /** A message whose parts are also used separately. It is printed as `summary: detail`, or as `summary.` */
@@ -56,6 +58,8 @@ export class ToolError extends Error implements Explanation {
   readonly exit: ExitName
   readonly exitCode: number
   readonly layout: ErrorLayout
+  /** The lines that `message` consists of. */
+  readonly lines: readonly string[]
   readonly summary: string
   readonly detail: string | undefined
   /** Whether the user lacks access to the virtual host `/`, which is the default. */
@@ -69,8 +73,10 @@ export class ToolError extends Error implements Explanation {
   /** @param message one sentence, without secrets */
   constructor(message: string | Explanation, exit: ExitName, options: ToolErrorOptions = {}) {
     const isText = typeof message === 'string'
-    super(isText ? message : formatExplanation(message), options)
-    this.summary = isText ? toClause(message) : message.summary
+    const lines = [isText ? message : formatExplanation(message), ...(options.notes ?? [])]
+    super(lines.join('\n'), options)
+    this.lines = lines
+    this.summary = isText ? toClause(this.message) : message.summary
     this.detail = isText ? undefined : message.detail
     this.exit = exit
     this.exitCode = options.exitCode ?? exitCodes[exit]
@@ -86,11 +92,8 @@ export class ToolError extends Error implements Explanation {
 
 /** Problems, one per line. By default they are in the input (65). */
 export class ProblemList extends ToolError {
-  constructor(
-    readonly lines: readonly string[],
-    exit: ExitName = 'dataError',
-  ) {
-    super(lines.join('\n'), exit, {layout: lines.length > 1 ? 'block' : 'inline'})
+  constructor([first = '', ...notes]: readonly string[], exit: ExitName = 'dataError') {
+    super(first, exit, {notes, layout: notes.length > 0 ? 'block' : 'inline'})
   }
 }
 

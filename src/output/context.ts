@@ -54,7 +54,7 @@ export function createContext({
     showsProgress: !isCompatibilityMode && !isQuiet && streams.stderr.canRedraw,
     logsWaits: !isCompatibilityMode && !isQuiet && !streams.stderr.canRedraw,
   })
-  shutdown.reportError = (message) => io.error(message)
+  shutdown.reportError = (message) => io.alert(message)
   return {io, env, signal: shutdown.signal, shutdown}
 }
 

@@ -1,4 +1,5 @@
 import type {Output} from './io.js'
+import {escapeLineForTerminal, wrapLine} from './terminal.js'
 import {wrapText} from './width.js'
 
 /** The width at which to wrap text. Unlimited in a pipe, so that grep matches whole entries. */
@@ -10,25 +11,26 @@ export const formatParagraph = (text: string, width: number, indent = 0): string
 
 export type DescriptionListItem = readonly [term: string, meaning: string]
 
-/** Formats terms on the left and their descriptions on the right. A long term gets a separate line. */
+/** Formats lines with terms on the left and their descriptions on the right. A long term gets a separate line. */
 export function formatDescriptionList(
   items: readonly DescriptionListItem[],
   width: number,
   column = findDescriptionColumn(items, width),
-): string {
-  const lines = items.flatMap(([term, description]) => {
-    const [firstLine = '', ...otherLines] = wrapText(description, Math.max(width - column, 20))
-    const paddedTerm = `  ${term}`.padEnd(column)
+): string[] {
+  return items.flatMap(([term, description]) => {
+    const [firstLine = '', ...otherLines] = wrapLine(description, Math.max(width - column, 20))
+    const paddedTerm = `  ${escapeLineForTerminal(term)}`.padEnd(column)
     const indentedLines = otherLines.map((line) => ' '.repeat(column) + line)
     return paddedTerm.endsWith('  ')
       ? [paddedTerm + firstLine, ...indentedLines]
       : [paddedTerm, ' '.repeat(column) + firstLine, ...indentedLines]
   })
-  return lines.join('\n')
 }
 
 /** Finds the column at which descriptions start: after the longest term that takes at most 45% of the width. */
 export function findDescriptionColumn(items: readonly DescriptionListItem[], width: number): number {
-  const candidates = items.map(([term]) => term.length + 4).filter((length) => length <= width * 0.45)
+  const candidates = items
+    .map(([term]) => escapeLineForTerminal(term).length + 4)
+    .filter((length) => length <= width * 0.45)
   return candidates.length > 0 ? Math.max(...candidates) : 6
 }

@@ -4,7 +4,7 @@ import {clock} from '../lib/clock.js'
 import {toClause} from '../lib/text.js'
 import {type Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
-import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, foldText} from './terminal.js'
+import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, foldText, joinLines} from './terminal.js'
 
 /** How often a wait is checked for the log, and how soon the same line may be repeated. */
 const waitLogIntervalMs = 5000
@@ -58,7 +58,7 @@ interface IoOptions {
 
 /**
  * The input and output of one command. All text passes through here, so that secrets are redacted, and control characters
- * are escaped on a terminal.
+ * are escaped on a terminal. rmqctl's own prose is passed as lines, and escaped in a pipe too.
  */
 export class Io {
   readonly stdout: Output
@@ -132,19 +132,34 @@ export class Io {
     else this.#write(this.stdout, bytes)
   }
 
-  /** Writes one line to stdout, such as a banner. */
+  /** Writes one line of prose to stdout. It is escaped, so that a name cannot forge another line. */
   log(line: string): void {
+    this.printLines([line])
+  }
+
+  /** Like `log`, for several lines. @param hasStyles whether they may contain rmqctl's colours */
+  printLines(lines: readonly string[], {hasStyles = false, redactor = this.redactor} = {}): void {
+    const redacted = lines.map((line) => redactor.text(line))
+    this.printRedacted(joinLines(redacted, hasStyles && this.stdout.hasColor))
+  }
+
+  /** Like `log`, for data or for text that must match a CLI tool of RabbitMQ. It is not escaped in a pipe. */
+  logVerbatim(line: string): void {
     this.flushDeferredLine()
     this.writeRedacted(this.stdout, this.redactor.text(`${line}\n`))
   }
 
-  /** Writes a message to stderr. @param usage text to append, which may have bold headings */
-  error(message: string, usage = ''): void {
+  /**
+   * Like `logVerbatim`, for stderr.
+   *
+   * @param usage text to append, which may have bold headings
+   */
+  errorVerbatim(message: string, usage = ''): void {
     const redacted = this.redactor.text(message)
     this.#writeError(this.hasUntrustedInput ? escapeLineForTerminal(redacted) : redacted, usage)
   }
 
-  /** Writes a warning or a note to stderr in any mode. Each line is escaped, so that a name cannot forge another. */
+  /** Writes prose to stderr in any mode. Each line is escaped, so that a name cannot forge another. */
   alert(...lines: string[]): void {
     this.#writeError(lines.map((line) => escapeLineForTerminal(this.redactor.text(line))).join('\n'))
   }
@@ -191,7 +206,7 @@ export class Io {
   flushDeferredLine(): void {
     const line = this.#deferredLine
     this.#deferredLine = undefined
-    if (line !== undefined) this.log(line)
+    if (line !== undefined) this.logVerbatim(line)
   }
 
   /** Runs `task`, and shows its progress on the last line of the terminal, or its waits in a log, if it takes long. */

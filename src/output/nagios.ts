@@ -1,6 +1,7 @@
 import {AlreadyReported, nagiosExitCodes} from '../lib/errors.js'
 import {redactSecrets} from '../lib/redact.js'
 import type {Io} from './io.js'
+import {escapeLineForTerminal} from './terminal.js'
 
 /** Inclusive bounds. A value outside them raises an alert. */
 export interface Range {
@@ -36,7 +37,7 @@ const maxMessageSize = 700
  */
 export function printPluginResult(io: Io, {status, summary, metrics = []}: PluginResult): number {
   // A secret that is truncated first would not be recognized.
-  const text = truncate(toSingleLine(io.redactor.text(redactSecrets(summary))))
+  const text = truncate(escapeLineForTerminal(toSingleLine(io.redactor.text(redactSecrets(summary)))))
   const performanceData = metrics.length > 0 ? ` | ${metrics.map(formatMetric).join(' ')}` : ''
   io.writeRedacted(io.stdout, `RABBITMQ ${status} - ${text}${performanceData}\n`)
   return nagiosExitCodes[status]

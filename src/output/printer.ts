@@ -5,7 +5,7 @@ import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/for
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
 import type {Io} from './io.js'
 import {Redactor} from './redactor.js'
-import {foldText} from './terminal.js'
+import {escapeLineForTerminal, foldText} from './terminal.js'
 
 interface OutputFlags {
   formatter: string | undefined
@@ -17,7 +17,8 @@ interface OutputFlags {
 
 /** A result in every form that a formatter may need. */
 interface Result {
-  text: string
+  /** The human-readable text. A newline within a line is escaped. */
+  lines: readonly string[]
   /** By default a table of the rows. */
   markdown?: string
   object: Term
@@ -38,11 +39,15 @@ export class Printer {
   readonly #command: {readonly io: Io}
   readonly #flags: OutputFlags
 
-  /** @param command has another `io` for each refresh of --watch */
+  /**
+   * @param command has another `io` for each refresh of --watch
+   * @param isExtension whether the command's messages are rmqctl's own prose, which need not match rabbitmqctl
+   */
   constructor(
     command: {readonly io: Io},
     flags: OutputFlags,
     public defaultFormatter: FormatterName,
+    readonly isExtension = false,
   ) {
     this.#command = command
     this.#flags = flags
@@ -95,11 +100,17 @@ export class Printer {
 
   printBanner(banner: string): void {
     const {stdout} = this.#io
-    this.#io.log(stdout.isInteractive ? foldText(banner, stdout.columns || undefined) : banner)
+    const text = this.#escapeProse(banner)
+    this.#io.logVerbatim(stdout.isInteractive ? foldText(text, stdout.columns || undefined) : text)
+  }
+
+  #escapeProse(text: string): string {
+    return this.isExtension ? escapeLineForTerminal(this.#io.redactor.text(text)) : text
   }
 
   async printValue(term: Term): Promise<void> {
-    this.#io.printRedacted(await this.format(term))
+    const isText = typeof term === 'string' && !machineReadableFormatters.has(this.formatterName)
+    this.#io.printRedacted(await this.format(isText ? this.#escapeProse(term) : term))
   }
 
   /** Prints one fact. @param object replaces it in JSON and YAML */
@@ -146,13 +157,18 @@ export class Printer {
   }
 
   /** Prints a result in the form that suits the format: human-readable text, one object, or rows. */
-  async printResult({text, markdown, object, rows, isRedacted}: Result): Promise<void> {
+  async printResult({lines, markdown, object, rows, isRedacted}: Result): Promise<void> {
     const name = this.formatterName
     const redactor = isRedacted ? new Redactor() : this.#io.redactor
-    if (name === 'string' || name === 'aligned') this.#io.printRedacted(redactor.text(text))
+    if (name === 'string' || name === 'aligned') this.#io.printLines(lines, {hasStyles: true, redactor})
     else if (name === 'markdown' && markdown !== undefined) this.#io.printRedacted(redactor.text(markdown))
     else if (this.isObjectFormat || name === 'erlang') this.#io.printRedacted(await this.format(object, redactor))
-    else await this.printRedactedRows(redactor.rows(rows))
+    else {
+      // Unlike CSV, a table does not quote a newline.
+      const terminal = this.formatOptions.terminal || name === 'table' || name === 'pretty_table'
+      const formatter = await loadFormatter(name)
+      this.#io.printRedacted(formatter.formatRows(redactor.rows(rows), {...this.formatOptions, terminal}))
+    }
   }
 
   /**

@@ -32,6 +32,27 @@ export const escapeStyledForTerminal = (text: string) =>
     return isStyleSequence || '\n\t'.includes(character) ? character : escapeCharacter(character)
   })
 
+/**
+ * Joins the lines of rmqctl's own prose. Each is escaped, also for a pipe, so that no value in it can forge another line.
+ *
+ * @param hasColor whether to preserve the styles that rmqctl uses
+ */
+export function joinLines(lines: readonly string[], hasColor = false): string {
+  const escapeStyled = (line: string) =>
+    line
+      .split(/(?=\p{Cc})/u)
+      .map((part) =>
+        part.startsWith('\u001b') && styleSequencePattern.test(part.slice(1))
+          ? `\u001b${escapeLineForTerminal(part.slice(1))}`
+          : escapeLineForTerminal(part),
+      )
+      .join('')
+  return lines.map((line) => `${hasColor ? escapeStyled(line) : escapeLineForTerminal(line)}\n`).join('')
+}
+
+/** Wraps one line of prose. It is escaped first, because that changes its width. */
+export const wrapLine = (line: string, width: number): string[] => wrapText(escapeLineForTerminal(line), width)
+
 /** Escapes control characters as `\uXXXX`, which JSON and YAML parsers decode in double-quoted strings. */
 export const escapeControlCharacters = (text: string) =>
   replaceExcept('\n', text, escapeAsJson).replace(logMarkupPattern, escapeAsJson)

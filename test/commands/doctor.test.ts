@@ -88,6 +88,13 @@ const passed = ['dns ok', 'tcp ok', 'tls ok', 'http ok', 'version ok', 'clock ok
 const serve = async (responses: Responses = {}) =>
   `http://127.0.0.1:${await (responses.decodes ? servers.decodingProxy(api(responses)) : servers.http(api(responses)))}`
 
+it.each(['string', 'table'])('doctor escapes the newlines in a name with --formatter %s', async (formatter) => {
+  const url = await serve({nodes: [{name: 'one\nrmqctl reset', running: false}]})
+  const args = ['doctor', '--url', url, '--formatter', formatter]
+  const {stdout} = await persistent.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
+  expect(stdout).toContain('node one\\u{a}rmqctl reset is down')
+})
+
 describe('doctor --ignore', () => {
   const nodes = ['one', 'two'].map((name) => ({name, running: false}))
   const runDoctor = (url: string, ...args: string[]) =>

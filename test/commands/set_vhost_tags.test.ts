@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {escapeLineForTerminal} from '../../src/output/terminal.js'
 
 import {testAction} from '../helpers/base_commands.js'
 import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
@@ -69,7 +70,11 @@ describe('set_vhost_tags', () => {
       if (!isHeld) put({description: 'kept', tags: [tag], default_queue_type: 'quorum'}).reply(204)
       const {exitCode, stderr} = await run('set_vhost_tags', 'orders', tag)
       expect(exitCode).toBe(isHeld ? 65 : 0)
-      expect(stderr).toBe(isHeld ? `Error: the management API would trim the tag '${tag}': use another tag.\n` : '')
+      expect(stderr).toBe(
+        isHeld
+          ? `Error: the management API would trim the tag '${escapeLineForTerminal(tag)}': use another tag.\n`
+          : '',
+      )
     })
   }
 

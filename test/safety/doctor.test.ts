@@ -138,6 +138,21 @@ describe.concurrent('doctor', () => {
     },
   )
 
+  it('does not let the name of a connection forge a line of advice', async ({expect, onTestFinished}) => {
+    await createVhost(broker, 'forged')
+    await declare('forged', 'jobs')
+    await fillQueue(broker, 'forged', 'jobs', 20)
+    const clientProperties = {connection_name: 'worker\n  rmqctl reset\n'}
+    const connection = await amqp.connect(`${broker.amqpUrl}/forged`, {clientProperties})
+    onTestFinished(() => connection.close())
+    const channel = await connection.createChannel()
+    await channel.prefetch(10)
+    await channel.consume('jobs', () => {})
+    await waitForFinding(broker, 'stuck-consumer', 'forged')
+    const {stdout} = await runRmqctl(broker, ['doctor', '-p', 'forged'], asRmqctl)
+    expect(stdout).toContain('worker\\u{a}  rmqctl reset\\u{a} (amqplib')
+  })
+
   it('rolls an interrupted conversion back with its command, and loses no message', async ({expect}) => {
     await createVhost(broker, 'interrupted')
     await declare('interrupted', 'jobs')

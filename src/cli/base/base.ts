@@ -129,7 +129,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     this.flags = {...withAbsentBooleans(flags, definitions.flags), ...this.inheritedFlags} as typeof this.flags
 
     const argValues = Object.values(args)
-    this.printer = new Printer(this, this.flags, this.statics.defaultFormatter)
+    this.printer = new Printer(this, this.flags, this.statics.defaultFormatter, this.statics.isExtension)
     this.via = new NodeTool(this, {invocation, argValues, flags: this.flags, readsStdin: this.toolReadsStdin})
     for (const source of argValues.filter(isJsonFile))
       source.text = await (await import('../flags/json_file.js')).readJsonFile(this.io, source.path)

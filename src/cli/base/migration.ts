@@ -18,7 +18,6 @@ import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
 import {vhost} from '../parser/flags.js'
 import {type PlanFlags, PlanRunner, planExits} from '../plans/plan_runner.js'
 import {ApiCommand, type ApiFlags} from './api.js'
@@ -119,7 +118,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   /** Prints the closing sentence, to stderr if stdout is JSON. */
   protected printConclusion(sentence: string): void {
     if (this.printer.formatterName === 'json') this.io.warn(sentence)
-    else this.io.log(escapeLineForTerminal(sentence))
+    else this.io.log(sentence)
   }
 
   /**

@@ -87,7 +87,7 @@ export class Connection {
     changes.beforeFirstChange = () => {
       this.#removeHook = shutdown.addHook(() => {
         const advice = changes.inFlight.size > 0 ? ` ${formatRetryAdvice(verifyWith)}` : ''
-        io.error(summarizeChanges(changes) + advice)
+        io.alert(summarizeChanges(changes) + advice)
       })
     }
   }

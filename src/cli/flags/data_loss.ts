@@ -2,7 +2,6 @@ import * as Flags from '@oclif/core/flags'
 import {NothingChanged} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import type {Risk, RiskObject} from '../../model/risks/risk.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
 import {repeatable} from '../parser/flags.js'
 
 /** The flags that accept the risks of a plan. */
@@ -34,9 +33,7 @@ export function resolveConsent(flags: DataLossFlags, risks: readonly Risk[]): (o
     const matches = risks.filter((risk) => hasName(risk, name))
     const names = [...new Set(matches.map(toQualifiedName))]
     if (names.length <= 1) return names
-    throw new NothingChanged(
-      `--allow-data-loss-for ${name} is ambiguous: use one of ${escapeLineForTerminal(formatList(names, 5))}.`,
-    )
+    throw new NothingChanged(`--allow-data-loss-for ${name} is ambiguous: use one of ${formatList(names, 5)}.`)
   })
   return (object) => flags['allow-data-loss'] === true || accepted?.includes(toQualifiedName(object)) === true
 }

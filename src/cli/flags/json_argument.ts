@@ -58,7 +58,9 @@ async function createDetailedError(text: string): Promise<ToolError> {
   const advice = hasLostQuotes
     ? 'It has no double quotes, which the shell may have removed. Quote the whole argument, or put the JSON in a file and pass "@FILE" instead.'
     : 'To avoid shell quoting, put the JSON in a file, and pass "@FILE" instead.'
-  return new ToolError(`the value is not valid JSON: ${await describeSyntaxError(text)}.\n${advice}`, 'unavailable')
+  return new ToolError(`the value is not valid JSON: ${await describeSyntaxError(text)}.`, 'unavailable', {
+    notes: [advice],
+  })
 }
 
 function createQuotingError(text: string): ToolError {

@@ -78,10 +78,10 @@ export const rmqctlPages: HelpPages = {
     return [
       formatParagraph(`Usage: ${formatUsageLine(tool, command)}`, width, 2).replace('Usage:', bold(stream)),
       formatParagraph(`${entry.description ?? entry.summary}.`, width),
-      ...formatSection('Arguments', formatDescriptionList(args, width)),
-      ...formatSection('Options', formatDescriptionList(flags, width)),
+      ...formatSection('Arguments', formatDescriptionList(args, width).join('\n')),
+      ...formatSection('Options', formatDescriptionList(flags, width).join('\n')),
       ...formatSection('Examples', examples.join('\n')),
-      ...formatSection('Exit codes', formatDescriptionList(exits, width)),
+      ...formatSection('Exit codes', formatDescriptionList(exits, width).join('\n')),
       ...notes.flatMap((note) => (note ? [formatParagraph(note, width)] : [])),
       [
         ...entry.guides.map((guide) => `Documentation: ${guideUrl(guide)}`),
@@ -134,7 +134,7 @@ function formatSections(sections: Section[], stream: Output): string {
   const allItems = sections.flatMap(([, items]) => items)
   const column = findDescriptionColumn(allItems, width)
   return sections
-    .map(([heading, items]) => `${bold(stream)(heading)}\n${formatDescriptionList(items, width, column)}`)
+    .map(([heading, items]) => `${bold(stream)(heading)}\n${formatDescriptionList(items, width, column).join('\n')}`)
     .join('\n\n')
 }
 
@@ -147,8 +147,8 @@ function formatGlobalFlagsPage(stream: Output): string {
       return [formatFlagUsage({name, char, helpValue}), flag.summary ?? ''] as const
     })
   return [
-    `${bold(stream)('Global options')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width)}`,
-    `${bold(stream)('Connection and authentication')}\n${formatDescriptionList(toItems(connectionFlags), width)}`,
+    `${bold(stream)('Global options')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width).join('\n')}`,
+    `${bold(stream)('Connection and authentication')}\n${formatDescriptionList(toItems(connectionFlags), width).join('\n')}`,
     formatParagraph(settingsNote, width),
   ].join('\n\n')
 }

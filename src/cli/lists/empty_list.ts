@@ -28,7 +28,7 @@ export async function explainEmptyList({client, io, printer}: ConnectedCommand, 
   const isInteractive = printer.formatterName === 'aligned'
   if (isInteractive && explicitVhost !== undefined && !(await vhosts.exists(client, explicitVhost))) {
     const error = await vhosts.explainNotFound(client, explicitVhost)
-    io.warn(...(await vhosts.withNameSuggestion(client, explicitVhost, error)).message.split('\n'))
+    io.warn(...(await vhosts.withNameSuggestion(client, explicitVhost, error)).lines)
     return false
   }
   listOptions.hint = isInteractive && listOptions.emptyText !== undefined ? await findHint(client, list) : undefined

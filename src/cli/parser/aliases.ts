@@ -54,7 +54,7 @@ function readAliases(io: Io, file: string): Map<string, string> {
   try {
     text = readTextFileSync(file)
   } catch (error) {
-    io.error(`Error reading aliases file ${file}: ${`${(error as NodeJS.ErrnoException).code}`.toLowerCase()}`)
+    io.errorVerbatim(`Error reading aliases file ${file}: ${`${(error as NodeJS.ErrnoException).code}`.toLowerCase()}`)
   }
   const entries = text.split(/\r?\n/).flatMap((line): [string, string][] => {
     const index = line.indexOf('=')

@@ -29,43 +29,52 @@ export async function reportError(
   }
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
     if (!tool.isCompatibilityMode) {
-      io.error((await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
+      io.errorVerbatim((await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
       return error.exitCode
     }
     const redactedArgs = redactCommandLine(invocation, 'rawArgv').join(' ')
     const {formatUsage} = await import('./usage.js')
     const usage = formatUsage(tool, invocation.command, bold(io.stderr))
-    io.error(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
+    io.errorVerbatim(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
     return error.exitCode
   }
   if (error instanceof ToolError) {
-    // The broker echoes values that it rejects, such as a URI with its password.
-    if (error.report !== '') for (const part of splitReport(io, error)) io.error(redactSecrets(part))
+    if (error.report !== '')
+      printToolError(io, error, 'command' in invocation && Boolean(invocation.command?.entry.isExtension))
     if (error.deniesDefaultVhost && 'options' in invocation && omitsVhost(invocation))
       io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
     if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
       const advice = await (await import('./usage_errors.js')).findConnectionAdvice(error, context, options)
-      if (advice) io.error(advice)
+      if (advice) io.errorVerbatim(advice)
     }
     if (error instanceof UnexpectedResponse && error.cause && rawArgv.includes('--print-stacktrace'))
       printStack(io, error.cause)
     return error.exitCode
   }
   const message = redactSecrets(error instanceof Error ? error.message : `${error}`)
-  io.error(`Error: this is a bug in ${tool.name}: ${message}`)
+  io.alert(`Error: this is a bug in ${tool.name}: ${message}`)
   if (rawArgv.includes('--print-stacktrace')) printStack(io, error)
-  else io.error('Add --print-stacktrace to see where it happened.')
+  else io.alert('Add --print-stacktrace to see where it happened.')
   return exitCodes.software
 }
 
 const omitsVhost = ({command, options}: Invocation) =>
   command?.entry.flags.vhost !== undefined && !options.has('vhost') && !options.has('all-vhosts')
 
-/** Separates the lines of an error if `io` would escape the newlines between them. */
-function splitReport(io: Io, error: ToolError): string[] {
-  if (!io.hasUntrustedInput || error.layout !== 'block') return [error.report]
-  return ['Error:', ...(error instanceof ProblemList ? error.lines : [error.message])]
+/**
+ * Prints an error as escaped lines, unless it may be JSON or YAML, or is in the words of rabbitmqctl. The broker echoes
+ * values that it rejects, such as a URI with its password.
+ */
+function printToolError(io: Io, error: ToolError, isExtension: boolean): void {
+  const lines = error.lines.map((line) => redactSecrets(line))
+  const isOwnProse = isExtension || io.hasUntrustedInput || error instanceof ProblemList
+  if (error.layout === 'inline') io.alert(`Error: ${lines[0]}`, ...lines.slice(1))
+  // A reason of the broker has an empty line below its heading, such as `Validation failed`.
+  else if (error.layout === 'block' && isOwnProse)
+    io.alert('Error:', ...lines.map((line) => line.trimEnd().replace('\n\n', ': ')))
+  else if (error.layout === 'bare' && lines.length > 1) io.alert(...lines)
+  else io.errorVerbatim(redactSecrets(error.report))
 }
 
 /** Runs a nested command, and reports its error in its own context. @returns the exit code */

@@ -16,6 +16,7 @@ import {formatList} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
 import {formatParagraph, getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 import {suggestCommand} from './command_suggestions.js'
 import {toConnectionArgs} from './connection_args.js'
 import {globalFlags} from './flags.js'
@@ -57,7 +58,7 @@ export function describeUsageError(stream: Output, error: UsageError, invocation
   const {tool, command} = invocation
   const advice = findAdvice(error, invocation)
   return [
-    `Error: ${redactSecrets(error.message)}`,
+    escapeLineForTerminal(`Error: ${redactSecrets(error.message)}`),
     ...(advice ? [advice] : []),
     ...(command ? [formatParagraph(`Usage: ${formatUsageLine(tool, command)}`, getWrapWidth(stream), 2)] : []),
   ].join('\n')

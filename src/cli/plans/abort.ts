@@ -22,7 +22,6 @@ import {
 } from '../../operations/recreate/recovery.js'
 import {fromJson} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface AbortOptions {
@@ -55,10 +54,10 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
   }
   const [error] = [...errors, ...refusals]
   if (error && items.length + unblockedUsers.length === 0) throw error
-  const lines = items.map(formatItem)
+  const lines = items.flatMap(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
   await command.printer.printResult({
-    text: `${lines.join('\n') || 'There is nothing to abort.'}\n`,
+    lines: lines.length > 0 ? lines : ['There is nothing to abort.'],
     object: fromJson({items, unblocked_users: unblockedUsers}),
     rows: items.map((item) => Object.entries({error: '', ...item}).map(([name, value]) => [name, fromJson(value)])),
   })
@@ -105,8 +104,8 @@ function printSteps(io: Io, heading: string, run: UnfinishedRun): void {
   const steps = listRecoverySteps(run)
   if (defaultType !== undefined && run.objects.every(({isReplaced}) => isReplaced))
     steps.push(`sets the default queue type to ${quoteName(defaultType)}`)
-  io.error(`${heading} ${describeJournal(run.journal)}:`)
-  for (const step of steps) io.error(`  ${step}`)
+  io.alert(`${heading} ${describeJournal(run.journal)}:`)
+  for (const step of steps) io.alert(`  ${step}`)
 }
 
 const resultTexts = {
@@ -117,7 +116,8 @@ const resultTexts = {
 }
 
 /** Such as `queue 'orders' in vhost '/' is as before: 200 messages in 'orders'`. */
-function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string {
+function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string[] {
   const locations = queues.map((queue) => `${describeMessages(queue.messages)} in ${quoteName(queue.name)}`).join(', ')
-  return `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}${error ? `\n  ${escapeLineForTerminal(error)}` : ''}`
+  const line = `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}`
+  return error ? [line, `  ${error}`] : [line]
 }

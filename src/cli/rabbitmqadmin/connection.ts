@@ -69,7 +69,9 @@ function stripUriPath(io: Io, uri: string): string {
   if (address === undefined)
     throw new AdminCommandError('The base URI must be a URI such as http://guest:guest@localhost:15672.')
   if (path.length > 1)
-    io.error('WARNING: path in --base-uri is ignored. Please specify --vhost and/or --path-prefix separately.\n')
+    io.errorVerbatim(
+      'WARNING: path in --base-uri is ignored. Please specify --vhost and/or --path-prefix separately.\n',
+    )
   return address
 }
 

@@ -60,6 +60,6 @@ function reportFailure(io: Io, error: unknown): number {
   const message = error instanceof Error ? error.message : String(error)
   const description = error instanceof ToolError ? translateFlagNames(message) : `This is a bug in rmqctl: ${message}`
   const {report, exitCode} = error instanceof AdminCommandError ? error : new AdminCommandError(description)
-  io.error(redactSecrets(report))
+  io.errorVerbatim(redactSecrets(report))
   return exitCode
 }

@@ -121,7 +121,7 @@ async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promi
     file === undefined
       ? `A recovery file could not be written, so the messages follow:\n${lines}`
       : `A copy is in ${file}, which rmqctl publish_message --from restores.`
-  io.error(`The output may be missing ${pluralize(count, 'message')} removed from '${queue}'. ${recoveryNote}`)
+  io.alert(`The output may be missing ${pluralize(count, 'message')} removed from '${queue}'. ${recoveryNote}`)
 }
 
 /**

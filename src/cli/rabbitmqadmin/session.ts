@@ -59,7 +59,7 @@ export class AdminSession {
 
   /** Prints a status message, unless `--quiet` is set. */
   log(message: string): void {
-    if (this.settings.isVerbose) this.context.io.log(message)
+    if (this.settings.isVerbose) this.context.io.logVerbatim(message)
   }
 
   /**
@@ -72,7 +72,7 @@ export class AdminSession {
     let removeHook = () => {}
     // Warns that an interrupted change may have taken effect.
     changes.beforeFirstChange = () => {
-      removeHook = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
+      removeHook = this.context.shutdown.addHook(() => this.context.io.alert(summarizeChanges(changes)))
     }
     try {
       return await sendRequests(this.client)

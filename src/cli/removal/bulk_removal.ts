@@ -130,9 +130,9 @@ export class BulkRemoval<R> {
       .map(([, item]) => toRow(columns, names, item))
     const {one, many} = wording
     const number = selected.size === 0 ? 'No' : formatCount(selected.size)
-    const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}\n`
-    const table = rows.length > 0 ? formatRows(rows, this.#options.printer.formatOptions) : ''
-    await this.#print(heading + table + formatExclusionNote(protectedCount), rows)
+    const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}`
+    const table = rows.length > 0 ? formatRows(rows, {...this.#options.printer.formatOptions, terminal: true}) : ''
+    await this.#print([heading, ...table.split('\n').slice(0, -1), ...formatExclusionNote(protectedCount)], rows)
   }
 
   async #printOutcomes(outcomes: readonly RemovalOutcome[], protectedCount: number): Promise<void> {
@@ -146,17 +146,17 @@ export class BulkRemoval<R> {
       lines.push(`Not ${done} (${reason}):`, ...remaining.map(({name}) => `  ${name}`))
     }
     const rows = outcomes.map(({name, result, reason = ''}): Row => Object.entries({name, result, reason}))
-    await this.#print(lines.map((line) => `${line}\n`).join('') + formatExclusionNote(protectedCount), rows)
+    await this.#print([...lines, ...formatExclusionNote(protectedCount)], rows)
   }
 
   /** Prints the text or the rows, depending on the formatter. */
-  #print(text: string, rows: Row[]): Promise<void> {
-    return this.#options.printer.printResult({text, object: rows.map((row) => new TermMap(row)), rows})
+  #print(lines: string[], rows: Row[]): Promise<void> {
+    return this.#options.printer.printResult({lines, object: rows.map((row) => new TermMap(row)), rows})
   }
 }
 
 const formatExclusionNote = (count: number) =>
-  count > 0 ? `Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).\n` : ''
+  count > 0 ? [`Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).`] : []
 
 /** The exit code is that of the failures if all objects failed with the same one. */
 function createFailureError(failed: readonly RemovalOutcome[], total: number, {one, many, done}: RemovalWording) {

@@ -28,7 +28,7 @@ const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit
  * @throws ConfigError (78) if `via` has started this process
  */
 export async function runProgram({io, env}: Context, call: ViaCall): Promise<void> {
-  if (call.isPreview) return io.log(shellJoin(call.redactedArgv))
+  if (call.isPreview) return io.logVerbatim(shellJoin(call.redactedArgv))
   if (countDelegations(env) > 0)
     throw new ConfigError(
       `via has started rmqctl itself, so ${call.source} is not run again: make it reach the node's CLI tool.`,

@@ -10,6 +10,7 @@ import type {Queue} from '../../model/queue.js'
 import {fetchPossibleDeliveryLimits} from '../../operations/messages/move/delivery_limit.js'
 import {fromJson} from '../../output/columns.js'
 import {alignColumns} from '../../output/layout.js'
+import {joinLines} from '../../output/terminal.js'
 
 /** Converts a message to a table row, with the fields that the API returns. */
 export function toMessageRow(message: ReceivedMessage): Row {
@@ -33,7 +34,7 @@ export function formatMessage(message: ReceivedMessage): string {
       pluralize(message.payload_bytes, 'byte') + (message.payload_encoding === 'base64' ? ', in Base64' : ''),
     ],
   ]
-  return `${alignColumns(lines).join('\n')}\n${message.payload}\n`
+  return `${joinLines(alignColumns(lines))}${message.payload}\n`
 }
 
 const formatPropertyValue = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))

@@ -324,7 +324,7 @@ export async function withNameSuggestion(client: HttpClient, name: string, error
   const similarName = findClosestMatch(name, await listNames(client).catch(() => []))
   if (similarName === undefined) return error
   const {message, exit, layout} = error
-  return new ToolError(`${message}\nDid you mean '${similarName}'?`, exit, {cause: error, layout})
+  return new ToolError(message, exit, {cause: error, layout, notes: [`Did you mean '${similarName}'?`]})
 }
 
 /**

@@ -72,6 +72,6 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
    * rabbitmqctl prints these lines even with -q. They are omitted from machine-readable output, which they would break.
    */
   #logAttempt(line: string): void {
-    if (!this.#isTerse && !machineReadableFormatters.has(this.printer.formatterName)) this.io.log(line)
+    if (!this.#isTerse && !machineReadableFormatters.has(this.printer.formatterName)) this.io.logVerbatim(line)
   }
 }

@@ -40,6 +40,6 @@ export default class Plan extends MigrationCommand<typeof Plan> {
     this.io.warn(`On RabbitMQ ${version}:`)
     // A warning is escaped as one line, including its colours.
     const report = formatFindings(findings, {...createFindingStyle(this.io.stderr, false), colorize: String})
-    for (const line of report.trimEnd().split('\n')) this.io.warn(line)
+    for (const line of report) this.io.warn(line)
   }
 }

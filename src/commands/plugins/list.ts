@@ -52,6 +52,6 @@ export default class List extends StatusCommand<typeof List> {
       (plugin) => plugins.isPlugin(plugin) && isMatch(plugin.name) && (plugin.isExplicit || !enabled),
     )
     if (formatter !== undefined) return this.printer.printValue(toPluginsTerm(matches, detail))
-    for (const line of formatPlugins(matches, detail, node, this.printer.isQuiet)) this.io.log(line)
+    for (const line of formatPlugins(matches, detail, node, this.printer.isQuiet)) this.io.logVerbatim(line)
   }
 }

@@ -3,7 +3,6 @@ import {formatQuantity} from '../../lib/numbers.js'
 import {formatList} from '../../lib/text.js'
 import {isModelledType, type Messages} from '../../model/binding_match.js'
 import type {Route} from '../../model/routing.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {ExchangeDescription} from './exchange.js'
 
 const branches = {
@@ -18,7 +17,7 @@ const endTexts = {
 } as const
 
 /** Formats the routes as a tree, followed by a summary. */
-export function formatExchangeDescription(description: ExchangeDescription, isAscii: boolean): string {
+export function formatExchangeDescription(description: ExchangeDescription, isAscii: boolean): string[] {
   const {exchange, messages, routes, queues} = description
   const {middle, last, through} = branches[isAscii ? 'ascii' : 'unicode']
   const formatTree = (siblings: readonly Route[], sourceType: string, indent: string): string[] =>
@@ -29,7 +28,7 @@ export function formatExchangeDescription(description: ExchangeDescription, isAs
         ...formatTree(route.routes ?? [], route.type ?? '', `${indent}${isLast ? '   ' : through}`),
       ]
     })
-  const lines = [
+  return [
     `exchange ${exchange.name || 'amq.default'} (${listProperties(exchange).join(', ')})`,
     ...formatTree(routes, exchange.type, ''),
     '',
@@ -37,7 +36,6 @@ export function formatExchangeDescription(description: ExchangeDescription, isAs
     ...queues.flatMap(({name, outage}) => (outage ? [`Queue ${name} ${outage}, so it may not receive messages.`] : [])),
     ...(exchange.internal ? ['The exchange is internal: clients cannot publish to it.'] : []),
   ]
-  return lines.map((line) => `${escapeLineForTerminal(line)}\n`).join('')
 }
 
 const formatPairs = (pairs: JsonObject) =>

@@ -12,21 +12,23 @@ import {type FindingStyle, findingToJson, formatFindingsBySeverity} from './text
 export function formatQueueDescription(
   description: QueueDescription,
   style: FindingStyle & {bold: (heading: string) => string},
-): string {
+): string[] {
   const {queue, consumers, findings} = description
   const vhostSuffix = queue.vhost === '/' ? '' : ` in vhost ${JSON.stringify(queue.vhost)}`
   const formatItems = (items: DescriptionListItem[]) => formatDescriptionList(items, style.width)
   const problems = formatFindingsBySeverity(findings, {...style, width: style.width - 2})
-  const sections: [heading: string, text: string][] = [
+  const sections: [heading: string, lines: string[]][] = [
     [`Queue ${JSON.stringify(queue.name)}${vhostSuffix}`, formatItems(toSummaryEntries(description))],
     [
       'Bindings',
       formatItems(queue.bindings.map(({source, routing_key: key}) => [source, key === '' ? '(no routing key)' : key])),
     ],
-    ['Consumers', description.hasKnownActivity ? formatItems(consumers.map(toConsumerEntry)) : '  unknown'],
-    ['Problems', problems.trimEnd().replace(/^(?=.)/gm, '  ')],
+    ['Consumers', description.hasKnownActivity ? formatItems(consumers.map(toConsumerEntry)) : ['  unknown']],
+    ['Problems', problems.map((line) => `  ${line}`)],
   ]
-  return sections.map(([heading, text]) => `${style.bold(heading)}\n${text || '  none'}\n`).join('\n')
+  return sections
+    .flatMap(([heading, lines]) => ['', style.bold(heading), ...(lines.length > 0 ? lines : ['  none'])])
+    .slice(1)
 }
 
 function formatMessageCounts(queue: QueueDescription['queue']): string {

@@ -6,8 +6,7 @@ import {formatApplication} from '../../model/application.js'
 import {red, yellow} from '../../output/colors.js'
 import {getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
-import {wrapText} from '../../output/width.js'
+import {escapeLineForTerminal, wrapLine} from '../../output/terminal.js'
 import {type Finding, type FindingSubject, isError, type Severity} from './finding.js'
 
 /** The number of similar items shown without `--verbose`. */
@@ -31,10 +30,10 @@ export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingS
 })
 
 /**
- * Formats findings as human-readable text: the category, the objects and the problem, followed by the affected
+ * Formats findings as human-readable lines: the category, the objects and the problem, followed by the affected
  * applications and the suggested command.
  */
-export function formatFindings(findings: readonly Finding[], style: FindingStyle): string {
+export function formatFindings(findings: readonly Finding[], style: FindingStyle): string[] {
   const {width, colorize, isVerbose, showsRule} = style
   const categoryWidth = Math.max(0, ...findings.map(({category}) => category.length)) + 2
   const indent = ' '.repeat(categoryWidth)
@@ -43,29 +42,29 @@ export function formatFindings(findings: readonly Finding[], style: FindingStyle
     const visibleFindings = isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
     for (const finding of visibleFindings) {
       const {category, severity, clients, command} = finding
-      const [firstLine = '', ...otherLines] = wrapText(
+      const [firstLine = '', ...otherLines] = wrapLine(
         formatFindingSentence(finding) + (showsRule ? ` [${finding.rule}]` : ''),
         Math.max(20, width - categoryWidth),
       )
       lines.push(colorize(category, severity) + ' '.repeat(categoryWidth - category.length) + firstLine)
       for (const line of otherLines) lines.push(indent + line)
       for (const client of truncateClientList(clients.map(formatApplication), isVerbose))
-        for (const line of wrapText(client, Math.max(20, width - categoryWidth - 2))) lines.push(`${indent}  ${line}`)
+        for (const line of wrapLine(client, Math.max(20, width - categoryWidth - 2))) lines.push(`${indent}  ${line}`)
       if (command) lines.push(`${indent}  ${escapeLineForTerminal(formatCommand(command))}`)
     }
     const omittedCount = ruleFindings.length - visibleFindings.length
     if (omittedCount > 0)
       lines.push(`${indent}… and ${pluralize(omittedCount, 'more similar finding')}: use --verbose to show all`)
   }
-  return lines.map((line) => `${line}\n`).join('')
+  return lines
 }
 
 /** Like `formatFindings`, with the errors and the warnings each under a heading. */
-export function formatFindingsBySeverity(findings: readonly Finding[], style: FindingStyle): string {
+export function formatFindingsBySeverity(findings: readonly Finding[], style: FindingStyle): string[] {
   const formatSection = (heading: string, group: readonly Finding[]) =>
-    group.length > 0 ? `${heading}:\n${formatFindings(group, style)}` : ''
+    group.length > 0 ? [`${heading}:`, ...formatFindings(group, style)] : []
   const warnings = findings.filter((finding) => !isError(finding))
-  return formatSection('Errors', findings.filter(isError)) + formatSection('Warnings', warnings)
+  return [...formatSection('Errors', findings.filter(isError)), ...formatSection('Warnings', warnings)]
 }
 
 const truncateClientList = (texts: readonly string[], isVerbose: boolean) =>

@@ -24,7 +24,7 @@ export const listRefusals = (plan: RestartPlan, {allowsLoss}: RestartOptions): s
 ]
 
 /** Formats a plan: the order of the nodes, what clients will notice, and what prevents the restart. */
-export function formatPlan(plan: RestartPlan, options: RestartOptions): string {
+export function formatPlan(plan: RestartPlan, options: RestartOptions): string[] {
   const versions = sortVersions(new Set(plan.nodes.flatMap(({version}) => version ?? [])))
   const target = options.targetVersion === undefined ? '' : ` to ${options.targetVersion}`
   const nameWidth = Math.max(...plan.nodes.map(({name}) => name.length))
@@ -44,15 +44,16 @@ export function formatPlan(plan: RestartPlan, options: RestartOptions): string {
     formatSection('Notes', listNotes(plan, options)),
     formatSection('The restart cannot begin', listRefusals(plan, options)),
   ]
-    .filter(Boolean)
-    .join('\n')
+    .flat()
+    .slice(1)
 }
 
-function formatSection(heading: string, lines: readonly string[], maxLines = maxListed): string {
+/** Returns the lines of a section, after an empty one. */
+function formatSection(heading: string, lines: readonly string[], maxLines = maxListed): string[] {
   const rest = lines.length > maxLines ? [`… and ${lines.length - maxLines} more: --formatter json lists all`] : []
   return lines.length === 0
-    ? ''
-    : `${heading}:\n${[...lines.slice(0, maxLines), ...rest].map((line) => `  ${line}\n`).join('')}`
+    ? []
+    : ['', `${heading}:`, ...[...lines.slice(0, maxLines), ...rest].map((line) => `  ${line}`)]
 }
 
 const formatQueuesByNode = (queues: readonly QueueState[]): string[] =>
@@ -89,7 +90,11 @@ export const formatRestarted = ({name, durationMs = 0, version}: PlannedNode): s
   `${name}: restarted in ${formatApproximateDuration(durationMs)}, RabbitMQ ${version}`
 
 /** @param connectionArgs the flags with which another command reaches the cluster */
-export function formatCompletion(plan: RestartPlan, result: RestartResult, connectionArgs: readonly string[]): string {
+export function formatCompletion(
+  plan: RestartPlan,
+  result: RestartResult,
+  connectionArgs: readonly string[],
+): string[] {
   const {enabledFeatureFlags: enabled, pendingFeatureFlags: pending} = result
   const restartedCount = plan.nodes.filter(({status}) => status === 'restarted').length
   const skipped = restartedCount < plan.nodes.length ? `, skipped ${plan.nodes.length - restartedCount},` : ''
@@ -100,7 +105,7 @@ export function formatCompletion(plan: RestartPlan, result: RestartResult, conne
       `These feature flags are disabled: ${pending.join(', ')}. Enabling them cannot be undone. After you have verified the upgrade, run:`,
       `  ${formatFeatureFlagCommand(connectionArgs)}`,
     )
-  return lines.map((line) => `${line}\n`).join('')
+  return lines
 }
 
 const formatFeatureFlagCommand = (connectionArgs: readonly string[]) =>

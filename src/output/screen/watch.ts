@@ -38,7 +38,7 @@ export async function watch(
     // Warnings go above the region, where it does not overwrite them.
     if (isFirst && capture.stderr !== '') io.stderr.write(capture.stderr)
     if (isTerminal) region.update(errorMessage === '' ? capture.stdout : undefined, errorMessage)
-    else if (errorMessage !== '') io.error(`Error: ${errorMessage}`)
+    else if (errorMessage !== '') io.alert(`Error: ${errorMessage}`)
     // A JSON string never contains a literal newline.
     else io.print(isJson ? `${capture.stdout.replaceAll('\n', '')}\n` : capture.stdout)
     await clock.sleep(interval * 1000)

@@ -1,8 +1,8 @@
 import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-
 import {afterAll, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../../helpers/clock.js'
 
 import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/network.js'
@@ -64,6 +64,92 @@ describe('a batch', () => {
     writeFileSync(file, 'list_queues name\n')
     queues()
     expect((await run('-q', 'batch', file)).stdout).toBe(`name\n${[...names].sort().join('\n')}\n`)
+  })
+})
+
+describe('a value from the broker that has newlines', () => {
+  const forged = 'x\nFORGED\r\u2028\u001b[2J##[error]'
+  const vhost = 'shop'
+  const channel = {name: 'c (1)', connection_name: 'c'}
+  const consumer = {queue: {vhost, name: 'jobs'}, consumer_tag: forged, prefetch_count: 1, channel_details: channel}
+  const queue = {
+    ...{vhost, name: 'jobs', type: 'classic', state: 'running', durable: true, node: forged, policy: forged},
+    ...{messages: 1, messages_ready: 1, consumers: 1, consumer_details: [consumer]},
+    arguments: {'x-max-length': 1, [forged]: forged},
+  }
+  const client = {vhost, name: 'c', user: forged, user_provided_name: forged, client_properties: {product: forged}}
+  const message = {
+    exchange: '',
+    routing_key: forged,
+    properties: {headers: {[forged]: forged}},
+    payload: '',
+    payload_bytes: 0,
+    payload_encoding: 'string',
+    message_count: 0,
+  }
+  const bodies: Record<string, object> = {
+    overview: {rabbitmq_version: '4.2.5', node: 'rabbit@one', cluster_name: forged, object_totals: {}},
+    'cluster-name': {name: forged},
+    whoami: {name: 'guest', tags: ['administrator']},
+    'health/checks/alarms': {status: 'ok'},
+    'vhosts/shop': {name: vhost},
+    'vhosts/shop/connections': [client],
+    'consumers/shop': [consumer],
+    'queues/shop': [queue, {...queue, name: forged}],
+    'queues/shop/jobs': queue,
+    'queues/shop/jobs/bindings': [{source: 'events', routing_key: forged, arguments: {}}],
+  }
+
+  function serve() {
+    useFakeClock()
+    const api = management().persist()
+    api
+      .get(/\/(channels\/none|config\/effective|exchanges\/shop\/events)/)
+      .optionally()
+      .reply(404, notFound)
+    api.get(/./).reply(200, (request: Request) => bodies[new URL(request.url).pathname.replace('/api/', '')] ?? [])
+    api
+      .post(/\/get$/)
+      .optionally()
+      .reply(200, [message])
+    api.put(/./).optionally().reply(400, {error: 'bad_request', reason: forged})
+  }
+
+  it.each([
+    'describe_queue jobs',
+    'check_upgrade',
+    'check_queue jobs policy=ttl',
+    'check_queue jobs --warn-max policy=1',
+    'check_queue jobs policy=ttl --formatter nagios',
+    'delete_queue --match ^x',
+    'delete_queue --match ^x --formatter table',
+    'declare_exchange events',
+  ])('cannot forge a line of %s', async (line) => {
+    serve()
+    for (const streams of [{}, {stdout: terminal, stderr: terminal}]) {
+      const {stdout, stderr} = await withStreams(streams).runAs(
+        'rmqctl',
+        {NO_COLOR: '1', RMQCTL_VHOST: vhost},
+        ...line.split(' '),
+      )
+      expect(stdout + stderr).toContain('FORGED')
+      expect(stdout + stderr).not.toMatch(/^\s*FORGED|\u2028|##\[/m)
+      expect(stdout + stderr).not.toMatch(controlCharacters)
+    }
+  })
+
+  it('cannot forge a property of a message on a terminal', async () => {
+    serve()
+    const {stdout} = await run('get_messages', '-p', vhost, 'jobs')
+    expect(stdout).toContain('header x\\u{a}FORGED')
+    expect(stdout).not.toMatch(/^FORGED/m)
+  })
+
+  it('is unchanged in the lists and errors that match rabbitmqctl', async () => {
+    serve()
+    const {run} = withStreams({})
+    expect((await run('list_queues', '-p', vhost, 'name')).stdout).toContain(forged)
+    expect((await run('set_parameter', '-p', vhost, 'component', 'name', '{}')).stderr).toContain(forged)
   })
 })
 

@@ -44,7 +44,7 @@ describe('a registered secret', () => {
   })
 
   it.each([
-    ['an error', 'error', 'stderr'],
+    ['an error', 'errorVerbatim', 'stderr'],
     ['a note', 'notify', 'stderr'],
     ['a banner', 'log', 'stdout'],
     ['a result', 'print', 'stdout'],

@@ -130,7 +130,7 @@ export async function runFleet({invocation, context}: Scope): Promise<void> {
 
 async function runAll({io, shutdown}: Context, runs: readonly ClusterRun[]): Promise<void> {
   const listFinished = () => runs.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
-  const removeHook = shutdown.addHook(() => io.error(`Interrupted. Done: ${listFinished().join(', ') || 'none'}.`))
+  const removeHook = shutdown.addHook(() => io.alert(`Interrupted. Done: ${listFinished().join(', ') || 'none'}.`))
   const describe = () => `${listFinished().length} of ${pluralize(runs.length, 'cluster')} responded`
   await io.withProgress({kind: 'work', describe}, () => consumeConcurrently([...runs], (run) => run.run()))
   removeHook()
@@ -150,7 +150,7 @@ async function printAll(context: Context, runs: readonly ClusterRun[], format?: 
     }
   for (const {profile, capture} of runs)
     for (const line of capture.stderr.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
-      if (line !== '') io.error(`${profile}: ${line}`)
+      if (line !== '') io.errorVerbatim(`${profile}: ${line}`)
 }
 
 async function toObject({profile, exitCode = 0, capture}: ClusterRun) {

@@ -25,19 +25,19 @@ export function renderPlan(stdout: Output, planReport: report.PlanReport, isQuie
   const sections = listPlanSections(plan)
   const summary = isQuiet ? [] : report.formatSummary(planReport)
   const failures = failure === undefined ? [] : [escapeLineForTerminal(failure)]
-  const fold = (line: string) => foldText(line, wrapWidth(stdout))
+  const fold = (line: string) => foldText(line, wrapWidth(stdout)).split('\n')
   const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
   // The other symbols are those of a diff.
   const hasLegend = !isQuiet && plan.changes.some(({action}) => action === 'replace')
   const lines = [
     ...groups.flatMap(([heading, entries]) => [heading, ...formatLines(stdout, entries.flatMap(formatEntry))]),
-    ...(hasLegend ? [fold(report.legend)] : []),
+    ...(hasLegend ? fold(report.legend) : []),
     ...sections.flatMap((section) => ['', `${section.title}:`, ...formatLines(stdout, toSectionLines(section))]),
     ...(sections.length > 0 && !isQuiet ? [''] : []),
-    ...[...summary, ...failures.map((reason) => `${failureTitle}: ${reason}`)].map(fold),
+    ...[...summary, ...failures.map((reason) => `${failureTitle}: ${reason}`)].flatMap(fold),
   ]
   return {
-    text: lines.map((line) => `${line}\n`).join(''),
+    lines,
     markdown: formatPlanMarkdown(cluster, groups, sections, summary, failures),
     // Formatters print `nil` as null, and `null` as an empty string.
     object: fromJson(mapScalars(report.toPlanJson(planReport), (scalar) => (scalar === null ? atom('nil') : scalar))),

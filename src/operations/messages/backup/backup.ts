@@ -71,7 +71,7 @@ async function reportInterruption(io: Io, drain: Drain, name: string, destinatio
   const recovered = await drain.recoveryBuffer.writeToFile()
   const {removed} = drain
   const remainderText = `are still in '${name}', even if they appear in the output.`
-  io.error(
+  io.alert(
     removed === 0
       ? `No message was removed: all ${remainderText}`
       : `${pluralize(removed, 'message')} ${removed === 1 ? 'was' : 'were'} removed. All others ${remainderText}`,
@@ -80,7 +80,8 @@ async function reportInterruption(io: Io, drain: Drain, name: string, destinatio
   const {count, file, lines} = recovered
   const recoveryText =
     file === undefined
-      ? `A recovery file could not be written, so the messages follow:\n${lines}`
+      ? 'A recovery file could not be written, so the messages follow:'
       : `They are also in ${file}, which publish_message --from restores.`
-  io.error(`${destination} may have missed the last ${count} of them. ${recoveryText}`)
+  io.alert(`${destination} may have missed the last ${count} of them. ${recoveryText}`)
+  if (file === undefined) io.errorVerbatim(lines)
 }

@@ -34,7 +34,7 @@ export async function withCancellation<T>(
   )
   const createReport = (expiry: AbortSignal) => (summary: string, isComplete: boolean) => {
     if (signal.aborted) {
-      io.error(`Interrupted: ${summary}`)
+      io.alert(`Interrupted: ${summary}`)
       shutdown.reraise()
     } else if (controller.signal.aborted && !isComplete) {
       throw new ToolError(`timed out (--timeout ${timeout}): ${summary}`, 'temporary')

@@ -122,9 +122,9 @@ export function formatRequeueResult(
   const stayedText = isLimited
     ? `${stayed} of the ${pluralize(total, 'message')} processed`
     : pluralize(stayed, 'message')
-  const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} requeued to '${name}'\n`)
+  const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} requeued to '${name}'`)
   return {
-    text: `${lines.join('')}${stayedText} remained in '${source.name}'\n`,
+    lines: [...lines, `${stayedText} remained in '${source.name}'`],
     object: fromJson({queues: Object.fromEntries(requeuedCounts), remaining: stayed}),
     rows: [...requeuedCounts, [source.name, stayed] as const].map(([queue, count]) => [
       ['queue', queue] as const,

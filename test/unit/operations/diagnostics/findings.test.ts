@@ -521,16 +521,16 @@ describe('the text of findings', () => {
     const queues = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => queue(name, {messages: 1, messages_ready: 1}))
     const found = find({nodes: [{name: 'a@one', running: false}], queues})
     const text = (showsAll: boolean) =>
-      formatFindings(found, {width: 80, colorize: (category) => `<${category}>`, isVerbose: showsAll})
+      formatFindings(found, {width: 80, colorize: (category) => `<${category}>`, isVerbose: showsAll}).join('\n')
     expect(text(false).split('\n').slice(0, 4)).toEqual([
       '<down>     node a@one is down',
       '           rmqctl cluster_status',
       '<backlog>  queue "a" has 1 message and no consumer',
       '           rmqctl describe_queue -p / a',
     ])
-    expect(text(false)).toMatch(/ … and 2 more similar findings: use --verbose to show all\n$/)
+    expect(text(false)).toMatch(/ … and 2 more similar findings: use --verbose to show all$/)
     expect(text(true)).toContain('queue "g"')
-    expect(formatFindings([], {width: 80, colorize: (category) => category, isVerbose: true})).toBe('')
+    expect(formatFindings([], {width: 80, colorize: (category) => category, isVerbose: true})).toEqual([])
   })
 })
 
