@@ -2,6 +2,7 @@ import {StatusCommand} from '../cli/base/status.js'
 import {createCommand, parseNested} from '../cli/oclif/scope.js'
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
+import {VhostNotFound} from '../client/broker_errors.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {MissingFromApi, StatisticsDisabled, ToolError, UsageError} from '../lib/errors.js'
 import {mapInOrder} from '../lib/parallel.js'
@@ -67,6 +68,8 @@ export default class Report extends StatusCommand<typeof Report> {
       const invocation = await parseNested(context, config, part.id, [...argv, ...(part.columns ?? [])])
       await createCommand({invocation, context, parent: connection}).start()
     } catch (error) {
+      // The virtual host has been deleted since it was listed. On a terminal, a suggestion wraps the error.
+      if (error instanceof VhostNotFound || (error as Error).cause instanceof VhostNotFound) return
       const text = formatOmissionWarning(part, (error as Error).message, vhost)
       if (error instanceof MissingFromApi && !(error instanceof StatisticsDisabled)) return io.warn(text)
       this.#failedCount++

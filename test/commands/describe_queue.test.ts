@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {FakeBroker} from '../helpers/fake_broker.js'
-import {management} from '../helpers/management.js'
+import {management, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const [vhost, name] = ['orders', 'invoices']
@@ -83,6 +83,25 @@ function serve(overrides?: typeof responses) {
 }
 
 describe('describe_queue', () => {
+  it('exits with 65 if the queue is deleted between two requests', async () => {
+    const api = management()
+    api
+      .get('/api/queues/orders/invoices')
+      .query(true)
+      .reply(200, {...queue, type: 'classic'})
+    management()
+      .persist()
+      .get(/\/invoices/)
+      .query(true)
+      .reply(404, notFound)
+    api.get('/api/queues').query(true).reply(200, {items: []})
+    api.get('/api/queues/orders').query(true).reply(200, [])
+    expect(await run('describe_queue', '-p', vhost, name)).toMatchObject({
+      exitCode: 65,
+      stderr: expect.stringContaining('there is no queue'),
+    })
+  })
+
   it('shows the activity of a queue that is down as unknown, and names its node', async () => {
     new FakeBroker().addQueue('remote').overrides = {state: 'down', node: 'rabbit@two', messages: 7}
     const {stdout} = await run('describe_queue', 'remote')

@@ -106,6 +106,11 @@ describe('report', () => {
     expect(stdout).toContain('Listing policies for vhost "b" ...\n')
   })
 
+  it('is complete without a vhost that is deleted meanwhile', async () => {
+    arrange({'/vhosts/b': 404, '/vhosts/b/permissions': 404, '/policies/b': 404, '/queues/b': 404})
+    expect(await run('report')).toMatchObject({exitCode: 0, stderr: expect.not.stringContaining('vhost b')})
+  })
+
   it('applies wait_for_statistics once for all sections', async () => {
     const sleeps = useFakeClock()
     arrange()

@@ -44,12 +44,12 @@ async function* generateCommandLines(vhost: string) {
       yield (await prepareCase(fixture, command, testCase, {broker, vhost, state, lastNode: broker.node})).argv
 }
 
-/** Opens a connection that holds a message of a new queue, which dead-letters to `orders`. */
-async function addClient(vhost: string, queue: string, type = 'classic') {
+/** Opens a connection that holds a message of a new queue, which is bound to its dead-letter exchange. */
+async function addClient(vhost: string, queue: string, type = 'classic', deadLetterRoutingKey = queue) {
   const connection = await amqp.connect(`${broker.amqpUrl}/${vhost}`)
   connection.on('error', () => {})
   const channel = await connection.createConfirmChannel()
-  const deadLetters = {deadLetterExchange: 'amq.topic', deadLetterRoutingKey: 'orders'}
+  const deadLetters = {deadLetterExchange: 'amq.topic', deadLetterRoutingKey}
   await channel.assertQueue(queue, {...deadLetters, arguments: {'x-queue-type': type}})
   await channel.bindQueue(queue, 'amq.topic', queue)
   channel.sendToQueue(queue, Buffer.from('1'))
@@ -60,6 +60,8 @@ async function addClient(vhost: string, queue: string, type = 'classic') {
 
 const isFailure = ({stderr}: CommandOutcome) =>
   /is a bug|is invalid|returned \d{3} for|permissions|no access/.test(stderr)
+
+const countErrors = ({stderr}: CommandOutcome) => Number(/(\d+) errors? found/.exec(stderr)?.[1] ?? 0)
 
 /** Whether an outcome is one that the command also has while nothing changes. */
 const isAmong = (outcome: CommandOutcome, ...steady: CommandOutcome[]) =>
@@ -109,7 +111,9 @@ describe('each read command ends as it does before or after, if between any two 
 
   async function populate() {
     await createVhost(broker, vhost)
-    connections = await Promise.all(Object.entries(queues).map(([name, type]) => addClient(vhost, name, type)))
+    connections = await Promise.all(
+      Object.entries(queues).map(([name, type]) => addClient(vhost, name, type, 'orders')),
+    )
     await waitForChannels(connections.length)
     await vi.waitFor(async () => {
       const counts = await send('GET', `/queues/${vhost}?columns=consumers,messages`)
@@ -142,7 +146,13 @@ describe('each read command ends as it does before or after, if between any two 
         // An unchanged response would repeat the previous run.
         if (current.get(path)?.body.equals(body)) continue
         const outcome = await record(argv, new Map(before.responses.slice(0, index + 1)))
-        if (!isAmong(outcome, before, after))
+        // A virtual host exists for a moment before anybody has permissions in it.
+        const truthfulError = change === populate ? 'has no access to' : `Virtual host '${vhost}' does not exist`
+        if (argv.includes(vhost) && outcome.stderr.includes(truthfulError)) continue
+        // A new queue may be listed before its consumer.
+        const isFalseAlarm =
+          change !== populate && countErrors(outcome) > Math.max(countErrors(before), countErrors(after))
+        if (isFalseAlarm || !isAmong(outcome, before, after))
           failures.push(`${argv.join(' ')}, after ${path?.split('?')[0]}: ${outcome.exitCode} ${outcome.stderr}`)
       }
     }
@@ -176,6 +186,8 @@ it('each read command ends as usual while queues, connections and virtual hosts 
     const expected = steady.shift() ?? expect.unreachable()
     for (let round = 0; round < 3; round++) {
       const outcome = await runRmqctl(broker, argv, asRmqctl)
+      // The health checks of the broker fail for a quorum queue or a virtual host that is starting or stopping.
+      if (/ check_| await_/.test(argv.join(' ')) && outcome.stderr.includes('churn') && !isFailure(outcome)) continue
       if (!isAmong(outcome, expected)) failures.push(`${argv.join(' ')}: ${outcome.exitCode} ${outcome.stderr}`)
     }
   }

@@ -7,15 +7,17 @@ import type {Snapshot} from '../snapshot/snapshot.js'
 import {ClusterView} from './cluster_view.js'
 
 /**
- * Adds the histories that the health rules need to a snapshot: those of stalled channels, of queues that have messages,
- * and of their dead-letter queues.
+ * Adds the histories that the health rules need to a snapshot: those of stalled channels, of queues that have messages
+ * or unroutable dead letters, and of their dead-letter queues. Such a queue is removed if it has been deleted since it was
+ * listed, because it would seem to have lost its consumers and bindings.
  *
  * @param queueName restricts the queues to this one and its dead-letter queues
  */
 export async function addHistories(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
   if (snapshot.lacksStatistics) return snapshot
   const cluster = new ClusterView(snapshot)
-  const reached = new Set(snapshot.queues.filter(({name, messages}) => messages && (queueName ?? name) === name))
+  const isSuspect = (queue: QueueSnapshot) => queue.messages || cluster.deadLetterRoute(queue)?.arrival === 'never'
+  const reached = new Set(snapshot.queues.filter(({name}) => (queueName ?? name) === name).filter(isSuspect))
   for (const queue of reached) for (const next of cluster.findDeadLetterQueues(queue)) reached.add(next)
   const selected = new Set([...reached].filter((queue) => queue.type !== 'stream' && isAvailable(queue)))
   const [queues, channels] = await Promise.all([

@@ -9,7 +9,13 @@ import {countPolls} from '../../model/polling.js'
 import {isAvailable, QueueUnavailable} from '../../model/queue_counts.js'
 import {addChannelHistories, isStalled, type QueueSnapshot} from '../snapshot/history.js'
 import {findDetails, type QueueDetails} from '../snapshot/queue_details.js'
-import {addObjects, createSnapshotLists, type Snapshot, takeNodeSnapshot} from '../snapshot/snapshot.js'
+import {
+  addObjects,
+  assertNotDeleted,
+  createSnapshotLists,
+  type Snapshot,
+  takeNodeSnapshot,
+} from '../snapshot/snapshot.js'
 import {addHistories} from './activity.js'
 import {ClusterView} from './cluster_view.js'
 import {noConsumerRule} from './health/backlog.js'
@@ -102,6 +108,7 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   for (const queue of snapshot.queues) await addDeadLetterRoute(queue)
   snapshot = await addHistories(client, snapshot, subject.name)
   await addClients()
+  await assertNotDeleted(client, vhost, hidden)
   // A backlog is only a warning in a dead-letter queue, and any other queue may make it one.
   const findings = noConsumerRule.find(new ClusterView(snapshot, snapshot.queues.slice(0, 1)))
   if (findings.some(({severity}) => severity === 'error') && !(await overview.hasManyQueues(client)))

@@ -109,9 +109,9 @@ const queueHistoryQuery = {
 
 /**
  * Adds sizes, counters and the last minute of samples to some queues: `GET /api/queues/{vhost}/{name}` for each, or
- * `GET /api/queues[/{vhost}]` for more than 50 or if one is not found. A queue that has been deleted is left as it is.
+ * `GET /api/queues[/{vhost}]` for more than 50 or if one is not found.
  *
- * @returns all queues, in the same order
+ * @returns the queues in the same order, without the selected ones that have been deleted
  */
 export async function addQueueHistories(
   client: HttpClient,
@@ -119,9 +119,10 @@ export async function addQueueHistories(
   selected: ReadonlySet<QueueSnapshot>,
 ): Promise<QueueSnapshot[]> {
   const histories = await fetchQueueHistories(client, [...selected])
-  return queues.map((queue) => {
-    const history = selected.has(queue) ? histories.get(keyOf(queue)) : undefined
-    if (!history) return queue
+  return queues.flatMap((queue) => {
+    if (!selected.has(queue)) return queue
+    const history = histories.get(keyOf(queue))
+    if (!history) return []
     // The count of the statistics is older than that of the queue, but belongs to the bytes.
     const {messages_ready: count, ...statistics} = history
     if (statistics.message_bytes_ready === undefined) return {...merge(queue, statistics), lacksHistory: true}

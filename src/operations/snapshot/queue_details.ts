@@ -6,6 +6,7 @@ import {withEffectivePolicies} from '../../client/api/policies/rules.js'
 import * as queues from '../../client/api/queues/index.js'
 import {getStatistics} from '../../client/api/queues/statistics.js'
 import * as session from '../../client/api/session/index.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ignoreStatus, translateStatus} from '../../lib/errors.js'
 import {replicaFields} from '../../model/queue.js'
@@ -41,7 +42,7 @@ const statisticsFields = [
  * Fetches a queue with its consumers, bindings and last minute of statistics: `GET /api/queues/{vhost}/{name}` and
  * `…/bindings`. Rates are messages per second.
  *
- * @returns `undefined` if the queue does not exist
+ * @returns `undefined` if the queue does not exist, or is deleted between the requests
  * @throws ToolError (77) if the user may lack access to it
  * @throws QueueUnavailable (69) before 3.13, which returns neither the details nor the bindings of a queue whose node
  *   is down
@@ -49,14 +50,18 @@ const statisticsFields = [
 export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
   await client.awaitStatistics()
   const queue = await queues.find(client, vhost, name, listedFields, () => findInStatistics(client, vhost, name))
-  if (!queue) return undefined
+  return queue && ignoreNotFound(addDetails(client, {...queue, vhost, name}))
+}
+
+async function addDetails(client: HttpClient, queue: queues.Queue): Promise<QueueDetails> {
+  const {vhost, name} = queue
   // Only administrators are certain to see all policies.
   const policyFields = session.isAdministrator(await session.whoami(client)) ? [] : ['effective_policy_definition']
   const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
   const explainNotFound = translateStatus({404: () => queues.explainNotFound(client, vhost, name)})
   const [statistics, bindings, replicas, [withPolicies = queue]] = await Promise.all([
     getStatistics<Partial<QueueDetails>>(client, {vhost, name}, query).catch(explainNotFound),
-    listAttached(client, {vhost, name, kind: 'queue'}),
+    listAttached(client, {vhost, name, kind: 'queue'}).catch(explainNotFound),
     queues.get(client, vhost, name, replicaFields),
     policyFields.length > 0 ? withEffectivePolicies(client, [queue]) : [],
   ])

@@ -13,7 +13,7 @@ import * as session from '../../client/api/session/index.js'
 import type * as shovels from '../../client/api/shovels.js'
 import {hasRates, hasStatistics} from '../../client/api/statistics.js'
 import {listVisible, toListPath, type VhostResource, exists as vhostExists} from '../../client/api/vhosts.js'
-import {PluginDisabled} from '../../client/broker_errors.js'
+import {PluginDisabled, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {countBy, groupBy} from '../../lib/collections.js'
@@ -236,8 +236,20 @@ export async function addObjects(client: HttpClient, base: Snapshot, vhost: stri
   snapshot.bindings = await listBindings(client, snapshot)
   if (base.nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition))
     snapshot.unsynchronisedQueues = await listUnsynchronised(client, vhost)
+  if (vhost !== undefined && !isSplit) await assertNotDeleted(client, vhost, hidden)
   hidden.sort()
   return snapshot
+}
+
+/**
+ * Checks that lists are not `hidden` merely because their virtual host has just been deleted: `GET /api/vhosts/{vhost}`.
+ * A user without the monitoring tag cannot tell that from a lack of permissions.
+ *
+ * @throws VhostNotFound (65)
+ */
+export async function assertNotDeleted(client: HttpClient, vhost: string, hidden: readonly string[]): Promise<void> {
+  if (hidden.length === 0 || !session.canMonitor(await session.whoami(client))) return
+  if (!(await vhostExists(client, vhost))) throw new VhostNotFound(vhost)
 }
 
 /** Reads one virtual host at a time, since the list of all bindings takes the broker longer than all of those together. */
