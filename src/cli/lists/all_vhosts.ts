@@ -2,6 +2,7 @@ import * as overview from '../../client/api/overview.js'
 import {hasAccess, listAccessibleVhosts} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts.js'
+import {VhostNotFound} from '../../client/broker_errors.js'
 import {isAddressable} from '../../client/http/path.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, type ToolError} from '../../lib/errors.js'
@@ -44,6 +45,8 @@ export async function* listInAllVhosts<R extends object>(
     try {
       return (await list(vhost)).map((item) => Object.assign(item, {vhost}))
     } catch (error) {
+      // The virtual host has been deleted since it was listed.
+      if (error instanceof VhostNotFound) return []
       if (!isAccessDenied(error) || (await hasAccess(client, vhost))) throw error
       refusals.set(vhost, error as ToolError)
       return []

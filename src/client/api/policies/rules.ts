@@ -1,4 +1,4 @@
-import {ignoreStatus} from '../../../lib/errors.js'
+import {ignoreError, ignoreStatus} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {supports} from '../../../model/capabilities.js'
 import {
@@ -8,6 +8,7 @@ import {
   resolvePossiblePolicies,
 } from '../../../model/effective_policy.js'
 import type {Queue} from '../../../model/queue.js'
+import {VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import * as overview from '../overview.js'
 import {listInVhost} from './index.js'
@@ -33,7 +34,10 @@ export async function withEffectivePolicies(client: HttpClient, queues: Queue[])
   const isUnresolved = (queue: Queue) => queue.effective_policy_definition === undefined
   const rulesByVhost = new Map<string, PolicyRules | undefined>()
   await consumeConcurrently([...new Set(queues.filter(isUnresolved).map(({vhost}) => vhost))], async (vhost) =>
-    rulesByVhost.set(vhost, await fetchPolicyRules(client, vhost).catch(ignoreStatus(401, 403))),
+    rulesByVhost.set(
+      vhost,
+      await fetchPolicyRules(client, vhost).catch(ignoreStatus(401, 403)).catch(ignoreError(VhostNotFound)),
+    ),
   )
   return queues.map((queue) => {
     const rules = isUnresolved(queue) && rulesByVhost.get(queue.vhost)
