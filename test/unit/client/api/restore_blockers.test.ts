@@ -12,3 +12,19 @@ it.each([
   const message = {exchange: '', routing_key: 'q', payload: '', properties: {}, ...fields} as ReceivedMessage
   expect(await findRestoreBlocker(message, async () => 'guest')).toBe(reason)
 })
+
+it.each<[object, string]>([
+  [{properties: {headers: {a: null}}}, 'is null'],
+  [{properties: {headers: {a: 'Not UTF-8, base64 is: /w=='}}}, 'contains binary data'],
+  [{properties: {headers: {a: 1_700_000_000}}}, 'may be a timestamp'],
+  [{properties: {headers: {a: 2.15}}}, 'may be a decimal'],
+  [{properties: {user_id: 'web'}}, 'only this user'],
+])('a message with %j cannot be restored', async (fields, reason) => {
+  const message = {exchange: '', routing_key: 'q', payload: '', ...fields} as ReceivedMessage
+  expect(await findRestoreBlocker(message, async () => 'guest')).toEqual(expect.stringContaining(reason))
+})
+
+it('a message that is too large for a request cannot be restored', async () => {
+  const message = {exchange: '', routing_key: 'q', payload: 'x'.repeat(8_000_000), properties: {}} as ReceivedMessage
+  expect(await findRestoreBlocker(message, async () => 'guest')).toEqual(expect.stringContaining('larger than'))
+})

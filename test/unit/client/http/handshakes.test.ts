@@ -1,8 +1,8 @@
 import {rmSync} from 'node:fs'
 import type {ServerOptions} from 'node:https'
 import {join} from 'node:path'
-
 import {afterAll, describe, expect, it, vi} from 'vitest'
+import {Issuer} from '../../../../src/config/oauth/issuer.js'
 
 import {loadTls} from '../../../../src/config/tls.js'
 import {CertificateAuthority, encryptKey, readPair} from '../../../helpers/certificates.js'
@@ -125,4 +125,29 @@ describe('TLS', () => {
     const error = await expectToolError(request(port, {cacert}))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/share no TLS version/)})
   })
+})
+
+it('an issuer with an untrusted certificate gets no request', async () => {
+  const listener = vi.fn((_request, response) => response.end('{}'))
+  const port = await servers.https(readPair(good), listener)
+  const settings = {
+    issuer: new URL(`https://127.0.0.1:${port}`),
+    source: 'oauth_issuer',
+    clientId: 'cli',
+    clientSecret: 's3cret',
+    parameters: {},
+  }
+  await expect(new Issuer(createTestContext(), [], settings).authorizeClient()).rejects.toThrow('certificate')
+  expect(listener).not.toHaveBeenCalled()
+})
+
+it('a login that fails in the test of an encoded path is not tried again', async () => {
+  const methods: unknown[] = []
+  const port = await servers.decodingProxy(({method}, response) => {
+    methods.push(method)
+    response.writeHead(401, {'www-authenticate': 'Basic'}).end()
+  })
+  const proxied = open(`http://127.0.0.1:${port}`, {retries: 1})
+  await expect(proxied.delete('/vhosts/a%2Fb')).rejects.toMatchObject({exitCode: 77})
+  expect(methods).toEqual(['GET'])
 })
