@@ -15,11 +15,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import {readFile} from 'node:fs/promises'
+import {open, readFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-
-import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+import {afterAll, beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {replaceFile} from '../../../src/output/files.js'
 import {Shutdown} from '../../../src/output/signals.js'
@@ -105,16 +104,45 @@ describe.skipIf(process.platform === 'win32')('writes to', () => {
 
   it('a device, or anything that is open, also a plain file', async () => {
     const before = readlinkSync('/dev/stdout')
-    await replaceFile(new Shutdown(), '/dev/null', 'new')
+    // With the path itself, a regression would replace the machine's /dev/null if root runs the test.
+    const device = join(directory, 'device')
+    symlinkSync('/dev/null', device)
+    await replaceFile(new Shutdown(), device, 'new')
+    expect(lstatSync(device).isSymbolicLink()).toBe(true)
     const file = old(0o644)
-    const open = openSync(file, 'a')
-    await replaceFile(new Shutdown(), `/dev/fd/${open}`, 'new')
-    closeSync(open)
+    const descriptor = openSync(file, 'a')
+    await replaceFile(new Shutdown(), `/dev/fd/${descriptor}`, 'new')
+    closeSync(descriptor)
     expect(readFileSync(file, 'utf8')).toBe('oldnew')
     expect([readlinkSync('/dev/stdout'), lstatSync('/dev/null').isCharacterDevice()]).toEqual([before, true])
   })
 
   it('but not to a directory', async () => {
     await expect(replaceFile(new Shutdown(), directory, 'new')).rejects.toMatchObject({code: 'EISDIR'})
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('if the file system fails,', () => {
+  async function failOnce(method: 'sync' | 'chown', code: string) {
+    const handle = await open(directory)
+    const spy = vi
+      .spyOn(Object.getPrototypeOf(handle), method)
+      .mockRejectedValueOnce(Object.assign(new Error(code), {code}))
+    onTestFinished(() => spy.mockRestore())
+    await handle.close()
+  }
+
+  it('a full disk leaves the old file intact', async () => {
+    const file = old(0o600)
+    await failOnce('sync', 'ENOSPC')
+    await expect(replaceFile(new Shutdown(), file, 'new')).rejects.toThrow('ENOSPC')
+    expect(readFileSync(file, 'utf8')).toBe('old')
+  })
+
+  it('another group does not get the permissions of the old one', async () => {
+    const file = old(0o640)
+    await failOnce('chown', 'EPERM')
+    await replaceFile(new Shutdown(), file, 'new')
+    expect(modeOf(file)).toBe('600')
   })
 })

@@ -5,6 +5,7 @@ import type {Exchange} from '../../../../src/model/topology.js'
 import {ClusterView} from '../../../../src/operations/diagnostics/cluster_view.js'
 import {isIgnoredFinding, mergeFindings, runRules} from '../../../../src/operations/diagnostics/finding.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
+import {federationLinkDownRule} from '../../../../src/operations/diagnostics/health/links.js'
 import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
 import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
 import type {Snapshot} from '../../../../src/operations/snapshot/snapshot.js'
@@ -561,4 +562,11 @@ describe('the findings of several snapshots', () => {
       {rule: 'no-consumer', objects: [{vhost: 'web'}]},
     ])
   })
+})
+
+it('the finding of a crashed federation link omits the message in its exit reason', () => {
+  const links = [{vhost: '/', upstream: 'blue', status: 'error', error: '{badarg,[<<"s3cret">>]}'}]
+  const findings = JSON.stringify(federationLinkDownRule.find({snapshot: {links}} as never))
+  expect(findings).toContain('badarg')
+  expect(findings).not.toContain('s3cret')
 })
