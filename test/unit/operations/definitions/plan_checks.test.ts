@@ -1,0 +1,389 @@
+import {existsSync, readFileSync} from 'node:fs'
+import {beforeEach, describe, expect, it} from 'vitest'
+import type {JsonObject} from '../../../../src/lib/json.js'
+import {planQuorumConversion} from '../../../../src/operations/definitions/plan/conversion.js'
+import {type Change, listNeeds, movesMessages} from '../../../../src/operations/definitions/plan/plan.js'
+import {mayMatch} from '../../../../src/operations/definitions/plan/risks.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createMessages} from '../../../helpers/fake_broker.js'
+import {FakeDirectory, fullAccess} from '../../../helpers/fake_directory.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {absent, createPolicy, createShovel, planDefinitions, toFile} from '../../../helpers/plans.js'
+import {run, runAs} from '../../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeDirectory
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeDirectory()
+  broker.addQueue('q', createMessages(3))
+  broker.addExchange('x', 'direct')
+  broker.addUser('web')
+})
+
+const quorum = {'x-queue-type': 'quorum'}
+const queueReplacement = {queues: [{name: 'q', arguments: {'x-note': 'new'}}]}
+const exchangeReplacement = {exchanges: [{name: 'x', type: 'fanout'}]}
+const queueDeletion = absent({queues: [{name: 'q'}]})
+const fromExchange = createShovel({'src-exchange': 'x', 'src-exchange-key': 'k', 'dest-queue': 'q'})
+const fromQueue = createShovel({'src-queue': 'q', 'dest-uri': 'amqp://blue', 'dest-queue': 'copy'})
+const setQueue = (args: Record<string, unknown>, overrides = {}) =>
+  Object.assign(broker.addQueue('q', [], args), {overrides})
+const setTags = (...tags: string[]) => broker.responses.set('/whoami', {name: 'guest', tags})
+const setOperatorPolicy = (definition: JsonObject, pattern: string) =>
+  broker.responses.set('/operator-policies', [createPolicy(definition, {pattern})])
+const listRisks = async (definitions: object) =>
+  (await planDefinitions(definitions)).risks.map(({cause, detail = ''}) => `${cause} ${detail}`).join('\n')
+
+type Case = [title: string, arrange: () => unknown, definitions: object, expected: string]
+
+describe('the deletion of a queue with a count of 0', () => {
+  it.each<[string, () => unknown]>([
+    ['is a quorum queue, whose count may be stale', () => setQueue(quorum)],
+    ['is a stream', () => setQueue({'x-queue-type': 'stream'})],
+    ['is down', () => setQueue({}, {state: 'down'})],
+    ['has a consumer', () => broker.consumedQueues.add('q')],
+    ['may have a consumer that no statistics show', () => broker.disableStatistics()],
+  ])('is a risk if it %s', async (_, arrange) => {
+    setQueue({})
+    expect(await listRisks(queueDeletion)).toBe('')
+    arrange()
+    expect(await listRisks(queueDeletion)).toContain('deletion')
+    expect((await planDefinitions(queueDeletion)).changes.flatMap(listNeeds)).toEqual(['allow-data-loss'])
+  })
+})
+
+it.each<Case>([
+  ['a replaced stream', () => setQueue({'x-queue-type': 'stream'}), queueReplacement, 'deletion'],
+  ['a replaced queue that is down', () => setQueue({}, {state: 'down'}), queueReplacement, 'deletion'],
+  [
+    'a consumer that logs in as the caller',
+    () => broker.setConsumer('q', 'guest'),
+    queueReplacement,
+    'cannot be blocked',
+  ],
+  [
+    'clients that the caller cannot see',
+    () => setTags('policymaker'),
+    queueReplacement,
+    'cannot list their connections',
+  ],
+  [
+    'a temporary queue with a length limit',
+    () => setOperatorPolicy({'max-length': 1}, '^rmqctl-'),
+    queueReplacement,
+    'needs a temporary queue',
+  ],
+  [
+    'a temporary queue with a delivery limit',
+    () => setOperatorPolicy({'delivery-limit': 1}, '^rmqctl-'),
+    queueReplacement,
+    'requeue',
+  ],
+  [
+    'a replaced alternate exchange',
+    () => broker.addExchange('main', 'direct', {arguments: {'alternate-exchange': 'x'}}),
+    exchangeReplacement,
+    'is an alternate exchange',
+  ],
+  [
+    'a deleted shovel that buffers an exchange',
+    () => broker.setParameters(fromExchange),
+    absent({parameters: [fromExchange]}),
+    'shovel',
+  ],
+  [
+    'a stopped shovel that buffers an exchange',
+    () => broker.setParameters(fromExchange),
+    {...queueReplacement, parameters: [fromExchange]},
+    'shovel',
+  ],
+  [
+    'a policy that no longer matches its exchange',
+    () =>
+      broker.policies.set('p', createPolicy({'alternate-exchange': 'other'}, {pattern: '^x'})) &&
+      broker.addExchange('x', 'direct', {policy: 'p'}),
+    {policies: [createPolicy({'alternate-exchange': 'other'}, {pattern: '^none'})]},
+    'alternate-exchange',
+  ],
+  [
+    'a TTL that a deleted policy has hidden',
+    () =>
+      broker.policies
+        .set('p', createPolicy({'max-length': 9}, {priority: 1}))
+        .set('low', createPolicy({'message-ttl': 1}, {name: 'low'})),
+    absent({policies: [{name: 'p'}]}),
+    'message-ttl',
+  ],
+  [
+    'a limit that a temporary policy hides',
+    () =>
+      broker.addQueue('full', createMessages(3)) &&
+      broker.policies.set('t', createPolicy({'max-length': 9}, {name: 'rmqctl-move-1', priority: 9})),
+    {policies: [createPolicy({'max-length': 1}, {pattern: '^full'})]},
+    'max-length',
+  ],
+  [
+    'a limit that the operator policy of a migration hides',
+    () =>
+      broker.addQueue('full', createMessages(3)) &&
+      broker.responses.set('/operator-policies', [
+        createPolicy({'max-length': 9}, {name: 'rmqctl-migrate-1', priority: 9}),
+      ]),
+    {parameters: [{component: 'operator_policy', name: 'o', value: {pattern: '^full', definition: {'max-length': 1}}}]},
+    'max-length',
+  ],
+])('a plan shows the risk of %s', async (_, arrange, definitions, expected) => {
+  expect(await listRisks(definitions)).toBe('')
+  arrange()
+  expect(await listRisks(definitions)).toContain(expected)
+})
+
+it.each([
+  [{'x-expires': 1000}, 'while its clients are blocked'],
+  [{'x-max-length': 1}, 'gets the unacknowledged messages'],
+])('a plan shows the risk of disconnecting the consumer of a queue with %j', async (args, expected) => {
+  broker.addQueue('q', createMessages(3), args)
+  broker.setConsumer('q', 'web')
+  expect(await listRisks(queueReplacement)).toContain(expected)
+})
+
+it.each([{'federation-upstream-pattern': '^b'}, {'federation-upstream-set': 'set'}])(
+  'a plan shows the risk of deleting an upstream that an exchange uses through %j',
+  async (definition) => {
+    const upstream = {component: 'federation-upstream', name: 'blue', value: {uri: 'amqp://blue'}}
+    broker.setParameters(upstream, {component: 'federation-upstream-set', name: 'set', value: [{upstream: 'blue'}]})
+    expect(await listRisks(absent({parameters: [upstream]}))).toBe('')
+    broker.policies.set('p', createPolicy(definition))
+    broker.addExchange('x', 'direct', {policy: 'p'})
+    expect(await listRisks(absent({parameters: [upstream]}))).toContain('federation')
+  },
+)
+
+it('a pattern that cannot be evaluated may match any name', () => {
+  expect([mayMatch('(', ['q']), mayMatch('^a', ['q'])]).toEqual([true, false])
+})
+
+it.each<Case>([
+  ['a queue is auto-delete', () => setQueue({}, {auto_delete: true}), queueReplacement, 'an auto-delete queue'],
+  [
+    'a quorum queue has a single active consumer',
+    () => setQueue({...quorum, 'x-single-active-consumer': true}),
+    queueReplacement,
+    'cannot be proven empty',
+  ],
+  [
+    'a rollback could not restore an argument',
+    () => setQueue({key: 'Not UTF-8, base64 is: /w=='}),
+    queueReplacement,
+    'is binary',
+  ],
+  [
+    'a replica is down',
+    () => setQueue(quorum, {members: ['rabbit@two']}) && broker.degrade(),
+    queueReplacement,
+    'would corrupt the new queue',
+  ],
+  ['no file could restore a shovel', () => broker.setParameters(fromQueue), queueReplacement, 'no definitions file'],
+  ['the name of a user is another endpoint', () => {}, {users: [{name: 'bulk-delete'}]}, 'another endpoint'],
+  ['the clients of a queue cannot be listed', () => broker.disableStatistics(), queueReplacement, 'must list clients'],
+  ['a user cannot be blocked', () => broker.setConsumer('q', 'ldap'), queueReplacement, 'not an internal user'],
+  [
+    'the caller could not restore an exchange',
+    () => setTags('policymaker'),
+    exchangeReplacement,
+    'tag to replace exchanges',
+  ],
+  [
+    'the caller could not restore a shovel',
+    () => setTags('policymaker') && broker.setParameters(fromQueue),
+    {...queueReplacement, parameters: [fromQueue]},
+    'tag to restart the shovels',
+  ],
+  [
+    'the caller could not declare the temporary queue',
+    () => broker.responses.set('/permissions/guest', {vhost: '/', user: 'guest', ...fullAccess, configure: '^q$'}),
+    queueReplacement,
+    'needs permissions',
+  ],
+])('a plan cannot be applied if %s', async (_, arrange, definitions, expected) => {
+  arrange()
+  const {exitCode, stderr} = await run('diff', toFile(definitions))
+  expect(stderr).toContain(expected)
+  expect(exitCode).not.toBe(0)
+})
+
+describe('the replacement of a queue', () => {
+  const planChange = async () => (await planDefinitions(queueReplacement)).changes[0] as Change
+  const setChannel = (fields: object) =>
+    broker.responses.set('/vhosts/channels', [{vhost: '/', name: 'c (1)', user: 'web', ...fields}])
+
+  it.each<[string, () => unknown, string[]]>([
+    ['a consumer', () => broker.setConsumer('q', 'web'), ['web']],
+    [
+      'a client that polls',
+      () => setQueue({}, {message_stats: {get: 1}}) && setChannel({message_stats: {get: 1}}),
+      ['web'],
+    ],
+    [
+      'a publisher to the default exchange',
+      () =>
+        setChannel({message_stats: {publish: 1}}).set('/exchanges/amq.default', {
+          name: '',
+          message_stats: {publish_in: 1},
+        }),
+      ['web'],
+    ],
+    [
+      'any client if no rates are collected',
+      () =>
+        setChannel({}).set('/overview', {
+          node: 'rabbit@one',
+          cluster_name: 'mq',
+          rabbitmq_version: '4.2.5',
+          rates_mode: 'none',
+        }),
+      ['web'],
+    ],
+    ['a consumer of the caller, who is not blocked', () => broker.setConsumer('q', 'guest'), []],
+  ])('needs --disconnect for %s', async (_, arrange, blockedUsers) => {
+    expect(listNeeds(await planChange())).toEqual(['replace'])
+    arrange()
+    const change = await planChange()
+    expect(listNeeds(change)).toContain('disconnect')
+    expect(change.effects.blockedUsers).toEqual(blockedUsers)
+  })
+
+  it.each<[string, () => unknown]>([
+    ['messages', () => setQueue({}, {messages: 1})],
+    ['a count that may be stale', () => setQueue(quorum)],
+    ['a binding', () => broker.bind('x', 'q')],
+  ])('expects to move messages if it has %s', async (_, arrange) => {
+    setQueue({})
+    expect(movesMessages(await planChange())).toBe(false)
+    arrange()
+    expect(movesMessages(await planChange())).toBe(true)
+  })
+})
+
+describe('files', () => {
+  const forCluster = (cluster: string) => ({rmqctl: {cluster}, exchanges: [{name: 'new'}]})
+
+  it.each<[string, object[], string[], string]>([
+    ['are for another cluster', [forCluster('staging')], [], 'the files are for the cluster'],
+    ['are for different clusters', [forCluster('staging'), forCluster('mq')], [], 'another file is for the cluster'],
+    [
+      'are an export of an unnamed virtual host',
+      [{rabbitmq_version: '4.2.5', queues: [{name: 'new'}]}],
+      [],
+      'specify the target with --vhost',
+    ],
+    ['delete an object outside of --vhost', [absent({users: [{name: 'web'}]})], ['-p', '/'], '--vhost does not allow'],
+    [
+      'hide a foreign URI behind an escaped reference',
+      [{parameters: [createShovel({'src-uri': 'amqp:///other', 'src-queue': `$\${x}`})]}],
+      ['-p', '/'],
+      'leads to another virtual host',
+    ],
+    [
+      'take a pattern from an empty variable',
+      [{policies: [createPolicy({'max-length': 9}, {pattern: `^\${env:PREFIX}`})]}],
+      [],
+      'PREFIX is empty',
+    ],
+    [
+      'are an export with a reference as a password',
+      [{rabbitmq_version: '4.2.5', users: [{name: 'web', password: `\${env:WEB}`}]}],
+      [],
+      'not interpolated in exports',
+    ],
+  ])('are refused if they %s', async (_, files, flags, expected) => {
+    expect((await runAs('rmqctl', {PREFIX: ''}, 'apply', ...files.map(toFile), ...flags)).stderr).toContain(expected)
+    expect(broker.writes).toEqual([])
+  })
+
+  it('are applied to the cluster that they name', async () => {
+    expect(await run('apply', toFile(forCluster('mq')))).toMatchObject({exitCode: 0})
+  })
+
+  it('do not count as applied if the broker accepts a change without making it', async () => {
+    broker.accept(/^PUT/)
+    expect(await run('apply', toFile(forCluster('mq')))).toMatchObject({exitCode: 3})
+  })
+})
+
+describe('--expect', () => {
+  const limit = {policies: [createPolicy({'max-length': 1})]}
+
+  it.each([
+    ['the reviewed plan', {}, 0],
+    ['another format', {format: 2}, 65],
+    ['another cluster', {cluster: 'staging'}, 2],
+    ['other changes', {changes: []}, 2],
+    ['a plan without the risk', {losses: []}, 2],
+  ])('with %s', async (_, fields, exitCode) => {
+    const reviewed = JSON.parse((await run('diff', toFile(limit), '--json')).stdout)
+    expect(
+      await run('apply', toFile(limit), '--allow-data-loss', '--expect', toFile({...reviewed, ...fields})),
+    ).toMatchObject({exitCode})
+    expect(broker.policies.has('p')).toBe(exitCode === 0)
+  })
+
+  it('refuses a plan that has become incompatible with a client', async () => {
+    const file = toFile({queues: [{name: 'q', type: 'quorum'}]})
+    broker.setConsumer('q', 'web', {exclusive: true})
+    broker.responses.set('/vhosts/connections', [
+      {name: 'c', vhost: '/', user: 'web', type: 'network', protocol: 'AMQP 0-9-1'},
+    ])
+    const reviewed = JSON.parse((await run('diff', file, '--json')).stdout)
+    reviewed.changes[0].behaviour = []
+    const flags = ['--replace', '--disconnect', '--expect', toFile(reviewed)]
+    expect((await run('apply', file, ...flags)).stderr).toContain('needs --ignore-clients')
+    expect((await run('apply', file, ...flags, '--ignore-clients')).stderr).toContain('differs from the --expect file')
+  })
+})
+
+describe('--undo-file', () => {
+  it('has the deleted objects, and those that the broker deletes with them', async () => {
+    const grant = {vhost: '/', user: 'guest', exchange: 'x', write: '', read: ''}
+    broker.bind('x', 'q')
+    broker.addVhost('old')
+    broker.responses
+      .set('/vhosts/topic-permissions', [grant])
+      .set('/policies/old', [createPolicy({expires: 1}, {vhost: 'old'})])
+    const file = toFile(absent({exchanges: [{name: 'x'}], users: [{name: 'web'}], vhosts: [{name: 'old'}]}))
+    await run('apply', file, '--undo-file', `${file}.json`)
+    expect(existsSync(`${file}.json`)).toBe(true)
+    expect(JSON.parse(readFileSync(`${file}.json`, 'utf8'))).toMatchObject({
+      exchanges: [{name: 'x'}],
+      bindings: [{source: 'x'}],
+      topic_permissions: [grant],
+      permissions: [{user: 'web'}],
+      policies: [{vhost: 'old'}],
+    })
+  })
+
+  it('does not replace the file of an earlier run', async () => {
+    const undoFile = toFile({})
+    expect(await run('apply', toFile({exchanges: [{name: 'new'}]}), '--undo-file', undoFile)).toMatchObject({
+      exitCode: 65,
+    })
+    expect([readFileSync(undoFile, 'utf8'), broker.writes]).toEqual(['{}', []])
+  })
+})
+
+it('a conversion omits the queues of clients, of plugins and of rmqctl', async () => {
+  broker.addQueue('exclusive').overrides = {exclusive: true}
+  broker.addQueue('transient').overrides = {durable: false}
+  for (const name of ['mqtt-subscription-a', 'rmqctl-move-1']) broker.addQueue(name)
+  const selection = {includes: () => true, includesVhost: () => true}
+  const {definitions} = await planQuorumConversion(connectToMock(), {
+    vhosts: ['/'],
+    names: [],
+    selection,
+    ignoresClients: false,
+  })
+  expect(definitions.queues).toMatchObject([{name: 'q'}])
+})
