@@ -1,0 +1,53 @@
+import {beforeEach, expect, it} from 'vitest'
+import type {HttpClient} from '../../../src/client/http/client.js'
+import {clock} from '../../../src/lib/clock.js'
+import {QueueUnavailable} from '../../../src/model/queue_counts.js'
+import {findNonEmptyQueue} from '../../../src/operations/migrate/progress.js'
+import {fetchCountIfKnown, fetchDepth, fetchMessageBytes, fetchVolume} from '../../../src/operations/state/counts.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {FakeDirectory} from '../../helpers/fake_directory.js'
+import {connectToMock} from '../../helpers/mock_client.js'
+import {mockNetwork} from '../../helpers/network.js'
+import {run} from '../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeDirectory
+let client: HttpClient
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeDirectory()
+  client = connectToMock()
+})
+
+const ref = {vhost: '/', name: 'q'}
+const measure = () => fetchVolume(client, ref, {needsBytes: false, since: clock.now()})
+
+it.each<[string, () => Promise<unknown>]>([
+  ['fetchCountIfKnown', () => fetchCountIfKnown(client, ref)],
+  ['fetchVolume', async () => (await measure()).messages],
+  ['fetchMessageBytes', () => fetchMessageBytes(client, ref, clock.now())],
+  ['findNonEmptyQueue', async () => (await findNonEmptyQueue(client))?.messages],
+])('%s waits until a quorum queue has refreshed a stale 0', async (_, count) => {
+  const queue = broker.addQueue('q', [], {'x-queue-type': 'quorum'})
+  clock.setTimer(() => queue.messages.push({payload: 'x'}), 4000)
+  expect(await count()).toBe(1)
+})
+
+it('the count of a queue that is down is unknown', async () => {
+  broker.addQueue('q').overrides = {state: 'down'}
+  await expect(fetchDepth(client, ref)).rejects.toThrow(QueueUnavailable)
+  expect(await fetchCountIfKnown(client, ref)).toBe('unknown')
+})
+
+it('a count of 0 from the statistics of an old broker proves nothing', async () => {
+  new FakeDirectory('3.7.28').addQueue('q').overrides = {type: undefined}
+  expect([await fetchCountIfKnown(client, ref), (await measure()).messages]).toEqual(['unknown', 'unknown'])
+  expect(await run('delete_queue', '--where', 'messages=0', '--yes')).toMatchObject({exitCode: 2})
+})
+
+it('the size of a queue is unknown without statistics', async () => {
+  broker.addQueue('q')
+  broker.disableStatistics()
+  expect(await fetchMessageBytes(client, ref, clock.now())).toBe('unknown')
+})
