@@ -15,12 +15,11 @@ import {
 import {hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
-
 import {parse} from 'smol-toml'
-import {afterAll, describe, expect, it} from 'vitest'
-
+import {afterAll, describe, expect, it, vi} from 'vitest'
 import {rewriteFile} from '../../../src/config/file/writing.js'
 import {Shutdown} from '../../../src/output/signals.js'
+import {writeTemporaryFile} from '../../helpers/stub_broker.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
 afterAll(() => rmSync(directory, {recursive: true}))
@@ -194,4 +193,22 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     await rewriteFile(new Shutdown(), file, () => 'new', 40_000)
     expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
   })
+})
+
+it('does not replace a file that it cannot decode', async () => {
+  const bytes = Buffer.from([0x61, 0xff, 0x62])
+  const path = writeTemporaryFile('config.toml', bytes)
+  await expect(rewriteFile(new Shutdown(), path, () => 'new')).rejects.toThrow()
+  expect(readFileSync(path)).toEqual(bytes)
+})
+
+it('does not write if another process has entered the same lock directory', async () => {
+  const path = writeTemporaryFile('config.toml', 'old')
+  const shutdown = new Shutdown()
+  // The hook is added between the creation of the directory and that of the file in it.
+  vi.spyOn(shutdown, 'addHook').mockImplementation(() => {
+    writeFileSync(join(`${path}.lock`, '1@other@1'), '')
+    return () => {}
+  })
+  await expect(rewriteFile(shutdown, path, () => 'new', 0)).rejects.toThrow('has locked the file')
 })

@@ -10,16 +10,17 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {orderEndpoints} from '../../../src/config/endpoint_order.js'
 import {createProfileLayer} from '../../../src/config/layers.js'
 import {findTrustProblem} from '../../../src/lib/file_owners.js'
+import {mockFiles} from '../../helpers/file_system.js'
 import {mockNetwork} from '../../helpers/network.js'
 import {runAs} from '../../helpers/run.js'
 
@@ -268,3 +269,19 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
     ])
   })
 })
+
+it.skipIf(process.platform === 'win32').each([
+  ['is private', 'alice:x:GID:', '', true],
+  ['has another name', 'staff:x:GID:', '', false],
+  ['has another member', 'alice:x:GID:bob', '', false],
+  ['is the primary group of another user', 'alice:x:GID:', 'bob:x:4321:GID', false],
+])(
+  'trusts a group-writable directory only if nobody shares the group, which %s',
+  async (_, group, otherUser, isTrusted) => {
+    const shared = make('shared', 0o770)
+    const {uid, gid} = statSync(shared)
+    const withId = (text: string) => text.replaceAll('GID', String(gid))
+    mockFiles({'/etc/passwd': withId(`alice:x:${uid}:GID\n${otherUser}`), '/etc/group': withId(group)})
+    expect((await findReason(shared)) === undefined).toBe(isTrusted)
+  },
+)

@@ -1,0 +1,27 @@
+import {dirname, join} from 'node:path'
+import {expect, it} from 'vitest'
+import {listOwnCredentials} from '../../../src/config/own_credentials.js'
+import {createTestContext} from '../../helpers/context.js'
+import {origin} from '../../helpers/management.js'
+import {createSettings} from '../../helpers/settings.js'
+import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+
+it("lists every file that may hold rmqctl's credentials", async () => {
+  const config = writeTemporaryFile('config.toml', '[eu]\npassword_file = "eu.txt"\n')
+  const home = dirname(config)
+  const env = {HOME: home, RMQCTL_PASSWORD_FILE: 'env.txt', RMQCTL_KEY: 'env.pem'}
+  const {files} = await listOwnCredentials(
+    {config, 'password-file': 'flag.txt', key: 'flag.pem'},
+    createTestContext(env),
+  )
+  const inHome = ['config.toml', 'eu.txt', '.config/rmqctl/config.toml', '.rabbitmqadmin.conf', '.kube/config'].map(
+    (path) => join(home, path),
+  )
+  expect(new Set(files)).toEqual(new Set([...inHome, 'env.txt', 'env.pem', 'flag.txt', 'flag.pem']))
+})
+
+it('lists the secrets of other profiles and of the current login', async () => {
+  const config = writeTemporaryFile('config.toml', '[eu]\ntoken = "hunter2"\n')
+  const {secrets} = await listOwnCredentials({config}, createTestContext(), createSettings(origin))
+  expect(secrets).toEqual(['hunter2', 's3cret'])
+})
