@@ -2,6 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {testCloseReason} from '../helpers/close_reason.js'
+import {FakeDirectory} from '../helpers/fake_directory.js'
 import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -206,4 +207,19 @@ describe('close_all_connections', () => {
     expect(exitCode).toBe(64)
     expect(stderr).toContain('Error: not enough arguments.\n')
   })
+})
+
+it('close_all_connections --global keeps the connections to other nodes', async () => {
+  const broker = new FakeDirectory()
+  const connections = ['one', 'two'].map((name) => ({
+    name,
+    vhost: '/',
+    user: 'guest',
+    username: 'guest',
+    node: `rabbit@${name}`,
+  }))
+  broker.on(/^GET \/connections/, () => [200, connections])
+  broker.accept(/^DELETE/)
+  await run('close_all_connections', '--global', 'bye')
+  expect(broker.writes).toEqual(['DELETE /connections/one'])
 })

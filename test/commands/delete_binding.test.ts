@@ -1,5 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
+import {FakeDirectory} from '../helpers/fake_directory.js'
 import {run} from '../helpers/run.js'
 
 let broker: FakeBroker
@@ -46,4 +47,16 @@ describe('delete_binding', () => {
       stdout: '',
     })
   })
+})
+
+it('delete_binding tells two bindings apart by their arguments', async () => {
+  const broker = new FakeDirectory()
+  broker.addExchange('events', 'headers')
+  broker.addQueue('orders')
+  broker.responses.set(
+    '/bindings/e/events/q/orders',
+    ['eu', 'us'].map((region) => ({routing_key: '', arguments: {region}, properties_key: region})),
+  )
+  await run('delete_binding', 'events', 'orders', '--argument', 'region=us')
+  expect(broker.writes).toEqual(['DELETE /bindings/e/events/q/orders/us'])
 })

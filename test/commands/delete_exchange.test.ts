@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-
 import {testSelection} from '../helpers/base_commands.js'
+import {FakeBroker} from '../helpers/fake_broker.js'
 import {management} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -25,5 +25,22 @@ describe('delete_exchange', () => {
       management().get(`/api/exchanges/orders/${name}`).reply(200, {name: 'found'})
       return management().delete(`/api/exchanges/orders/${name}`)
     },
+  })
+})
+
+describe('delete_exchange --if-unused', () => {
+  it.each([['events'], ['--match', '^events', '--yes']])('keeps an exchange with a binding: %s', async (...args) => {
+    const broker = new FakeBroker()
+    broker.addExchange('events', 'direct')
+    broker.bind('events', 'orders')
+    expect(await run('delete_exchange', '--if-unused', ...args)).toMatchObject({exitCode: 65})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('has the broker check for bindings too', async () => {
+    new FakeBroker().addExchange('events', 'direct')
+    expect((await run('delete_exchange', '--if-unused', 'events', '--trace-http')).stderr).toMatch(
+      /DELETE \S+\?if-unused=true 204/,
+    )
   })
 })

@@ -1,7 +1,10 @@
+import {readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
 import {parse} from 'yaml'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {FakeDirectory} from '../helpers/fake_directory.js'
+import {toFile} from '../helpers/plans.js'
+import {run, runAs} from '../helpers/run.js'
 
 let broker: FakeBroker
 beforeEach(() => {
@@ -72,4 +75,21 @@ describe('dump', () => {
     broker.on(/^GET \/vhosts/, () => accessRefused)
     expect(await run('dump')).toMatchObject({exitCode: 77, stdout: ''})
   })
+})
+
+it('dump replaces a file only with --force, and not under RMQCTL_DRY_RUN', async () => {
+  new FakeDirectory().addQueue('orders')
+  const file = toFile({})
+  expect(await run('dump', file)).toMatchObject({exitCode: 65})
+  await runAs('rmqctl', {RMQCTL_DRY_RUN: '1'}, 'dump', file, '--force')
+  expect(readFileSync(file, 'utf8')).toBe('{}')
+  await run('dump', file, '--force')
+  expect(readFileSync(file, 'utf8')).toContain('orders')
+})
+
+it('dump writes no empty list, which --prune would enforce, for what the user cannot read', async () => {
+  new FakeDirectory().responses.set('/whoami', {name: 'guest', tags: ['policymaker']}).set('/exchanges', [{name: ''}])
+  const {stdout} = await run('dump', '-p', '/')
+  expect(stdout).toContain('queues: []')
+  expect(stdout).not.toContain('permissions')
 })

@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockOverview} from '../../helpers/management.js'
+import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const members = (...names: string[]) =>
@@ -54,4 +54,11 @@ describe('upgrade await_online_synchronized_mirror', () => {
       /^Error: RabbitMQ 4\.3\.6 cannot mirror classic queues \(3\.13 was the last version with mirroring\)/,
     )
   })
+})
+
+it('await_online_synchronized_mirror does not answer for another node than the serving one', async () => {
+  mockOverview('3.13.7')
+  mockNodes({'rabbit@one': true, 'rabbit@two': true})
+  members('rabbit@one', 'rabbit@two')
+  expect((await run(...argv, '--url', origin, '-n', 'rabbit@two')).stderr).toContain('only for the serving node')
 })

@@ -1,7 +1,10 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
-
+import {confirmAbsence} from '../../../../src/cli/removal/if_exists.js'
+import {QueueNotFound} from '../../../../src/client/broker_errors.js'
+import {FakeDirectory} from '../../../helpers/fake_directory.js'
 import {management, notFound, origin} from '../../../helpers/management.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 import {manifest} from '../../../helpers/sources.js'
@@ -56,4 +59,11 @@ describe('--if-exists', () => {
       stderr: expect.stringMatching(/^Error.*--if-exists/),
     })
   })
+})
+
+it('--if-exists does not take a hidden virtual host for a missing object', async () => {
+  new FakeDirectory().responses
+    .set('/whoami', {name: 'guest', tags: ['management']})
+    .set('/exchanges/amq.default', undefined)
+  await expect(confirmAbsence(connectToMock(), new QueueNotFound('q'), '/')).rejects.toThrow('has no access')
 })

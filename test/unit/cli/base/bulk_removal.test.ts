@@ -1,0 +1,135 @@
+import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {accessRefused, createMessages} from '../../../helpers/fake_broker.js'
+import {FakeDirectory} from '../../../helpers/fake_directory.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {createPolicy} from '../../../helpers/plans.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeDirectory
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeDirectory()
+  broker.addQueue('tmp')
+})
+
+const quorum = {'x-queue-type': 'quorum'}
+const remove = (...argv: string[]) => run(...argv, '--match', '^tmp', '--yes', '--retries', '1')
+const connection = {name: 'tmp', vhost: '/', node: 'rabbit@one', type: 'network', protocol: 'AMQP 0-9-1', user: 'a'}
+
+describe.each<[string, string[], (value: string) => unknown]>([
+  ['delete_queue', ['--where', 'policy=a'], (policy) => Object.assign(broker.addQueue('tmp').overrides, {policy})],
+  ['purge_queue', ['--where', 'policy=a'], (policy) => Object.assign(broker.addQueue('tmp').overrides, {policy})],
+  ['delete_exchange', ['--where', 'type=a'], (type) => broker.addExchange('tmp', type)],
+  ['delete_user', ['--where', 'tags=a'], (tag) => broker.addUser('tmp', [tag])],
+  [
+    'delete_vhost',
+    ['--where', 'description=a'],
+    (description) => Object.assign(broker.vhosts[1] ?? broker.addVhost('tmp'), {description}),
+  ],
+  [
+    'clear_policy',
+    ['--where', 'pattern=a'],
+    (pattern) => broker.policies.set('tmp', createPolicy({}, {name: 'tmp', pattern})),
+  ],
+  [
+    'close_connection',
+    ['bye', '--where', 'user=a'],
+    (user) => broker.responses.set('/connections', [{...connection, user}]).set('/connections/tmp', connection),
+  ],
+])('%s, when its request is held up,', (command, args, setValue) => {
+  it.each([
+    ['repeats it for an object that still matches', 'a', 2],
+    ['keeps an object that no longer matches', 'b', 1],
+  ])('%s', async (_, value, requestCount) => {
+    setValue('a')
+    broker.holdUp(/^DELETE/, () => setValue(value))
+    broker.accept(/^DELETE/)
+    expect(await remove(command, ...args)).toMatchObject({exitCode: 0})
+    expect(broker.writes).toHaveLength(requestCount)
+  })
+})
+
+describe('a selection of queues', () => {
+  it('excludes exclusive queues', async () => {
+    broker.addQueue('tmp.reply').overrides = {exclusive: true}
+    await remove('delete_queue')
+    expect(broker.writes).toEqual(['DELETE /queues/tmp'])
+  })
+
+  it.each([['--where', 'messages=0'], ['--if-empty']])(
+    'by %s needs --allow-data-loss if a count of 0 may be stale',
+    async (...flags) => {
+      broker.addQueue('tmp.quorum', [], quorum)
+      expect(await remove('delete_queue', ...flags)).toMatchObject({exitCode: 2})
+      expect(broker.writes).toEqual([])
+      await remove('delete_queue', ...flags, '--allow-data-loss')
+      expect(broker.queues.size).toBe(0)
+    },
+  )
+
+  it.each([
+    ['messages=0', () => broker.addQueue('tmp', createMessages(1))],
+    ['consumers=0', () => broker.consumedQueues.add('tmp')],
+  ])('by %s has the broker check that too', async (condition, use) => {
+    broker.on(/^DELETE/, () => void use())
+    expect((await remove('delete_queue', '--where', condition)).stdout).toContain('it now has')
+    expect(broker.queues.has('tmp')).toBe(true)
+  })
+
+  it('keeps a queue that has become a quorum queue', async () => {
+    broker.holdUp(/^DELETE/, () => broker.addQueue('tmp', [], quorum))
+    expect((await remove('delete_queue', '--where', 'messages=0')).stdout).toContain('it was redeclared')
+    expect(broker.queues.has('tmp')).toBe(true)
+  })
+
+  it('counts a queue as deleted that another client has deleted', async () => {
+    broker.holdUp(/^DELETE/, () => broker.queues.clear())
+    expect((await remove('delete_queue')).stdout).toContain('1 queue was deleted')
+    expect(broker.writes).toHaveLength(1)
+  })
+
+  it.each([
+    ['no longer matches', () => Object.assign(broker.addQueue('tmp.z').overrides, {durable: false}), 0],
+    ['cannot be read again', () => broker.on(/^GET \/queues/, () => accessRefused), 3],
+  ])('keeps a queue that %s after slow deletions', async (_, change, exitCode) => {
+    for (const suffix of [...Array(40).keys(), 'z']) broker.addQueue(`tmp.${suffix}`)
+    broker.once(/^DELETE/, () => {
+      change()
+      vi.advanceTimersByTime(1000)
+    })
+    expect(await remove('delete_queue', '--where', 'durable=true')).toMatchObject({exitCode})
+    expect(broker.queues.has('tmp.z')).toBe(true)
+  })
+
+  it('does not compare a text with a number', async () => {
+    expect((await remove('delete_queue', '--where', 'type<=0')).stdout).toContain('No queues match')
+  })
+
+  it.each([
+    [['--force'], 'applies to a single queue'],
+    [['orders'], 'cannot be combined with a name'],
+    [['amqp://a:s3cret@mq'], 'cannot be combined with a name'],
+  ])('cannot be combined with %j', async (args, reason) => {
+    expect(await remove('delete_queue', ...args)).toMatchObject({exitCode: 64, stderr: expect.stringContaining(reason)})
+  })
+
+  it('fails in a virtual host that does not exist', async () => {
+    expect((await remove('delete_queue', '-p', 'typo')).stderr).toContain("'typo' does not exist")
+  })
+
+  it.each([{state: 'down'}, {type: 'stream'}])('does not purge a queue with %j', async (overrides) => {
+    broker.addQueue('tmp').overrides = overrides
+    expect(await remove('purge_queue')).toMatchObject({exitCode: 69})
+    expect(broker.writes).toEqual([])
+  })
+})
+
+it('close_connection keeps a connection whose name also exists on another node', async () => {
+  broker.degrade({running: true})
+  broker.responses.set('/connections', [connection, {...connection, node: 'rabbit@two'}])
+  expect((await remove('close_connection', 'bye')).stderr).toContain('has the same name')
+  expect(broker.writes).toEqual([])
+})

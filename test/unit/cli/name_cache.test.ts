@@ -1,0 +1,28 @@
+import {chmodSync, readdirSync, statSync} from 'node:fs'
+import {dirname, join} from 'node:path'
+import {describe, expect, it} from 'vitest'
+import {withNameCache} from '../../../src/cli/completion/name_cache.js'
+import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+
+describe.skipIf(process.platform === 'win32')('the cache of names', () => {
+  const complete = (home: string, cluster: string) =>
+    withNameCache({XDG_CACHE_HOME: home}, {cacheKey: cluster, prefix: '', request: async () => [cluster]}, undefined)
+
+  it('does not offer those of another cluster', async () => {
+    const home = dirname(writeTemporaryFile('empty', ''))
+    expect([await complete(home, 'blue'), await complete(home, 'green')]).toEqual([['blue'], ['green']])
+  })
+
+  it('is not written where another user could redirect it', async () => {
+    const home = dirname(writeTemporaryFile('empty', ''))
+    chmodSync(home, 0o777)
+    await complete(home, 'blue')
+    expect(readdirSync(home)).toEqual(['empty'])
+  })
+})
+
+it.skipIf(process.platform === 'win32')('other users cannot list the cache of names', async () => {
+  const home = dirname(writeTemporaryFile('empty', ''))
+  await withNameCache({XDG_CACHE_HOME: home}, {cacheKey: 'a', prefix: '', request: async () => []}, undefined)
+  expect(statSync(join(home, 'rmqctl/names')).mode & 0o777).toBe(0o700)
+})

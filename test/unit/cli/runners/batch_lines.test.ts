@@ -1,0 +1,104 @@
+import {readFileSync} from 'node:fs'
+import {PassThrough, Readable} from 'node:stream'
+import {beforeEach, describe, expect, it} from 'vitest'
+import {Connection} from '../../../../src/cli/connection/connection.js'
+import {createCommand, parseNested} from '../../../../src/cli/oclif/scope.js'
+import {main} from '../../../../src/main.js'
+import {Shutdown} from '../../../../src/output/signals.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createTestContext} from '../../../helpers/context.js'
+import {FakeDirectory} from '../../../helpers/fake_directory.js'
+import {origin} from '../../../helpers/management.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {fakeServers} from '../../../helpers/nock_sockets.js'
+import {createRecordedContext} from '../../../helpers/recorded_context.js'
+import {run, runAs} from '../../../helpers/run.js'
+import {createSettings} from '../../../helpers/settings.js'
+import {sourceConfig} from '../../../helpers/sources.js'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
+
+mockNetwork()
+
+let broker: FakeDirectory
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeDirectory()
+})
+
+const toBatch = (...lines: string[]) => ['batch', writeTemporaryFile('batch', lines.join('\n'))]
+
+it('a line that deletes the login waits for the line that creates its successor', async () => {
+  broker.addUser('ops')
+  broker.on(/^PUT \/users\/ops/, async () => {
+    // Any request of a line that runs in parallel is served meanwhile.
+    await run('list_users')
+    broker.addUser('ops', ['administrator'])
+    return [204] as [number]
+  })
+  expect(await run(...toBatch('set_user_tags ops administrator', 'delete_user guest'), '--keep-going')).toMatchObject({
+    exitCode: 0,
+  })
+})
+
+it('--keep-going starts no line after the login was refused', async () => {
+  broker.on(/./, () => [401, {error: 'not_authorized', reason: 'Login failed'}])
+  const {stdout} = await run(...toBatch('delete_vhost first', 'delete_vhost second'), '--keep-going', '--parallel', '1')
+  expect(stdout).toContain('first')
+  expect(stdout).not.toContain('second')
+})
+
+it('no line starts after an interruption', async () => {
+  const controller = new AbortController()
+  const shutdown = Object.defineProperty(new Shutdown(), 'signal', {value: controller.signal})
+  broker.on(/^DELETE/, () => controller.abort())
+  broker.accept(/^DELETE/)
+  const runtime = {
+    stdin: Readable.from([]),
+    stdout: new PassThrough(),
+    stderr: new PassThrough(),
+    env: {HOME: '/nonexistent'},
+  }
+  await main([...toBatch('delete_vhost first', 'delete_vhost second'), '--parallel', '1'], {
+    program: 'rmqctl',
+    config: sourceConfig,
+    runtime,
+    shutdown,
+  })
+  expect(broker.writes).toEqual(['DELETE /vhosts/first'])
+})
+
+it('a line edits the configuration file of its batch', async () => {
+  const [named, other] = [writeTemporaryFile('named.toml', '[eu]\n'), writeTemporaryFile('other.toml', '[eu]\n')]
+  await runAs('rmqctl', {RMQCTL_CONFIG: other}, ...toBatch('config remove eu'), '--config', named)
+  expect([named, other].map((file) => readFileSync(file, 'utf8').trim())).toEqual(['', '[eu]'])
+})
+
+describe('a nested command', () => {
+  it('that names a broker does not use that of its parent', async () => {
+    const {context} = createRecordedContext({env: {HOME: '/nonexistent'}})
+    const parent = Object.assign(new Connection(createSettings(origin)), {client: connectToMock()})
+    fakeServers.set('http://two:15672', () => [204])
+    broker.accept(/^DELETE/)
+    const invocation = await parseNested(context, sourceConfig, 'delete_vhost', ['old', '--url', 'http://two:15672'])
+    await createCommand({invocation, context, parent}).start()
+    expect(broker.writes).toEqual([])
+  })
+
+  it('is refused as soon as it is parsed if a name with a space has lost its quotes', async () => {
+    await expect(parseNested(createTestContext(), sourceConfig, 'delete_vhost', ['orders', 'old'])).rejects.toThrow(
+      'too many arguments',
+    )
+  })
+})
+
+it('a line selects its objects after the lines before it, also with --keep-going', async () => {
+  broker.addUser('web', ['old'])
+  broker.on(/^PUT \/users\/web/, async () => {
+    await run('list_users')
+    broker.addUser('web', ['kept'])
+    return [204] as [number]
+  })
+  await run(...toBatch('set_user_tags web kept', 'delete_user --where tags=old --yes'), '--keep-going')
+  expect(broker.writes).toEqual(['PUT /users/web'])
+})
