@@ -10,7 +10,7 @@ import {type ClusterView, healthRule} from '../cluster_view.js'
 import {divisibleFinding, type RuleFinding, subjectsOrVhost, vhostSubject} from '../finding.js'
 
 /** The consumers of one channel, or of one queue. The broker has no counters for a single consumer. */
-interface Holder {
+interface ConsumerGroup {
   vhost: string
   queueNames: string[]
   connectionNames: (string | undefined)[]
@@ -35,7 +35,7 @@ interface Inactivity {
  * Measures how long a channel or a queue has had no deliveries and no acknowledgements. Deliveries to a new channel are not
  * counted for the first few seconds.
  */
-function measureInactivity(stats: Holder['stats']): Inactivity {
+function measureInactivity(stats: ConsumerGroup['stats']): Inactivity {
   if (!stats?.deliver_get_details?.samples?.[0]?.sample) return {ms: 0, isLowerBound: false}
   const [sinceAck, sinceDelivery] = [stats?.ack_details, stats?.deliver_get_details].map(({samples = []} = {}) => {
     const [newest] = samples
@@ -66,20 +66,20 @@ const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
  * the consumer has never acknowledged a message, and keeps others waiting because it is at a prefetch limit of several.
  */
 export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) => {
-  const judge = (holder: Holder) => findStuckConsumer(cluster, holder) ?? []
-  const byChannel = listChannelHolders(cluster).flatMap(judge)
+  const judge = (group: ConsumerGroup) => findStuckConsumer(cluster, group) ?? []
+  const byChannel = groupByChannel(cluster).flatMap(judge)
   const isReported = ({severity, objects: [queue]}: RuleFinding) =>
     byChannel
       .filter((other) => severity === 'warning' || other.severity !== 'warning')
       .some(({objects}) => objects.some(({vhost, name}) => vhost === queue?.vhost && name === queue?.name))
   // A healthy consumer masks a stuck one in the counters of their channel, but not in those of another queue.
-  const byQueue = listQueueHolders(cluster).flatMap(judge)
+  const byQueue = groupByQueue(cluster).flatMap(judge)
   return [...byChannel, ...byQueue.filter((finding) => !isReported(finding))]
 })
 
 const isEmpty = (queue: QueueSnapshot | undefined) => queue?.messages_unacknowledged === 0 && queue.messages_ready === 0
 
-function listChannelHolders(cluster: ClusterView): Holder[] {
+function groupByChannel(cluster: ClusterView): ConsumerGroup[] {
   const consumersByChannel = groupBy(cluster.snapshot.consumers, ({channel_details: {name}}) => name)
   return cluster.snapshot.channels.flatMap((channel) => {
     const unackedCount = countOf(channel, 'messages_unacknowledged')
@@ -100,7 +100,7 @@ function listChannelHolders(cluster: ClusterView): Holder[] {
   })
 }
 
-function listQueueHolders(cluster: ClusterView): Holder[] {
+function groupByQueue(cluster: ClusterView): ConsumerGroup[] {
   const channels = new Map(cluster.snapshot.channels.map((channel) => [channel.name, channel]))
   return cluster.queues.flatMap((queue) => {
     const unackedCount = countOf(queue, 'messages_unacknowledged')
@@ -123,18 +123,18 @@ function listQueueHolders(cluster: ClusterView): Holder[] {
   })
 }
 
-function findStuckConsumer(cluster: ClusterView, holder: Holder): RuleFinding | undefined {
-  const {vhost, connectionNames, unackedCount, stats} = holder
+function findStuckConsumer(cluster: ClusterView, group: ConsumerGroup): RuleFinding | undefined {
+  const {vhost, connectionNames, unackedCount, stats} = group
   const [connection] = connectionNames
   const clients = connectionNames.map((name) => cluster.findConnection(name))
   const {ms: inactiveMs, isLowerBound} = measureInactivity(stats)
   if (inactiveMs < thresholdsMs.neverAcknowledged || clients.some(isBlocked)) return undefined
-  if (unackedCount < holder.prefetchLimit) return undefined
+  if (unackedCount < group.prefetchLimit) return undefined
   const isCelery = clients.some(mayBeCelery)
-  const hasOmittedAck = !isCelery && holder.prefetchesSeveral && stats?.ack_details?.samples?.[0]?.sample === 0
+  const hasOmittedAck = !isCelery && group.prefetchesSeveral && stats?.ack_details?.samples?.[0]?.sample === 0
   if (!hasOmittedAck && inactiveMs < thresholdsMs.other) return undefined
   const duration = `${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)}`
-  const consumed = holder.queueNames.map((name) => ({vhost, name}))
+  const consumed = group.queueNames.map((name) => ({vhost, name}))
   return divisibleFinding(consumed, (queues) => {
     const finding = {
       objects: subjectsOrVhost(
