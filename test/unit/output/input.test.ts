@@ -60,6 +60,7 @@ describe('text input', () => {
       'config/system_ca.ts', // the PEM files of the system
       'config/tunnels/program.ts', // the output of ssh and kubectl
       'lib/file_owners.ts', // /etc/passwd and /etc/group
+      'lib/processes.ts', // /proc
       'output/input.ts',
       'output/prompt.ts', // a prompt at a terminal
       'output/screen/session.ts', // keys at a terminal

@@ -74,7 +74,7 @@ describe('a registered secret is redacted', () => {
       readOutput,
     } = createRecordedContext()
     await readJsonText(io, toFile({uri}))
-    io.error(`rejected ${secret}`)
+    io.errorVerbatim(`rejected ${secret}`)
     expectRedacted(readOutput())
   })
 

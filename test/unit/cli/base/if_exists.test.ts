@@ -46,7 +46,7 @@ describe('--if-exists', () => {
 
   it("is not passed to the node's CLI tool", async () => {
     management().delete('/api/users/app').reply(404, notFound)
-    expect(await run('delete_user', 'app', '--if-exists', '--via', 'echo', '--via-always')).toEqual({
+    expect(await run('delete_user', 'app', '--if-exists', '--via', 'echo')).toEqual({
       exitCode: 0,
       stdout: 'Deleting user "app" ...\nSkipped: it does not exist.\n',
       stderr: '',
