@@ -162,25 +162,30 @@ function countPaths(source: string, maxRepeats: number): number {
 }
 
 /**
- * Whether a pattern matches every name without being `.*`. An unset shell variable has that effect on `^$PREFIX` and
- * `a|$B`. A pattern that excludes some names, such as `^[a-z]*$` or `^(?!keep)`, is not a catch-all.
+ * Detects what an unset shell variable leaves of a pattern such as `^$PREFIX`, `a|$B` or `^$PREFIX[a-z]*$`: one that matches
+ * every name, or that requires no character. `.*` and `^$` are deliberate.
  *
  * @param compile returns the predicate for a pattern, in the dialect of its option
- * @returns `false` for an invalid pattern, which its own parser reports
+ * @returns the problem and its remedy, to follow the pattern in a sentence. It is `undefined` for an invalid pattern too,
+ *   which its own parser reports.
  */
-export function isAccidentalCatchAll(
+export function findCatchAllProblem(
   pattern: string,
   compile: (pattern: string) => (name: string) => boolean,
-): boolean {
-  if (pattern === '.*') return false
+): string | undefined {
+  if (pattern === '.*' || pattern === '^$') return undefined
   const characters = Array.from({length: 95}, (_, index) => String.fromCharCode(32 + index))
-  const sampleNames = [...characters, 'é', characters.join('')]
-  // The samples lack the names that a negative lookaround excludes, so an empty alternative makes it exclude all.
-  const withTotalExclusions = pattern.replaceAll(/\(\?<?!/g, '$&|')
+  const sampleNames = [...characters, 'é', characters.join('').padEnd(255)]
+  // The samples lack the names that `(?!keep)` excludes, so an empty alternative makes it exclude all. `(?!$)` excludes none.
+  const withTotalExclusions = pattern.replaceAll(/\(\?<?!(?!(\(\))?\$\))/g, '$&|')
   try {
-    return sampleNames.every(compile(withTotalExclusions))
+    if (sampleNames.every(compile(withTotalExclusions)))
+      return 'matches every name: to select everything, use the pattern .*'
+    if (compile(pattern)(''))
+      return 'matches an empty name, as after an unset variable: require a character, for example with + instead of * or a final .+'
+    return undefined
   } catch {
-    return false
+    return undefined
   }
 }
 

@@ -1,5 +1,5 @@
 import {UsageError} from '../../lib/errors.js'
-import {isAccidentalCatchAll} from '../../lib/patterns.js'
+import {findCatchAllProblem} from '../../lib/patterns.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
 import type {IgnoreTest} from '../../operations/diagnostics/finding.js'
 import {healthRules} from '../../operations/diagnostics/health/index.js'
@@ -28,7 +28,7 @@ function parseIgnoredRule(value: string): {rule: string; isMatch?: (name: string
   if (pattern === undefined) return {rule}
   if (checkNames.includes(rule)) throw new UsageError(`--ignore ${rule} takes no pattern, because it has no objects`)
   const isMatch = compilePattern(pattern)
-  if (isAccidentalCatchAll(pattern, compilePattern))
-    throw new UsageError(`--ignore '${value}' matches every name: to ignore the whole rule, use --ignore ${rule}`)
+  const problem = findCatchAllProblem(pattern, compilePattern)
+  if (problem) throw new UsageError(`--ignore '${value}' ${problem}`)
   return {rule, isMatch}
 }

@@ -1,6 +1,5 @@
 import {UsageError} from '../../lib/errors.js'
-import {compileUnicodePattern, isAccidentalCatchAll} from '../../lib/patterns.js'
-import {shellQuote} from '../../lib/shell_quote.js'
+import {compileUnicodePattern, findCatchAllProblem} from '../../lib/patterns.js'
 import {compileBytePattern} from '../../model/byte_pattern.js'
 import type {Options} from './tokenize.js'
 
@@ -22,7 +21,7 @@ export const selectorFlags: Readonly<Record<string, SelectorSyntax>> = {
 }
 
 /** Matches a condition such as `policy~.`, which selects the objects that have a value. All objects have a name. */
-const presenceTest = /^(?!(?:name|user|vhost)\b)[\w.-]+\s*~\s*\.\+?$/
+const presenceTest = /^(?!(?:name|user|vhost)\b)[\w.-]+\s*~\s*(?:\.\+?|\^\.\+\$)$/
 
 /**
  * Checks the patterns of a command that changes the objects that they select.
@@ -39,8 +38,6 @@ export function assertDeliberateSelectors(options: Options): void {
 function assertDeliberate(flagName: string, value: string, syntax: SelectorSyntax): void {
   const prefix = syntax.prefix.exec(value)?.[0]
   if (prefix === undefined || presenceTest.test(value)) return
-  if (isAccidentalCatchAll(value.slice(prefix.length), syntax.compile))
-    throw new UsageError(
-      `--${flagName} '${value}' matches every name: to select everything, use --${flagName} ${shellQuote(`${prefix}.*`)}`,
-    )
+  const problem = findCatchAllProblem(value.slice(prefix.length), syntax.compile)
+  if (problem) throw new UsageError(`--${flagName} '${value}' ${problem}`)
 }

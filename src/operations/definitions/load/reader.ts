@@ -3,7 +3,7 @@ import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ProblemList} from '../../../lib/errors.js'
 import {isSameJson, type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
-import {createMatcher, isAccidentalCatchAll, MatchBudget} from '../../../lib/patterns.js'
+import {createMatcher, findCatchAllProblem, MatchBudget} from '../../../lib/patterns.js'
 import {supports} from '../../../model/capabilities.js'
 import type {Context} from '../../../output/context.js'
 import {globalParameter, kindOf, parameter, user} from '../kinds/index.js'
@@ -272,8 +272,8 @@ class DesiredStateBuilder {
     const path = ['rmqctl', 'owns', 'name']
     const compile = (source: string) =>
       createMatcher(new RegExp(source, 'u'), `${document.file}: rmqctl.owns.name`, this.#matchBudget)
-    if (isAccidentalCatchAll(pattern, compile))
-      await this.#addProblem(document, path, `${quote(pattern)} matches every name: to own everything, write ".*"`)
+    const problem = findCatchAllProblem(pattern, compile)
+    if (problem) await this.#addProblem(document, path, `${quote(pattern)} ${problem}`)
     try {
       return compile(pattern)
     } catch {

@@ -16,7 +16,7 @@ const mockVhosts = () =>
     .reply(200, [{name: 'keep-1', description: 'shop'}, {name: 'tmp'}])
 
 describe('a pattern that selects objects to change', () => {
-  it.each(['^', '$', '^.*', '^.*$', '^.', '.+', 'a|', '^(a|)', '^\\w*', '(?i)', '^(?!keep)a|'])(
+  it.each(['^', '$', '^.*', '^.*$', '^.', '.+', 'a|', '^(a|)', '^\\w*', '(?i)', '^(?!keep)a|', '^(?!$)'])(
     'is refused if it is %s, as after an unset variable',
     async (pattern) => {
       expect(await run('delete_queue', '--match', pattern, '--yes')).toMatchObject(refusal)
@@ -35,6 +35,11 @@ describe('a pattern that selects objects to change', () => {
     expect(await run(...argv)).toMatchObject(refusal)
   })
 
+  it.each(['^(?!amq)', '^[a-z0-9.-]*$'])('is refused if it is %s, which requires no character', async (pattern) => {
+    const outcome = await run('delete_queue', '--match', pattern, '--yes')
+    expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining('matches an empty name')})
+  })
+
   it('is checked before the first line of a batch', async () => {
     const stdin = 'delete_vhost a\ndelete_queue --where name~^ --yes\n'
     expect(await withStreams({stdin}).run('batch', '-')).toMatchObject(refusal)
@@ -51,9 +56,9 @@ describe('a pattern that selects objects to change', () => {
 
   it.each([
     ['name~.*', ['keep-1', 'tmp']],
-    ['name~^[a-z]*$', ['tmp']],
+    ['name~^[a-z]+$', ['tmp']],
     ['name~^[^k]', ['tmp']],
-    ['name~^(?!keep-\\d)', ['tmp']],
+    ['name~^(?!keep-\\d).+', ['tmp']],
     ['description~^$', ['tmp']],
     ['description~.', ['keep-1']],
   ])('may be %s', async (condition, names) => {
