@@ -5,7 +5,7 @@ import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
 import {countsFromStatistics} from '../../model/queue.js'
-import {countOf, describeMessages, describeUnknownCounts} from '../../model/queue_counts.js'
+import {countOf, describeMessages, describeUnknownCounts, isAvailable} from '../../model/queue_counts.js'
 import type {Io} from '../../output/io.js'
 import type {Condition, Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
@@ -44,9 +44,10 @@ export const createQueueTargets = (
   client: HttpClient,
   {vhost, 'allow-data-loss': isLossAllowed}: {vhost: string; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
-): Pick<RemovalTargets<Queue>, 'list' | 'listNamed' | 'isProtected' | 'describeLoss' | 'findBlocker'> => ({
+): Omit<RemovalTargets<Queue>, 'remove'> => ({
   list: createLister(client, vhost, selection),
   listNamed: (fields, names) => consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
+  groupOf: (queue) => (isAvailable(queue) ? queue.type : 'unavailable'),
   /** Only the owning connection can delete or purge an exclusive queue. */
   isProtected: ({exclusive}) => exclusive === true,
   describeLoss(items) {

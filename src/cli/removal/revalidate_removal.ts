@@ -3,6 +3,7 @@ import {isNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {AlreadyApplied} from '../../client/http/guards.js'
 import {repeatAfterDelay} from '../../client/http/revalidation.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
@@ -14,6 +15,8 @@ export interface RemovalTargets<R> {
   list(fields: string[]): Promise<R[]>
   /** Like `list`, with a request for each of a few objects. @returns `undefined` if only a listing has these fields */
   listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
+  /** Names a group of objects for which `listNamed` either works or does not. Groups are removed in the order of these names. */
+  groupOf?(item: R): string
   /** @param client checks the selection again if the request is delayed @throws RemovalSkipped */
   remove(item: R, client: HttpClient): Promise<unknown>
   /** Whether the object can be removed only by name. */
@@ -75,7 +78,8 @@ export async function removeWithRevalidation<R>(
   targets: RemovalTargets<R>,
   source: SnapshotSource<R>,
 ): Promise<RemovalOutcome[]> {
-  const pending = [...initial.selected.keys()].sort()
+  const groupOf = (name = '') => targets.groupOf?.(initial.selected.get(name) as R) ?? ''
+  const pending = [...initial.selected.keys()].sort().sort((one, other) => compareBytes(groupOf(one), groupOf(other)))
   const outcomes: RemovalOutcome[] = []
   let snapshot = initial
   let hasBeenSlow = false
@@ -97,7 +101,7 @@ export async function removeWithRevalidation<R>(
     if (!isFirstRound && !hasBeenSlow) await refresh()
     hasBeenSlow ||= !source.isByName && isSlow(getAgeMs())
     if (!hasBeenSlow) return
-    scope = pending.slice(0, maxNamedObjects)
+    scope = pending.slice(0, maxNamedObjects).filter((name) => groupOf(name) === groupOf(pending[0]))
     await refresh()
     if (!snapshot.isPartial) scope = undefined
   }

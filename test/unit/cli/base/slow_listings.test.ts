@@ -16,7 +16,16 @@ function createBroker(queueCount: number, listingMs: number) {
   broker.on(/^GET \/queues$/, () => {
     vi.advanceTimersByTime(listingMs)
     const counts = {messages: 0, messages_ready: 0, messages_unacknowledged: 0}
-    return [200, names.map((name) => ({name, type: 'classic', state: 'running', exclusive: false, ...counts}))]
+    return [
+      200,
+      names.map((name) => ({
+        name,
+        type: broker.queues.get(name)?.type ?? 'classic',
+        state: 'running',
+        exclusive: false,
+        ...counts,
+      })),
+    ]
   })
   return broker
 }
@@ -59,6 +68,21 @@ describe('a bulk removal after a slow listing', () => {
       exitCode: 0,
       stdout: expect.stringContaining('it no longer matches'),
     })
+  })
+
+  it('checks a classic queue by itself, although a stream needs another listing', async () => {
+    const broker = createBroker(2, 6000)
+    broker.addQueue('q0', [], {'x-queue-type': 'stream'}).overrides.messages = undefined
+    broker.addQueue('q1', createMessages(5))
+    await run('delete_queue', '--where', 'messages<3', '--yes', '--allow-data-loss')
+    expect(broker.writes).toEqual(['DELETE /queues/q0'])
+  })
+
+  it('lists again two seconds after the request for the last listing', async () => {
+    const broker = createBroker(9, 1400)
+    broker.once(/^DELETE/, () => void vi.advanceTimersByTime(700))
+    await run('delete_queue', '--where', 'messages<3', '--yes')
+    expect(broker.requests.lastIndexOf('GET /queues')).toBeGreaterThan(broker.requests.indexOf('DELETE /queues/q0'))
   })
 
   it.each([
