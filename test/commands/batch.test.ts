@@ -230,7 +230,8 @@ describe('the order of a batch', () => {
       return [204] as const
     }
     const api = management()
-    api.put('/api/permissions/v/guest').reply(() => setTimeout(50).then(setPermitted(true)))
+    // The grant is slow, so that a deletion that does not wait for it would overtake it.
+    api.put('/api/permissions/v/guest').reply(() => setTimeout(500).then(setPermitted(true)))
     api
       .get('/api/queues/v/old')
       .query(true)

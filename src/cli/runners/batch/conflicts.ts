@@ -11,7 +11,7 @@ export interface ResourceAccess {
   changes: readonly string[]
   /** Objects that must exist, and that no other command may change at the same time. */
   dependencies: readonly string[]
-  /** Whether it removes something, so that it must not run if an earlier line fails. */
+  /** Whether it can remove an object, a right or messages, so that it must not run if an earlier line fails. */
   isRemoval?: boolean
 }
 
@@ -70,10 +70,16 @@ const rules: Readonly<Record<string, Rule>> = {
 export const unrestrictedAccess: ResourceAccess = {changes: [], dependencies: []}
 
 /** @param id the command's id, with its topic */
-export function getResourceAccess(id: string, vhost: string, [name]: readonly string[]): ResourceAccess {
+export function getResourceAccess(id: string, vhost: string, [name, ...values]: readonly string[]): ResourceAccess {
   const rule = Object.hasOwn(rules, id) ? rules[id] : undefined
-  if (rule) return {...rule(vhost, name), isRemoval: /^(clear|delete|purge)_/.test(id)}
+  if (rule) return {...rule(vhost, name), isRemoval: mayRemove(id, values)}
   return /^(diagnostics:)?(list|check)_/.test(id) ? {...unrestrictedAccess, group: 'reads'} : unrestrictedAccess
+}
+
+/** Every change but a creation or a grant counts: a policy can drop messages, and tags replace the old ones. */
+function mayRemove(id: string, values: readonly string[]): boolean {
+  if (id === 'set_permissions') return values.every((pattern) => pattern === '' || pattern === '^$')
+  return !id.startsWith('add_')
 }
 
 /**

@@ -2,7 +2,7 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {getResourceAccess, isConflicting} from '../../../../src/cli/runners/batch/conflicts.js'
+import {getResourceAccess, isConflicting, restrictAccess} from '../../../../src/cli/runners/batch/conflicts.js'
 import {splitLines} from '../../../../src/cli/runners/batch/lines.js'
 import {runAll} from '../../../../src/cli/runners/batch/schedule.js'
 
@@ -106,6 +106,20 @@ describe('two commands of a batch', () => {
       expect(isConflicting(claims(other), claims(one))).toBe(ordered)
     })
   }
+})
+
+it.each([
+  ['set_user_tags old', false, true],
+  ['set_policy limit ^a {}', false, true],
+  ['set_permissions old ^$ ^$ ^$', false, true],
+  ['set_permissions new ^$ ^$ .*', false, false],
+  ['add_user new s3cret', false, false],
+  ['set_user_tags old', true, false],
+  ['change_password guest s3cret', true, true],
+])('the line %s, with --keep-going=%s, runs alone: %s', (line, keepsGoing, expected) => {
+  const [id = '', ...args] = line.split(' ')
+  const {group} = restrictAccess(getResourceAccess(id, '/', args), {username: 'guest', keepsGoing})
+  expect(group === undefined).toBe(expected)
 })
 
 describe('the schedule of a batch', () => {
