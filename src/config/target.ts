@@ -127,10 +127,15 @@ function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
   return layers.some(({values}) => isSocksProxy(values.proxy)) ? [...keys, 'proxy'] : keys
 }
 
+/** The unspecified addresses, which `docker ps` prints, and IPv4-mapped loopback addresses reach the local host too. */
+const ownHostPattern = /^(0\.0\.0\.0|\[::\]|\[::ffff:7f\w\w:\w+\])$/
+
 /** Whether the address means a different broker behind each tunnel, as a loopback URL and a Kubernetes Service do. */
 function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
   if (findSetting(layers, 'kubernetes')) return true
-  return findUrls(layers).some(({address}) => isLoopback(address.url.hostname))
+  return findUrls(layers)
+    .map(({address}) => address.url)
+    .some(({hostname}) => isLoopback(hostname) || ownHostPattern.test(hostname))
 }
 
 /**

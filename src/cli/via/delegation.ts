@@ -36,12 +36,12 @@ export async function whileDelegating<T>(
 
 /**
  * Returns the options that mark the command line of a link, if the link may be part of a loop that `countDelegations` cannot
- * see: one through ssh, or through sudo where the ancestors of a process are unknown.
+ * see: one through ssh, or through a sudo that is not among its known ancestors.
  */
 export function listMarkerFlags(env: NodeJS.ProcessEnv, tool: string, usesSsh: boolean): string[] {
   const ancestors = listAncestorNames()
   const isSshSession = env.SSH_CONNECTION !== undefined || ancestors.some((name) => name.startsWith('sshd'))
-  const mayLoop = (usesSsh && isSshSession) || (ancestors.length === 0 && env.SUDO_COMMAND !== undefined)
+  const mayLoop = (usesSsh && isSshSession) || (!ancestors.includes('sudo') && env.SUDO_COMMAND !== undefined)
   return mayLoop ? toMarkerFlags(tool) : []
 }
 

@@ -1,5 +1,6 @@
 import type {ChildProcess} from 'node:child_process'
 import {once} from 'node:events'
+import {realpathSync} from 'node:fs'
 import {constants} from 'node:os'
 import {isatty} from 'node:tty'
 import {listExecutables, spawnProgram, withoutOwnVariables} from '../../config/executables.js'
@@ -37,8 +38,8 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
 }
 
 /**
- * Runs the tool that a link to rmqctl hides, after `via` has started that link. If the next program in PATH is rmqctl too,
- * it skips one more.
+ * Runs the tool that a link to rmqctl hides, after `via` has started that link. A wrapper script or another installation
+ * is recognised only when it starts rmqctl again, which then tries the next program in PATH.
  *
  * @param linkCount how many programs with the name of the tool have turned out to be rmqctl
  * @throws ConfigError (78) if PATH has no further one, and as `runProgram` does
@@ -49,7 +50,8 @@ export async function runHiddenTool(
   args: readonly string[],
   linkCount: number,
 ): Promise<void> {
-  const path = listExecutables(env, tool)[linkCount]
+  const ownPath = realpathSync(process.argv[1] ?? '')
+  const path = listExecutables(env, tool).filter((each) => realpathSync(each) !== ownPath)[linkCount - 1]
   if (path === undefined)
     throw new ConfigError(
       `via has started rmqctl itself, and PATH has no other ${tool}: make via reach the tool that comes with RabbitMQ.`,

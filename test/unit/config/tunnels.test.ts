@@ -263,6 +263,7 @@ describe.skipIf(process.platform === 'win32')('the target with a tunnel', () => 
     [loopback, '--ssh staging reset'],
     [{...loopback, FAILURE: 'Connection refused'}, '--ssh staging delete_vhost orders'],
     [loopback, '--proxy socks5://staging reset'],
+    [{RMQCTL_URL: 'http://0.0.0.0:15672'}, '--ssh staging reset'],
     [{}, '--proxy socks5://staging reset'],
     [{RMQCTL_KUBERNETES: 'a/b'}, '--kube-context staging reset'],
     [{RMQCTL_KUBERNETES: 'a/b'}, '--kube-service staging reset'],

@@ -1,3 +1,4 @@
+import {mkdtempSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {stringify} from 'smol-toml'
 import {describe, expect, it} from 'vitest'
@@ -28,6 +29,28 @@ describe.runIf(process.platform === 'linux')('a via that starts rmqctl', () => {
       stdout: 'real stop_app\n',
       stderr: '',
     })
+  })
+
+  it('reaches the tool behind a wrapper script', async () => {
+    const {links, tools, limiter} = createHiddenTool(config.directory)
+    const wrappers = mkdtempSync(join(config.directory, 'wrappers-'))
+    writeFileSync(
+      join(wrappers, 'rabbitmqctl'),
+      `#!/bin/sh\nexec ${limiter} ${process.execPath} ${links}/rabbitmqctl "$@"\n`,
+      {mode: 0o755},
+    )
+    expect(await runWithVia(limiter, [wrappers, tools])).toMatchObject({exitCode: 7})
+  })
+
+  it('reaches the tool if the link is not in PATH', async () => {
+    const {links, tools, limiter} = createHiddenTool(config.directory)
+    const suffix = `/bin/sh -c '${process.execPath} ${links}/rabbitmqctl "$@"'`
+    expect(await runWithVia(limiter, [tools], suffix)).toMatchObject({exitCode: 7})
+  })
+
+  it('is marked if ssh has started the link, and via uses ssh again', async () => {
+    const argv = ['--script-name', 'rabbitmqctl', '--via', 'echo ssh {command}', 'stop_app']
+    expect((await runVia(argv, {SSH_CONNECTION: '::1 1 ::1 22'})).stdout.match(/--script-name=/g)).toHaveLength(2)
   })
 
   it('fails if there is only the link', async () => {
