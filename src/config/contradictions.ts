@@ -22,6 +22,9 @@ export function assertConsistentProfile(table: TomlTable, profile: string, file:
   const overridingPart = login && tokenKeys.includes(login) ? 'username' : 'password'
   if (login && addresses.every((address) => address[overridingPart] !== undefined))
     throw layer.createError(`The credentials in url take precedence over ${login}.`)
+  const {username} = layer.values
+  if (username !== undefined && addresses.every((address) => (address.username ?? username) !== username))
+    throw layer.createError('The credentials in url take precedence over username.')
   if (layer.values.tls_server_name !== undefined && addresses.every(({url}) => url.protocol === 'http:'))
     throw layer.createError('tls_server_name requires an https:// URL.')
 }

@@ -211,3 +211,9 @@ describe('a client secret', () => {
     expect(await runAs('rmqctl', {...env, ...variables}, 'list_users')).toMatchObject(notLoggedIn)
   })
 })
+
+it('login suggests a new profile with the proxy, but without its password', async () => {
+  management().get('/api/auth').reply(200, {oauth_enabled: true, oauth_provider_url: 'https://idp.example'})
+  const {stderr} = await runAs('rmqctl', {}, 'login', '--proxy', 'alice:s3cret@proxy:3128')
+  expect(stderr).toContain(' proxy=proxy:3128 ')
+})

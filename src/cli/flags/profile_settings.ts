@@ -122,7 +122,7 @@ async function pinKubernetesCluster(
     (await readCurrentContext(context, 'kubernetes').catch(ignoreError(ConfigError)))
   if (typeof name !== 'string') return pins
   if (givenName === undefined) pins.set('kube_context', name)
-  if (changes.has('kube_cluster') || (saved.kube_cluster && !changes.has('kube_context'))) return pins
+  if (changes.has('kube_cluster') || (saved.kube_cluster && name === saved.kube_context)) return pins
   const identity = await readClusterIdentity(context, name, 'kubernetes').catch(ignoreError(ConfigError))
   return identity === undefined ? pins : pins.set('kube_cluster', identity)
 }
