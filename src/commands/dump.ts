@@ -5,6 +5,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {assertWritableFile, writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {vhost} from '../cli/parser/flags.js'
 import {warnOfUnwritable} from '../client/api/definitions/index.js'
+import * as vhosts from '../client/api/vhosts.js'
 import {ToolError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {dump} from '../operations/definitions/export/dump.js'
@@ -44,6 +45,10 @@ export default class Dump extends ApiCommand<typeof Dump> {
   protected override banner() {
     const {file = '-'} = this.args
     return file === '-' ? undefined : `Writing definitions to ${file} ...`
+  }
+
+  protected override async preview() {
+    if (this.explicitVhost !== undefined) await vhosts.assertExists(this.client, this.explicitVhost)
   }
 
   protected override async work() {

@@ -2,7 +2,13 @@ import {dirname} from 'node:path'
 
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
-import {assertJsonFormat, assertPathExists, formatFlag, writeDefinitionsText} from '../cli/flags/definition_files.js'
+import {
+  assertJsonFormat,
+  assertPathExists,
+  assertWritableFile,
+  formatFlag,
+  writeDefinitionsText,
+} from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions/index.js'
 
@@ -50,6 +56,11 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
 
   protected override get sizeAdvice() {
     return this.explicitVhost === undefined ? ['export one virtual host at a time with --vhost'] : []
+  }
+
+  protected override async preview() {
+    const {file_path: path} = this.args
+    if (path !== '-' && !this.invocation.tool.isCompatibilityMode) assertWritableFile(path)
   }
 
   /** Uses only a --vhost from the command line: a virtual host from the settings must not shrink a backup. */

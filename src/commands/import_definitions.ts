@@ -73,7 +73,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
 
   protected override async preview() {
     const {file_path: path} = this.args
-    if (path === undefined || this.invocation.tool.isCompatibilityMode) return
+    if (this.invocation.tool.isCompatibilityMode) return
     this.#selectDefinitions(await parseDefinitions(await readDefinitionsText(this.io, path)))
   }
 

@@ -45,7 +45,8 @@ export function assertWritableFile(path: string): void {
   try {
     const existing = statSync(path, {throwIfNoEntry: false})
     if (path === '' || existing?.isDirectory()) throw Object.assign(new Error(), {code: 'EISDIR'})
-    if (!existing) accessSync(dirname(path), constants.W_OK)
+    // `dirname` ignores a slash at the end, so a letter is added.
+    if (!existing) accessSync(dirname(`${path}x`), constants.W_OK)
   } catch (error) {
     throw toFileError(error, path, 'write to')
   }

@@ -188,3 +188,11 @@ describe('migrate finish, while the old cluster changes', () => {
     })
   })
 })
+
+it('a dry run of migrate finish removes nothing from the old cluster', async () => {
+  useFakeClock()
+  const responses = {'/api/exchanges/%2F': [{vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}]}
+  mockClusters({blue: responses, green: responses})
+  const writes = recordWrites()
+  expect([(await runMigrate('finish', '--dry-run')).exitCode, [...writes.keys()]]).toEqual([0, []])
+})

@@ -45,6 +45,8 @@ describe('a dry run', () => {
     ['publish_message --from nosuch.jsonl', 65],
     ['import_definitions DEFINITIONS', 65],
     ['set_policy limit ^a {', 69],
+    ['import_definitions', 65],
+    ['apply DEFINITIONS --undo-file nosuch/', 65],
     ['dump nosuch/dump.yaml', 65],
   ])('fails like the real run: %s', async (line, exitCode) => {
     const {broker, argv} = arrange(line)
@@ -66,6 +68,18 @@ describe('a dry run', () => {
     const {broker, files, argv} = arrange(line)
     expect(await run(...argv, '--dry-run')).toMatchObject({exitCode: 0, stderr: dryRunMessage})
     expect({writes: broker.writes, hasFile: existsSync(files.NEW_FILE)}).toEqual({writes: [], hasFile: false})
+  })
+
+  it('creates no output file, even for a moment', async () => {
+    const {broker, files, argv} = arrange('get_messages source --output-file NEW_FILE --dry-run')
+    const observations = new Set<boolean>()
+    broker.on(/^GET/, () => void observations.add(existsSync(files.NEW_FILE)))
+    await run(...argv)
+    expect([...observations]).toEqual([false])
+  })
+
+  it('of export_definitions refuses a directory', async () => {
+    expect(await run('export_definitions', '.', '--dry-run')).toMatchObject({exitCode: 65})
   })
 
   it('applies only to its own line of a batch', async () => {
