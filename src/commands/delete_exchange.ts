@@ -7,7 +7,7 @@ import * as exchanges from '../client/api/exchanges/index.js'
 import {findOrList} from '../client/api/lookup.js'
 import {ExchangeNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
-import {NoSuchObject} from '../lib/errors.js'
+import {NoSuchObject, ToolError} from '../lib/errors.js'
 import type {Exchange} from '../model/topology.js'
 
 export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, Exchange> {
@@ -51,6 +51,9 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
 
   protected override async perform() {
     const {vhost, 'if-unused': ifUnused} = this.flags
+    // The broker's refusal would look like a missing permission.
+    if (this.args.exchange.startsWith('amq.') && (await exchanges.find(this.client, vhost, this.args.exchange)))
+      throw new ToolError(`exchange '${this.args.exchange}' is built in, so it cannot be deleted.`, 'noPermission')
     try {
       await exchanges.remove(this.client, vhost, this.args.exchange, ifUnused)
     } catch (error) {

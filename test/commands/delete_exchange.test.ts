@@ -44,3 +44,9 @@ describe('delete_exchange --if-unused', () => {
     )
   })
 })
+
+it('delete_exchange does not blame permissions for a built-in exchange', async () => {
+  management().get('/api/exchanges/%2F/amq.direct').reply(200, {name: 'amq.direct'})
+  const stderr = "Error: exchange 'amq.direct' is built in, so it cannot be deleted.\n"
+  expect(await run('delete_exchange', 'amq.direct')).toMatchObject({exitCode: 77, stderr})
+})
