@@ -19,7 +19,7 @@ import {createSettings} from '../../helpers/settings.js'
 
 const secret = 's3cret'
 const uri = `amqp://web:${secret}@mq`
-const result = {text: secret, markdown: secret, object: secret, rows: [[['name', secret] as const]]}
+const result = {lines: [secret], markdown: secret, object: secret, rows: [[['name', secret] as const]]}
 const createPrinter = (io: Io, formatter: FormatterName) =>
   new Printer({io}, {} as ConstructorParameters<typeof Printer>[1], formatter)
 
