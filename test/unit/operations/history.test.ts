@@ -30,9 +30,13 @@ describe('a queue whose history is not found', () => {
   it.each([
     ['is marked if it is listed without statistics', 'down', {lacksHistory: true}],
     ['gets it from the listing', '..', {message_bytes_ready: 20, averageMessageBytes: 10}],
-    ['is not marked if it has been deleted', 'deleted', {}],
   ])('%s', async (_, name, added) => {
     const queue = {vhost, name, messages: 2, message_stats: {}} as QueueSnapshot
     expect(await addQueueHistories(await connect(), [queue], new Set([queue]))).toEqual([{...queue, ...added}])
+  })
+
+  it('is omitted if it has been deleted', async () => {
+    const queue = {vhost, name: 'deleted', messages: 2, message_stats: {}} as QueueSnapshot
+    expect(await addQueueHistories(await connect(), [queue], new Set([queue]))).toEqual([])
   })
 })
