@@ -16,6 +16,8 @@ const withoutBroker = {
   ...common,
   // There are many small files, so they share a process and the modules that they import.
   isolate: false,
+  // The tests allocate many short-lived objects, for which V8's default would collect garbage too often.
+  execArgv: ['--max-semi-space-size=64'],
   hookTimeout: 60_000,
   expect: {poll: {timeout: 50_000}},
 } satisfies Options

@@ -2,6 +2,7 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
@@ -205,6 +206,7 @@ describe('check_upgrade on a degraded cluster', () => {
   })
 
   it('reports that it cannot see drained nodes before 3.11.19', async () => {
+    useFakeClock()
     createBroker('3.10.8').on(/^GET \/nodes$/, () => [200, ['n1', 'n2'].map((name) => ({name, running: true}))])
     expect((await run('check_upgrade')).stdout).toContain('maintenance mode was not checked: RabbitMQ 3.10.8')
   })

@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
 import {notFound} from '../helpers/management.js'
@@ -224,6 +225,7 @@ describe.each(['diff', 'apply --dry-run'])('%s of a plan that would fail', (line
 })
 
 it('diff --from finds the only queue of the target', async () => {
+  useFakeClock()
   const vhosts = {'/api/vhosts': [{name: '/'}]}
   mockClusters({blue: vhosts, green: {...vhosts, '/api/queues/%2F': [createClassicQueue('a')]}})
   const {stdout} = await run(

@@ -1,10 +1,12 @@
 import {describe, expect, it} from 'vitest'
+import {useFakeClock} from '../../helpers/clock.js'
 
 import {mockClusters, runMigrate} from '../../helpers/migration.js'
 import {run} from '../../helpers/run.js'
 
 describe('migrate plan', () => {
   it('shows what can and cannot be migrated', async () => {
+    useFakeClock()
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, arguments: {}}
     mockClusters({
       blue: {
@@ -45,6 +47,7 @@ describe('migrate plan', () => {
   })
 
   it('names streams, and queues that refuse messages', async () => {
+    useFakeClock()
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, arguments: {}}
     const queues = [
       {...queue, name: 'plain'},

@@ -8,7 +8,7 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {isRunning} from '../../../src/lib/processes.js'
 import {useConfigFile} from '../../helpers/config_file.js'
 import {brokerHeaders} from '../../helpers/connections.js'
-import {runProcess} from '../../helpers/process.js'
+import {runProcess, useSharedProcess} from '../../helpers/process.js'
 import {Servers} from '../../helpers/servers.js'
 
 const config = useConfigFile()
@@ -54,8 +54,12 @@ else forward(args[args.indexOf('-L') + 1].split(':')[1], (port) => {
 `
 for (const name of ['ssh', 'kubectl']) writeFileSync(join(config.directory, name), fakeProgram, {mode: 0o755})
 
+const runShared = useSharedProcess()
+/** The output of `via` can be read only from a separate process. */
 const rmqctl = (line: string, env: NodeJS.ProcessEnv = {}) =>
-  runProcess(line.split(' '), {env: {PATH: config.directory, RMQCTL_CONFIG: config.file, ...env}})
+  (/\b(reset|stop_app)$/.test(line) ? runProcess : runShared)(line.split(' '), {
+    env: {PATH: config.directory, RMQCTL_CONFIG: config.file, ...env},
+  })
 const readCalls = (): Array<{args: string[]; pid: number; env: object}> =>
   existsSync(log)
     ? readFileSync(log, 'utf8')
