@@ -51,7 +51,10 @@ export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise
     if (flags.config !== undefined) start.push('--config', flags.config)
     const command = shellJoin(['rmqctl', 'config', ...start, `oauth_issuer=${issuer ?? 'URL'}`, 'oauth_client_id=ID'])
     const advice = issuer ? 'if you trust the one that the broker advertises, run' : 'set one with'
-    return new ConfigError({summary: 'login needs an OAuth 2 issuer in the profile', detail: `${advice} ${command}`})
+    return new ConfigError({
+      summary: 'a password needs no login, and single sign-on needs an OAuth 2 issuer in the profile',
+      detail: `${advice} ${command}`,
+    })
   })
 
 /** The arguments of `config add` without which the URL would be unreachable, or another broker. */
