@@ -27,7 +27,10 @@ export const generalFlags = {
     helpValue: '<name>',
     summary: 'Output format: table, pretty_table, json, json_stream, csv, erlang, string, yaml or markdown',
   }),
-  'dry-run': Flags.boolean({summary: 'Run the checks and print the banner, but change nothing'}),
+  'dry-run': Flags.boolean({
+    summary:
+      "Change nothing; rabbitmqctl's commands check only their input, and other changes also their preconditions",
+  }),
   'print-stacktrace': Flags.boolean({summary: 'Print the stack trace of an internal error'}),
   help: Flags.boolean({summary: 'Show help for the command'}),
   'script-name': Flags.string({

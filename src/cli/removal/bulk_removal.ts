@@ -49,7 +49,11 @@ export class BulkRemoval<R> {
   async list(): Promise<void> {
     const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
     await this.#printMatches(snapshot)
-    const blocker = this.#options.targets.findBlocker?.([...snapshot.selected.values()])
+    const {client, targets} = this.#options
+    const items = [...snapshot.selected.values()]
+    const loss = items.length > 0 && (await targets.describeLoss?.(items))
+    if (loss) client.warn(loss)
+    const blocker = targets.findBlocker?.(items)
     if (blocker !== undefined) throw ToolError.bare(blocker, 'differs')
   }
 

@@ -82,6 +82,11 @@ describe('a dry run', () => {
     expect(await run('export_definitions', '.', '--dry-run')).toMatchObject({exitCode: 65})
   })
 
+  it('of a bulk removal says how many messages it would lose', async () => {
+    const {argv} = arrange('delete_queue --match ^source --dry-run')
+    expect(await run(...argv)).toMatchObject({exitCode: 0, stderr: expect.stringContaining('holds 3 messages')})
+  })
+
   it('applies only to its own line of a batch', async () => {
     const {broker, argv} = arrange('batch -')
     await withStreams({stdin: 'declare_queue dry --dry-run\ndeclare_queue real'}).run(...argv)

@@ -63,6 +63,7 @@ describe('a pattern that selects objects to change', () => {
     ['description~.', ['keep-1']],
   ])('may be %s', async (condition, names) => {
     mockVhosts()
+    management().get('/api/queues').query(true).reply(200, [])
     const {stdout} = await run('delete_vhost', '--where', condition, '--dry-run', '--json')
     expect(JSON.parse(stdout)).toMatchObject(names.map((name) => ({name})))
   })
