@@ -2,7 +2,7 @@ import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import {findUnknownPolicy, findUnsupportedSettings, resolveEffectivePolicy} from '../../../model/effective_policy.js'
 import {findingsByVhost} from '../finding.js'
-import {listMirroredQueues} from './queues.js'
+import {listMirroredQueues, toConversionCommand} from './queues.js'
 import {crossesVersion, type UpgradeRule} from './rule.js'
 
 export const locatorPoliciesRule: UpgradeRule = {
@@ -53,7 +53,7 @@ export const inapplicablePoliciesRule: UpgradeRule = {
         ? `has no effect on quorum queues, because it has ${formatList(unsupportedKeys)}: convert_queues adds a policy with its ${formatList(lostKeys)}`
         : `will have no effect on ${type} queues, because it has ${formatList(unsupportedKeys)}: set ${formatList(lostKeys)} in another policy`,
       command: isConverted
-        ? ['convert_queues', '-p', policy.vhost, '--dry-run']
+        ? [...toConversionCommand(cluster, policy.vhost), '--dry-run']
         : ['list_policies', '-p', policy.vhost],
     }))
   },

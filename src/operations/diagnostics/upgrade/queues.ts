@@ -105,21 +105,26 @@ export function listMirroredQueues(cluster: ClusterView): Queue[] {
     .filter((queue) => 'ha-mode' in cluster.resolvePolicy(queue).definition)
 }
 
+/** Returns the command that converts the queues of a virtual host. Its dry run needs the same options. */
+export function toConversionCommand(cluster: ClusterView, vhost: string): string[] {
+  const hasClients = cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
+  return ['convert_queues', '-p', vhost, ...(hasClients ? ['--disconnect'] : [])]
+}
+
 /**
  * Advises to convert the queues of a virtual host. It has to be all of them: only then does the default queue type
  * change, without which clients that send no type get 406.
  */
 function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
-  const command = ['convert_queues', '-p', vhost]
+  const command = toConversionCommand(cluster, vhost)
   if (!supports(from, 'defaultQueueTypeUpdate'))
     return {
       message: `${problem}: convert to quorum queues on 3.13, because on ${from} clients would have to send x-queue-type`,
       command: [...command, '--dry-run'],
     }
   const message = `${problem}: convert the classic queues of the virtual host to quorum queues`
-  const hasClients = cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
-  return hasClients
-    ? {message: `${message}, which temporarily blocks their clients`, command: [...command, '--disconnect']}
+  return command.includes('--disconnect')
+    ? {message: `${message}, which temporarily blocks their clients`, command}
     : {message, command}
 }
 
