@@ -122,7 +122,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (this.#ownFlag !== undefined) {
       if (!settings.isViaAlways) return 'http'
       throw new UsageError(
-        `the node's CLI tool does not support --${this.#ownFlag} here: omit it, or add --no-via-always`,
+        `the node's CLI tool does not support --${this.#ownFlag} here: to use the API, add --no-via-always`,
       )
     }
     if (settings.isViaAlways) return 'via'
