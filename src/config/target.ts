@@ -116,7 +116,7 @@ function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
     const tunnel = findSetting(layers, key)
     if (tunnel && tunnel.value !== findSetting(viaLayers, key)?.value && dependsOnTunnel(layers))
       throw tunnel.layer.createError(
-        `${tunnel.source} leads to another broker than ${via.source}: add --via, or set both in one place.`,
+        `${tunnel.source} leads to another broker than ${via.source}: unset the latter, or add a --via that reaches this broker.`,
       )
   }
 }
