@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import type {BindingIdentity} from '../../client/api/bindings/index.js'
-
 import type {JsonObject} from '../../lib/json.js'
+import type {PendingRequest} from '../state/orphaned_queue.js'
 
 /**
  * The properties of a queue or an exchange in RabbitMQ's definitions format. The type of a queue is one of its
@@ -40,11 +40,6 @@ export type ReplacementItem = {
 }
 
 export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
-
-export type PendingRequest = {
-  action: 'create' | 'delete'
-  queue: string
-}
 
 /**
  * Returns the name of the temporary queue or exchange that holds an item's messages, bindings and permissions during

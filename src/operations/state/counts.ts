@@ -1,3 +1,4 @@
+import * as messages from '../../client/api/messages/index.js'
 import * as queues from '../../client/api/queues/index.js'
 import {hasStatistics} from '../../client/api/statistics.js'
 import {assertSupported} from '../../client/api/versions.js'
@@ -135,4 +136,18 @@ export async function fetchRejectedCount(
   const shortfall = ({messages}: QueueDepth) => initialCount + size - messages
   const destinationShortfall = shortfall(await fetchFreshDepth(client, destination, (depth) => shortfall(depth) <= 0))
   return Math.max(0, Math.min(size, sourceSurplus, destinationShortfall))
+}
+
+/**
+ * Queries the number of ready messages in a quorum queue. If there are any, that counts as a delivery of the first one.
+ */
+export async function countReady(client: HttpClient, queue: ResourceRef): Promise<number> {
+  try {
+    const [firstMessage] = await messages.get(client, queue, {count: 1, ackMode: 'keep', truncate: 1})
+    return firstMessage ? firstMessage.message_count + 1 : 0
+  } catch (error) {
+    if (!(error instanceof messages.UnreadableMessages)) throw error
+    // A shovel can move the message that the API cannot return.
+    return Math.max(1, (await fetchFreshDepth(client, queue)).messages_ready)
+  }
 }

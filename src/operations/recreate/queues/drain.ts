@@ -5,11 +5,11 @@ import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import {isAvailable, isElecting} from '../../../model/queue_counts.js'
-import {fetchDepth, quorumRefreshMs} from '../../state/counts.js'
+import {countReady, fetchDepth, quorumRefreshMs} from '../../state/counts.js'
 import {listBindingCopies, moveBindings} from '../bindings.js'
 import {hasOldQueue} from './definition.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
-import {countReady, moveMessages} from './moves.js'
+import {moveMessages} from './moves.js'
 
 /** How long to wait for clients to return their unacknowledged messages. */
 const drainTimeoutMs = 10_000

@@ -8,11 +8,11 @@ import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {type PendingRequest, type ReplacementItem, temporaryObjectName} from '../item.js'
+import {type PendingRequest, probeTimeout, removeOrphanedQueue} from '../../state/orphaned_queue.js'
+import {type ReplacementItem, temporaryObjectName} from '../item.js'
 import {minGroupSize} from '../requirements.js'
 import {LeaseLostError} from '../rollback.js'
 import type {ReplacementRun} from '../run.js'
-import {probeTimeout, removeOrphanedQueue} from './orphaned_queue.js'
 import type {ShovelScheduler} from './shovel_scheduler.js'
 
 /** What the phases know about one queue. It is not stored: another run reads it from the broker again. */

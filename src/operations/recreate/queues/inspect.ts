@@ -3,10 +3,9 @@ import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {clock} from '../../../lib/clock.js'
 import type {Queue} from '../../../model/queue.js'
-import type {PendingRequest} from '../item.js'
+import {type PendingRequest, removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {definitionFields, isReplaced} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
-import {removeOrphanedQueue} from './orphaned_queue.js'
 
 /** Lists the queues of the virtual host, and updates what the members know about theirs. */
 export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queue>> {

@@ -1,9 +1,7 @@
-import * as messages from '../../../client/api/messages/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
 import type {Guard} from '../../../client/http/guards.js'
 import {untilWritten} from '../../../client/http/revalidation.js'
 import {TemporaryRoute, withRouteCleanup} from '../../messages/move/route.js'
-import {fetchDepth, fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
+import {fetchDepth} from '../../state/counts.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
@@ -28,18 +26,4 @@ export async function moveMessages(
       client.warn(`the broker or a shovel failed, so '${item.name}' in vhost '${item.vhost}' may have duplicates.`)
     return wasDisrupted
   })
-}
-
-/**
- * Queries the number of ready messages in a quorum queue. If there are any, that counts as a delivery of the first one.
- */
-export async function countReady(client: HttpClient, queue: ResourceRef): Promise<number> {
-  try {
-    const [firstMessage] = await messages.get(client, queue, {count: 1, ackMode: 'keep', truncate: 1})
-    return firstMessage ? firstMessage.message_count + 1 : 0
-  } catch (error) {
-    if (!(error instanceof messages.UnreadableMessages)) throw error
-    // A shovel can move the message that the API cannot return.
-    return Math.max(1, (await fetchFreshDepth(client, queue)).messages_ready)
-  }
 }

@@ -9,7 +9,7 @@ import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Retention} from '../../../model/retention.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
-import {fetchDepth, fetchMovableCount} from '../../state/counts.js'
+import {countReady, fetchDepth, fetchMovableCount} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {createBindings, moveBindings} from '../bindings.js'
@@ -18,7 +18,7 @@ import {isReplaced, toPlannedQueue} from './definition.js'
 import {limitsTemporaryQueue} from './delivery_limits.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {refreshQueues} from './inspect.js'
-import {countReady, moveMessages} from './moves.js'
+import {moveMessages} from './moves.js'
 
 class LossPredicted extends Error {
   /** @param reason a clause */

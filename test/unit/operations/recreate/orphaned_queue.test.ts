@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {ignoreError, ToolError} from '../../../../src/lib/errors.js'
-import {removeOrphanedQueue} from '../../../../src/operations/recreate/queues/orphaned_queue.js'
+import {removeOrphanedQueue} from '../../../../src/operations/state/orphaned_queue.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {accessRefused, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
 import {connectToMock} from '../../../helpers/mock_client.js'

@@ -1,15 +1,20 @@
-import {listNamedVhosts} from '../../../client/api/lookup.js'
-import * as messages from '../../../client/api/messages/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import {hasStatistics} from '../../../client/api/statistics.js'
-import {ignoreNotFound} from '../../../client/broker_errors.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {writeIf} from '../../../client/http/revalidation.js'
-import {HttpError, TimedOut, ToolError} from '../../../lib/errors.js'
-import {isDefined, poll} from '../../../lib/poll.js'
-import {QueueUnavailable} from '../../../model/queue_counts.js'
-import type {ResourceRef} from '../../state/counts.js'
-import type {PendingRequest} from '../item.js'
+import {listNamedVhosts} from '../../client/api/lookup.js'
+import * as messages from '../../client/api/messages/index.js'
+import * as queues from '../../client/api/queues/index.js'
+import {hasStatistics} from '../../client/api/statistics.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {writeIf} from '../../client/http/revalidation.js'
+import {HttpError, TimedOut, ToolError} from '../../lib/errors.js'
+import {isDefined, poll} from '../../lib/poll.js'
+import {QueueUnavailable} from '../../model/queue_counts.js'
+import type {ResourceRef} from './counts.js'
+
+/** A request for a queue that may have been interrupted. */
+export type PendingRequest = {
+  action: 'create' | 'delete'
+  queue: string
+}
 
 /** In seconds. A working queue responds, and has emitted statistics, within this time. */
 export const probeTimeout = 10
