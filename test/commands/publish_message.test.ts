@@ -38,6 +38,26 @@ describe('publish_message', () => {
     expect(broker.getPayloads('orders')).toEqual([payload])
   })
 
+  it.each([
+    [{}, {}],
+    [
+      {headers: {}, priority: 0, content_type: ''},
+      {headers: {}, priority: 0, content_type: ''},
+    ],
+    [
+      {headers: {eta: 'undefined', limits: ['undefined', 30], state: {error: 'undefined', attempt: 2}}},
+      {headers: {state: {attempt: 2}}},
+    ],
+  ])('restores all that the API can write of the properties %j', async (properties, expected) => {
+    const broker = new FakeBroker()
+    broker.addQueue('orders')
+    const published: unknown[] = []
+    broker.on(/publish$/, (body) => void published.push(body.properties))
+    const file = writeDefinitionsFile(JSON.stringify({routing_key: 'orders', payload: '', properties}))
+    await run('publish_message', '--from', file, '--allow-data-loss')
+    expect(published).toEqual([expected])
+  })
+
   it('reports which permissions an administrator lacks', async () => {
     management().post('/api/exchanges/orders/amq.default/publish').reply(401, {reason: 'Access refused.'})
     management().get('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found'})

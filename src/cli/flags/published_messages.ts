@@ -9,7 +9,7 @@ import {
   parseProperty,
   type ReceivedMessage,
 } from '../../client/api/messages/index.js'
-import {findUnpublishableHeaders} from '../../client/api/messages/losses.js'
+import {findUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
 import {ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {NotText, openInput, readBytes, readTextLines, splitLines} from '../../output/input.js'
@@ -138,15 +138,13 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
     throw createError('has a truncated payload: get it again without --truncate')
   const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
   const originalHeaders = omitDeliveryCounts(headers)
-  const unpublishableHeaders = findUnpublishableHeaders(originalHeaders)
-  const [firstUnpublishable] = unpublishableHeaders
+  const [firstUnpublishable] = findUnpublishableHeaders(originalHeaders)
   if (firstUnpublishable && !flags['allow-data-loss'])
     throw createError(
       `has a header '${firstUnpublishable[0]}' that ${firstUnpublishable[1]}, which the management API cannot publish: --allow-data-loss omits such headers`,
     )
-  const publishableHeaders = Object.entries(originalHeaders).filter(([name]) => !unpublishableHeaders.has(name))
   const overrides = await parseProperties({...flags, transient: true})
-  const mergedHeaders: JsonObject = {...Object.fromEntries(publishableHeaders), ...overrides.headers}
+  const mergedHeaders: JsonObject = {...omitUnpublishable(originalHeaders), ...overrides.headers}
   const {exchange, 'routing-key': key} = flags
   const isRedirected = exchange !== undefined || key !== undefined
   return {
@@ -154,7 +152,7 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
     routing_key: key ?? message.routing_key ?? '',
     payload,
     payload_encoding: encoding,
-    properties: {...properties, ...overrides, ...(Object.keys(mergedHeaders).length > 0 && {headers: mergedHeaders})},
+    properties: {...properties, ...overrides, ...((headers ?? overrides.headers) && {headers: mergedHeaders})},
     ...(!isRedirected && {queue: message.queue}),
   }
 }

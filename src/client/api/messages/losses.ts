@@ -48,6 +48,17 @@ export const findUnpublishableHeaders = (headers: JsonObject): Map<string, strin
     }),
   )
 
+/**
+ * Omits the entries of a table that the management API cannot publish, also in nested tables. An array is omitted as a
+ * whole, because its other elements would change their positions.
+ */
+export function omitUnpublishable(table: JsonObject): JsonObject {
+  const entries = Object.entries(table).map(
+    ([name, value]) => [name, isObject(value) ? omitUnpublishable(value) : value] as const,
+  )
+  return Object.fromEntries(entries.filter(([, value]) => !findProblem(value, describeUnpublishable)))
+}
+
 /** The largest request body that every RabbitMQ version accepts. */
 const maxRequestBytes = 8_000_000
 
