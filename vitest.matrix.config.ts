@@ -31,6 +31,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/faults': ['4.2.5'],
   'safety/interrupted_conversions': ['4.3'],
   'safety/interrupted_migrations': ['4.2.5'],
+  'safety/interrupted_requeues': ['3.13.7', '4.2.5', '4.3'],
   'safety/lease': ['3.10.8', '4.2.5', '4.3'],
   'safety/large_selections': ['4.2.5'],
   'safety/lockout': ['3.10.8', '4.2.5'],

@@ -194,7 +194,10 @@ async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: stri
   )
   const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
   return {
-    findings: [...runRules([interruptionRules.temporaryPolicy], snapshot), ...persistent],
+    findings: [
+      ...runRules([interruptionRules.temporaryPolicy, interruptionRules.stagedMessages], snapshot),
+      ...persistent,
+    ],
     leftovers: selectLeftoverMessages(snapshot),
     hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
     note: cluster.unknownMaintenanceReason,

@@ -2,7 +2,8 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {UsageError} from '../lib/errors.js'
+import {ToolError, UsageError} from '../lib/errors.js'
+import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {moveMessages, moveRequirements} from '../operations/messages/move/move.js'
@@ -20,10 +21,12 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
   static override summary = 'Move messages from one queue to another'
   static override description =
-    'Move ready messages from a queue to another queue or an exchange, preserving routing keys, headers and AMQP 0-9-1 properties. An AMQP 1.0 message loses properties such as its subject; the command warns if the virtual host has AMQP 1.0 clients. A temporary shovel with publisher confirms moves them, so interrupting rmqctl does not lose messages. Those in flight can be duplicated after a broker failure or, on a cluster, if the source is a classic queue. Unroutable messages remain in the source queue. If they cannot, as for an exchange in another virtual host, the move requires --allow-data-loss'
-  static override usage = 'move_messages <source> <destination> [--count <count>] [--to-exchange] [--to-vhost <vhost>]'
+    'Move ready messages from a queue to another queue or an exchange, preserving routing keys, headers and AMQP 0-9-1 properties. They arrive in a queue through the exchange QUEUE.rmqctl, which stays, so that consumers can republish them. An AMQP 1.0 message loses properties such as its subject; the command warns if the virtual host has AMQP 1.0 clients. A temporary shovel with publisher confirms moves them, so interrupting rmqctl does not lose messages. Those in flight can be duplicated after a broker failure or, on a cluster, if the source is a classic queue. Unroutable messages remain in the source queue. If they cannot, as for an exchange in another virtual host, the move requires --allow-data-loss'
+  static override usage =
+    'move_messages <source> <destination> [--count <count>] [--routing-key <key>] [--to-exchange] [--to-vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders invoices.failed invoices',
+    '<%= config.bin %> <%= command.id %> --routing-key reports celery reports',
     '<%= config.bin %> <%= command.id %> --count 100 --to-vhost archive invoices old',
   ]
   static override section = 'Messages'
@@ -46,6 +49,10 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       summary: 'Number of messages to move (default: all that are currently ready)',
     }),
     'to-exchange': Flags.boolean({summary: 'Publish the messages to an exchange, with their routing keys'}),
+    'routing-key': Flags.string({
+      helpValue: '<key>',
+      summary: 'Routing key for the moved messages (default: each keeps its own)',
+    }),
     'allow-data-loss': Flags.boolean({summary: 'Move messages even if some may be dropped'}),
     'to-vhost': Flags.string({
       helpValue: '<vhost>',
@@ -58,6 +65,11 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     return moveRequirements
   }
 
+  protected override validate() {
+    if (Buffer.byteLength(this.flags['routing-key'] ?? '') > 255)
+      throw new UsageError('--routing-key must not be longer than 255 bytes')
+  }
+
   protected override banner() {
     const {source, destination} = this.args
     return `Moving messages from '${source}' to '${destination}' in vhost '${this.flags['to-vhost'] ?? this.flags.vhost}' ...`
@@ -65,22 +77,25 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
 
   protected override async perform() {
     const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed} = this.flags
-    const {'to-exchange': toExchange, 'to-vhost': toVhost = vhost} = this.flags
+    const {'to-exchange': toExchange, 'to-vhost': toVhost = vhost, 'routing-key': routingKey} = this.flags
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost && !toExchange)
       throw new UsageError('the source and the destination are the same queue')
     const source = await fetchMoveSource(this.client, {vhost, name}, isLossAllowed)
-    await finishEarlierMoves(this.client, source, toVhost)
+    const earlierFailure = await finishEarlierMoves(this.client, source, toVhost)
     const total = Math.min(await fetchMovableCount(this.client, source), count)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     const destinationRef = {vhost: toVhost, name: to}
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = toExchange ? openExchangeDestination : openQueueDestination
-      const destination = await open(client, destinationRef, source, total, isLossAllowed)
+      const destination = await open(client, destinationRef, {source, total, routingKey, isLossAllowed})
       const result = await withRouteCleanup(destination.route, () =>
-        moveMessages(client, this.io, {source, ...destination, total, signal: cancellation.signal}),
+        moveMessages(client, this.io, {source, ...destination, total, routingKey, signal: cancellation.signal}),
       )
-      return summarizeMove(client, {result, source, total, cancellation, destination})
+      this.printer.printNotes(describeLastingExchanges(destination.listLastingExchanges()))
+      const summary = await summarizeMove(client, {result, source, total, cancellation, destination})
+      if (earlierFailure) throw new ToolError(`${summary}, but ${earlierFailure.message}`, 'partial')
+      return summary
     })
   }
 }

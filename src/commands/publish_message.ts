@@ -4,6 +4,7 @@ import {publishFlags, readInputMessages} from '../cli/flags/published_messages.j
 import {AlreadyReported, exitCodes, ToolError, UsageError} from '../lib/errors.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
+import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
   static override isExtension = true
@@ -64,7 +65,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       await publications.interrupt(isSending)
       const next = isSending() ? ' The next one may have been published too.' : ''
       this.io.alert(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
-      await restorer.close()
+      restorer.stop()
     }
     let interruption: Promise<void> | undefined
     const removeHook = this.context.shutdown.addHook(() => {
@@ -85,13 +86,13 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       errors.push(error)
     }
     await publications.settle()
-    if (!interruption) await restorer.close()
     // The signal may have arrived just now. Its hook reports the result, and then ends the process.
     if (interruption) {
       await interruption
       throw new AlreadyReported(exitCodes.partial)
     }
     removeHook()
+    this.printer.printNotes(describeLastingExchanges(restorer.lastingExchanges))
     const {count: publishedCount, summary} = publications
     if (errors.length > 0) {
       const [error] = errors

@@ -14,7 +14,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   static override isExtension = true
   static override summary = 'Return dead-lettered messages to their original queues'
   static override description =
-    'Return dead-lettered messages to the queues that last dead-lettered them. A message remains in place if that queue no longer exists or no longer dead-letters. Each message keeps its dead-letter routing key; the original key is in its x-death header. An AMQP 1.0 message loses properties such as its subject'
+    'Return dead-lettered messages to the queues that last dead-lettered them. A message remains in place if that queue no longer exists or no longer dead-letters. Each message keeps its dead-letter routing key; the original key is in its x-death header. It arrives through the exchange QUEUE.rmqctl, which stays, so that consumers can republish it. An AMQP 1.0 message loses properties such as its subject'
   static override usage = 'requeue_messages <queue> [--count <count>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders failed']
   static override section = 'Messages'
@@ -51,22 +51,22 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   protected override async work() {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
     const source = await fetchMoveSource(this.client, {vhost, name: this.args.queue}, isLossAllowed)
-    await finishEarlierMoves(this.client, source, source.vhost)
+    const earlierFailure = await finishEarlierMoves(this.client, source, source.vhost)
     const total = await fetchMovableCount(this.client, source, this.flags.count)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
-      const {result, given, hasPeeked} = await requeueDeadLetters(client, this.context, source, {
+      const {result, given, hasPeeked, notes} = await requeueDeadLetters(client, this.context, source, {
         total,
         signal: cancellation.signal,
         isLossAllowed,
       })
+      this.printer.printNotes(notes)
       if (given) await this.printer.printResult(formatRequeueResult(source, given, total, !!this.flags.count))
       const otherCause = hasPeeked ? ', or were not among the first when the command started' : ''
       if (given?.get(source.name))
         this.io.warn(`The remaining messages did not come from a queue that dead-letters to this one${otherCause}.`)
-      if (!given && !result.wasDisrupted)
-        this.io.warn('The broker does not report counts per destination: check with list_queues.')
       await summarizeMove(client, {result, source, total, cancellation})
     })
+    if (earlierFailure) throw earlierFailure
   }
 }

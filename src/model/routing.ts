@@ -9,6 +9,7 @@ import {
   singleTargetTypes,
   toBoundMessages,
 } from './binding_match.js'
+import {findLastingExchanges} from './lasting_exchanges.js'
 import type {NamedPolicy} from './policy.js'
 import {TopicTrie} from './topics.js'
 import type * as topology from './topology.js'
@@ -76,6 +77,8 @@ const maxCachedRoutes = 500
  */
 export class Routing {
   readonly queuesWithUnknownBindings: readonly string[]
+  /** The lasting exchanges that lead only to their queues. They say nothing about the keys that applications use. */
+  readonly lastingExchanges: ReadonlySet<string>
   readonly #exchanges: ReadonlyMap<string, Exchange>
   readonly #policies: ReadonlyMap<string, NamedPolicy['definition']>
   readonly #bySource: ReadonlyMap<string, Binding[]>
@@ -93,7 +96,10 @@ export class Routing {
     this.#exchanges = new Map(topology.exchanges.map((exchange) => [exchange.name, exchange]))
     this.#policies = new Map(topology.policies.map(({name, definition}) => [name, definition]))
     this.#bySource = groupBy(topology.bindings, ({source}) => source)
-    const queueBindings = topology.bindings.filter(({destination_type: type}) => type === 'queue')
+    this.lastingExchanges = findLastingExchanges(topology)
+    const queueBindings = topology.bindings.filter(
+      ({source, destination_type: type}) => type === 'queue' && !this.lastingExchanges.has(source),
+    )
     this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
   }
 
@@ -200,8 +206,8 @@ export class Routing {
   }
 
   /**
-   * Returns the messages that each binding of a queue lets in, not counting the default exchange. Exchanges further
-   * upstream may let in fewer.
+   * Returns the messages that each binding of a queue lets in, not counting the default and lasting exchanges.
+   * Exchanges further upstream may let in fewer.
    */
   listBoundMessages(queue: string): Messages[] {
     if (this.#loadedExchanges) throw new NotLoaded(`not loaded: the bindings of queue '${queue}'`)

@@ -9,14 +9,19 @@ export const maxTemporaryAgeMs = 24 * 3_600_000
  * Returns whether a name is that of a temporary object, which rmqctl creates to move messages or to hold the state of a
  * queue, an exchange or a rolling restart.
  */
-export const isTemporary = (name: string): boolean =>
-  /^rmqctl-(move|restore|replacing|restarting|queue|exchange)-/.test(name)
+export const isTemporary = (name: string): boolean => /^rmqctl-(move|replacing|restarting|queue|exchange)-/.test(name)
 
 /**
  * Returns whether a name is that of a policy that overrides a queue's own policy during a move or a replacement. Plans
  * ignore such policies, because they hide what will apply once they are deleted.
  */
 export const isPolicyOverride = (name: string): boolean => /^rmqctl-(move|replacing)-/.test(name)
+
+/** The priority of a policy that must apply to an object of rmqctl, whichever other policies match. */
+export const overridePriority = 1_000_000_000
+
+/** Returns whether a name is that of a queue in which a move stages messages. */
+export const isStagingQueue = (name: string): boolean => /^rmqctl-move(-[0-9a-z]+){3}-staging-\d+$/.test(name)
 
 /** The name prefix of the objects that `generateMoveName` names. */
 export const movePrefix = `${prefix}move-`

@@ -196,6 +196,11 @@ export class Printer {
     if (text !== '') await this.printValue(text)
   }
 
+  /** Prints what else a user should know about a change, wherever a banner is shown. @param notes clauses */
+  printNotes(notes: readonly string[]): void {
+    if (this.showsBanner) for (const note of notes) this.#io.log(`Note: ${note}.`)
+  }
+
   /** Reports that --if-exists or --if-not-exists has skipped the change. @param reason a clause */
   async printSkipped(reason: string): Promise<void> {
     if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', skipped: reason}))

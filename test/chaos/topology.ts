@@ -1,3 +1,4 @@
+import {type ExchangeTopology, findLastingExchanges} from '../../src/model/lasting_exchanges.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {sendRequest} from '../helpers/live/requests.js'
@@ -88,17 +89,18 @@ export async function createTopology(
 
 const list = (broker: Broker, path: string) => sendRequest(broker, 'GET', `${path}?disable_stats=true`)
 
-/** Reads the definitions of a virtual host and the limits of `user`, without what the broker predeclares. */
+/** Reads the definitions of a virtual host and the limits of `user`, without predeclared and lasting exchanges. */
 export async function fetchDefinitions(broker: Broker, vhost: string, user: string): Promise<Definitions> {
   const listInVhost = async (path: string) =>
     (await list(broker, path)).filter((item: {vhost: string}) => item.vhost === vhost)
   const exchanges: Definitions['exchanges'] = await listInVhost('/exchanges')
   const bindings: Definitions['bindings'] = await listInVhost('/bindings')
   const limits: {user: string; value: Record<string, number>}[] = await list(broker, '/user-limits')
+  const lasting = findLastingExchanges({exchanges, bindings} as ExchangeTopology)
   return {
     queues: await listInVhost('/queues'),
-    exchanges: exchanges.filter(({name}) => name !== '' && !name.startsWith('amq.')),
-    bindings: bindings.filter(({source}) => source !== ''),
+    exchanges: exchanges.filter(({name}) => name !== '' && !name.startsWith('amq.') && !lasting.has(name)),
+    bindings: bindings.filter(({source}) => source !== '' && !lasting.has(source)),
     policies: await listInVhost('/policies'),
     permissions: await listInVhost('/permissions'),
     topic_permissions: await listInVhost('/topic-permissions'),

@@ -20,10 +20,11 @@ describe('move_messages', () => {
     expect(await run('move_messages')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
-  it('moves all messages in order, and removes its shovel and exchange', async () => {
+  it('moves all messages in order, and removes its temporary objects', async () => {
     expect(await run('move_messages', 'a', 'b')).toEqual({
       exitCode: 0,
-      stdout: "Moving messages from 'a' to 'b' in vhost '/' ...\n3 messages moved\n",
+      stdout:
+        "Moving messages from 'a' to 'b' in vhost '/' ...\nNote: messages arrive through the exchange 'b.rmqctl', which lasts as long as its queue.\n3 messages moved\n",
       stderr: '',
     })
     expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
@@ -420,5 +421,100 @@ describe('move_messages', () => {
       stderr: expect.stringContaining('its temporary exchange was deleted'),
     })
     expect(contents().a).toHaveLength(500)
+  })
+})
+
+describe('the routing key of a moved message', () => {
+  const bindDeadLetters = (key: string, queue = 'dead') => broker.bind('dlx', queue, key)
+  beforeEach(() => {
+    for (const name of ['dlx', 'events']) broker.addExchange(name, 'direct')
+    broker.addQueue('a', [{payload: 'm1', routingKey: 'paid'}])
+    broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx'})
+    broker.addQueue('dead')
+  })
+
+  it.each([
+    [[], 'paid'],
+    [['--routing-key', 'b'], 'b'],
+    [['--routing-key', ''], ''],
+  ])('with %j is %j', async (options, routingKey) => {
+    expect(await run('move_messages', 'a', 'b', ...options)).toMatchObject({exitCode: 0})
+    expect(broker.queues.get('b')?.messages).toMatchObject([{routingKey}])
+  })
+
+  it('must fit into 255 bytes', async () => {
+    expect(await run('move_messages', 'a', 'b', '--routing-key', 'ä'.repeat(128))).toMatchObject({exitCode: 64})
+  })
+
+  it.each<[string, () => unknown, string[], RegExp]>([
+    ['the name of the source', () => bindDeadLetters('b'), [], /routing key 'a'.*--routing-key 'b'/],
+    [
+      'the key of a binding',
+      () => [bindDeadLetters('a'), broker.bind('events', 'a', 'paid')],
+      [],
+      /routing key 'paid'/,
+    ],
+    ['the new key', () => bindDeadLetters('a'), ['--routing-key', 'typo'], /routing key 'typo'/],
+  ])('causes a warning before the move if dead letters have no route for %s', async (_, arrange, options, warning) => {
+    arrange()
+    expect((await run('move_messages', 'a', 'b', '--dry-run', ...options)).stderr).toMatch(warning)
+  })
+
+  it.each<[string, () => unknown, string[]]>([
+    ['the new key is routed', () => bindDeadLetters('b'), ['--routing-key', 'b']],
+    ['the kept key is routed', () => [bindDeadLetters('paid'), broker.bind('events', 'a', 'paid')], []],
+    ['the source is the dead-letter queue', () => bindDeadLetters('b', 'a'), []],
+    ['keys do not matter', () => [broker.addExchange('dlx', 'fanout'), bindDeadLetters('')], []],
+    [
+      'dead letters get their own key',
+      () => broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx', 'x-dead-letter-routing-key': 'x'}),
+      [],
+    ],
+  ])('causes no warning if %s', async (_, arrange, options) => {
+    arrange()
+    expect(await run('move_messages', 'a', 'b', ...options)).toMatchObject({exitCode: 0, stderr: ''})
+  })
+})
+
+describe('the exchange of a message moved with --to-exchange', () => {
+  const move = (...options: string[]) => run('move_messages', 'a', 'events', '--to-exchange', ...options)
+  const warning = expect.stringContaining('arrive through a temporary exchange')
+  beforeEach(() => {
+    broker.addQueue(
+      'a',
+      ['paid', 'other'].map((key) => ({payload: key, routingKey: key})),
+    )
+    broker.addExchange('events', 'direct')
+    broker.bind('events', 'b', 'paid')
+  })
+
+  it.each([
+    ['fanout', []],
+    ['direct', ['--routing-key', 'paid']],
+  ])('is that exchange if it routes every message: %s with %j', async (type, options) => {
+    broker.addExchange('events', type)
+    expect(await move(...options)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(broker.queues.get('b')?.messages).toMatchObject([{exchange: 'events'}, {exchange: 'events'}])
+  })
+
+  it('causes a warning if it is internal', async () => {
+    broker.addExchange('events', 'fanout', {internal: true})
+    expect(await move()).toMatchObject({exitCode: 0, stderr: warning})
+  })
+
+  it('lasts for the unroutable messages that return, and causes a warning for the others', async () => {
+    expect(await move()).toMatchObject({exitCode: 3, stderr: warning})
+    expect(broker.queues.get('a')?.messages).toEqual([{payload: 'other', routingKey: 'other', exchange: 'a.rmqctl'}])
+    expect([contents().b, broker.leftovers]).toEqual([['paid'], []])
+  })
+
+  it('must route the key of --routing-key, even if loss is allowed', async () => {
+    expect(await move('--routing-key', 'typo', '--allow-data-loss')).toMatchObject({exitCode: 69})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('cannot return messages whose key was replaced', async () => {
+    broker.addQueue('b').overrides = {auto_delete: true}
+    expect(await move('--routing-key', 'paid')).toMatchObject({exitCode: 2})
   })
 })

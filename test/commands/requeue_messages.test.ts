@@ -33,7 +33,7 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('reports no counts, but possible duplicates, if its counter queues go down during the move', async () => {
+  it('reports no counts, but where the messages are, if its staging queues go down during the move', async () => {
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
     broker.on(/^PUT \/parameters\/shovel/, () => {
       for (const [name, queue] of broker.queues) if (name.startsWith('rmqctl-')) queue.overrides = {state: 'down'}
@@ -41,7 +41,7 @@ describe('requeue_messages', () => {
     expect(await run('-q', 'requeue_messages', 'failed')).toEqual({
       exitCode: 3,
       stdout: '',
-      stderr: expect.stringMatching(/temporary queues is down.*may also have been requeued/),
+      stderr: expect.stringMatching(/is down.*may remain in the queues/),
     })
   })
 
@@ -60,31 +60,22 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  describe('with more messages than a counter queue keeps', () => {
-    const counts = "2300 messages requeued to 'orders'\n200 messages requeued to 'mails'\n0 messages remained"
-    const listCounters = () => [...broker.queues.values()].filter(({name}) => name.startsWith('rmqctl-'))
-    beforeEach(() => {
-      const origins = Array.from({length: 2500}, (_, index) => (index % 25 < 2 ? 'mails' : 'orders'))
-      broker.addQueue('failed', origins.map(deadLetter))
-    })
+  it('adds up the counts of several chunks', async () => {
+    const origins = Array.from({length: 2500}, (_, index) => (index % 25 < 2 ? 'mails' : 'orders'))
+    broker.addQueue('failed', origins.map(deadLetter))
+    expect((await run('requeue_messages', 'failed')).stdout).toContain(
+      "2300 messages requeued to 'orders'\n200 messages requeued to 'mails'\n0 messages remained",
+    )
+    expect(['orders', 'mails'].map((name) => broker.getPayloads(name)?.length)).toEqual([2300, 200])
+    expect(broker.leftovers).toEqual([])
+  })
 
-    it('counts them although the statistics miss the shovels', async () => {
-      broker.on(/^GET \/queues/, () => {
-        for (const counter of listCounters()) counter.publishCount = 0
-        return undefined
-      })
-      expect((await run('requeue_messages', 'failed')).stdout).toContain(counts)
-      expect(['orders', 'mails'].map((name) => broker.getPayloads(name)?.length)).toEqual([2300, 200])
-      expect(broker.leftovers).toEqual([])
-    })
-
-    it('takes the counts from the statistics if a counter queue has overflowed', async () => {
-      broker.on(/^GET \/queues/, () => {
-        for (const counter of listCounters()) counter.messages.splice(100)
-        return undefined
-      })
-      expect((await run('requeue_messages', 'failed')).stdout).toContain(counts)
-    })
+  it('says which messages keep a dead-letter routing key', async () => {
+    broker.addQueue('failed', [deadLetter('orders')])
+    const {stdout} = await run('requeue_messages', 'failed')
+    expect(stdout.match(/'\w+' keep its dead-letter routing key '\w+'/g)).toEqual([
+      "'orders' keep its dead-letter routing key 'failed'",
+    ])
   })
 
   it.each([
@@ -94,8 +85,8 @@ describe('requeue_messages', () => {
     broker.addQueue('idle', [], toFailed)
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
     broker.on(/^PUT \/parameters\/shovel/, () => {
-      broker.bindings = broker.bindings.filter(({destination}) => destination !== name)
-      return undefined
+      broker.deleteQueue(name)
+      broker.addQueue(name, [], toFailed)
     })
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode})
     expect(['mails', 'failed'].map(broker.getPayloads)).toEqual([['from mails'], stayed])
@@ -148,24 +139,6 @@ describe('requeue_messages', () => {
     else broker.holdUp(/^PUT \/parameters/, expire)
     expect(await run('requeue_messages', 'failed', '--retries', '1')).toMatchObject({exitCode: 2})
     expect(broker.getPayloads('failed')).toEqual(['from orders'])
-  })
-
-  it('puts an exchange in front of each queue that outlasts the queue', async () => {
-    broker.addQueue('failed', [deadLetter('orders')])
-    const declarations: object[] = []
-    broker.on(/^PUT \/exchanges\/.*-origin/, (body) => void declarations.push(body))
-    await run('requeue_messages', 'failed')
-    expect(declarations).toMatchObject([{auto_delete: false}, {auto_delete: false}])
-  })
-
-  it('purges only its own counter queues, also if there are so many that it lists all queues', async () => {
-    for (let index = 0; index < 18; index++) broker.addQueue(`other-${index}`, [], toFailed)
-    broker.addQueue(
-      'failed',
-      Array.from({length: 1001}, () => deadLetter('orders')),
-    )
-    await run('requeue_messages', 'failed')
-    expect(broker.getPayloads('orders')).toHaveLength(1001)
   })
 
   it('ends the shovel of an earlier move first', async () => {

@@ -12,6 +12,9 @@ type Reply = [status: number, body?: object]
 export interface FakeMessage {
   payload: string
   headers?: Fields
+  /** Where it was last published. */
+  exchange?: string
+  routingKey?: string
 }
 
 export interface FakeQueue {
@@ -77,6 +80,11 @@ export class FakeBroker {
     return collections.flatMap((objects) => [...objects.keys()]).filter((name) => name.startsWith('rmqctl-'))
   }
 
+  /** The bindings other than those of queues to their lasting exchanges. */
+  get userBindings(): Binding[] {
+    return this.bindings.filter(({source, destination}) => source !== `${destination}.rmqctl`)
+  }
+
   addQueue(name: string, messages: FakeMessage[] = [], args: Fields = {}): FakeQueue {
     const type = String(args['x-queue-type'] ?? 'classic')
     const queue = {name, type, arguments: args, messages, publishCount: 0, overrides: {}}
@@ -100,6 +108,16 @@ export class FakeBroker {
   bind(source: string, destination: string, key = '', overrides: Partial<Binding> = {}): void {
     const binding = {source, destination, destination_type: 'queue', routing_key: key, arguments: {}, ...overrides}
     if (!this.bindings.some((each) => JSON.stringify(each) === JSON.stringify(binding))) this.bindings.push(binding)
+  }
+
+  /** Also deletes its bindings, and the auto-delete exchanges that have no others. @returns whether it existed */
+  deleteQueue(name: string): boolean {
+    const sources = this.bindings.filter(({destination}) => destination === name).map(({source}) => source)
+    this.bindings = this.bindings.filter(({destination}) => destination !== name)
+    for (const source of sources)
+      if (this.exchanges.get(source)?.auto_delete && !this.bindings.some((each) => each.source === source))
+        this.exchanges.delete(source)
+    return this.queues.delete(name)
   }
 
   getPayloads = (queue: string) => this.queues.get(queue)?.messages.map(({payload}) => payload)
@@ -243,8 +261,7 @@ export class FakeBroker {
         return [201]
       case 'DELETE queues':
         if (segments[0] === 'contents') return this.queues.get(name)?.messages.splice(0) ? [204] : [404, notFound]
-        this.bindings = this.bindings.filter(({destination}) => destination !== name)
-        return this.queues.delete(name) ? [204] : [404, notFound]
+        return this.deleteQueue(name) ? [204] : [404, notFound]
       case 'POST queues':
         return this.#getMessages(name, body)
       case 'PUT exchanges':
@@ -259,6 +276,7 @@ export class FakeBroker {
       }
       case 'POST bindings': {
         const [source = '', type, destination = ''] = segments
+        if (type === 'q' && !this.queues.has(destination)) return [404, notFound]
         this.bind(source, destination, '', {...body, destination_type: type === 'q' ? 'queue' : 'exchange'})
         return [201]
       }
@@ -348,10 +366,10 @@ export class FakeBroker {
     const {messages} = this.queues.get(String(definition['src-queue'])) as FakeQueue
     const limit = definition['src-delete-after'] ?? 'never'
     const size = limit === 'queue-length' ? messages.length : Number(limit)
-    const batch = limit === 'never' ? [] : messages.splice(0, size)
-    const rejected = batch.filter(
-      (message) => this.#publish(String(definition['dest-exchange']), '', message) === 'rejected',
-    )
+    const exchange = String(definition['dest-exchange'])
+    const batch = limit === 'never' || !this.exchanges.has(exchange) ? [] : messages.splice(0, size)
+    const toKey = ({routingKey = ''}: FakeMessage) => String(definition['dest-exchange-key'] ?? routingKey)
+    const rejected = batch.filter((message) => this.#publish(exchange, toKey(message), message) === 'rejected')
     if (definition['ack-mode'] === 'on-confirm') messages.unshift(...rejected)
     if (batch.length !== size) this.shovels.set(name, definition)
   }
@@ -359,7 +377,7 @@ export class FakeBroker {
   #publish(exchange: string, key: string, message: FakeMessage): 'confirmed' | 'rejected' | 'unroutable' {
     const queues = [...new Set(this.#route(exchange, key, message))].flatMap((name) => this.queues.get(name) ?? [])
     if (queues.length === 0) return 'unroutable'
-    const acceptingQueues = queues.filter((queue) => enqueue(queue, message))
+    const acceptingQueues = queues.filter((queue) => enqueue(queue, {...message, exchange, routingKey: key}))
     return acceptingQueues.length === queues.length ? 'confirmed' : 'rejected'
   }
 

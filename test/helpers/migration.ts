@@ -19,7 +19,7 @@ export function createMigrationShovel(queue: string, destination: 'old' | 'new')
     'src-uri': sourceUri,
     'src-queue': queue,
     'dest-uri': destinationUri,
-    'dest-exchange': `rmqctl-migrate-${queue}`,
+    'dest-exchange': `${queue}.rmqctl`,
   }
   return {vhost: '/', component: 'shovel', name: `rmqctl-migrate-${queue}`, value}
 }
@@ -41,7 +41,7 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
         listeners: [{node: `rabbit@${name}`, protocol: 'amqp', port: 5672}],
       },
       '/api/extensions': [{javascript: 'shovel.js'}],
-      '/api/exchanges': [{vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}],
+      '/api/exchanges': [{vhost: '/', name: 'rmqctl-migrate-marker', type: 'fanout'}],
       ...overrides,
     }
     nock(`http://${name}:15672`)

@@ -56,6 +56,7 @@ export function mockQueueUsage(queues: object[]) {
     'connections',
     'vhosts/%2F/connections',
     'vhosts/%2F/channels',
+    'vhosts/%2F/permissions',
   ]
   for (const path of [...emptyLists, 'global-parameters']) responses[`/${path}`] = []
   for (const [path, body] of Object.entries(responses))

@@ -1,4 +1,5 @@
-import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+import amqp, {type GetMessage} from 'amqplib'
+import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
@@ -28,9 +29,27 @@ async function succeed(args: string[], stdin?: string) {
   return outcome.stdout
 }
 
-/** Expects that these queues, and no others, exist and hold these messages in this order, and that no shovel is left. */
+/** Retries each message of a queue as Celery does: it is published to the exchange and key with which it arrived. */
+async function retryAll(queue: string) {
+  const connection = await amqp.connect(`${broker.amqpUrl}/${v}`, {noDelay: true})
+  onTestFinished(() => connection.close())
+  const channel = await connection.createConfirmChannel()
+  // `waitForConfirms` reports a missing exchange.
+  channel.on('error', () => {})
+  const {messageCount} = await channel.checkQueue(queue)
+  const messages: GetMessage[] = []
+  while (messages.length < messageCount) messages.push((await channel.get(queue, {noAck: true})) as GetMessage)
+  for (const {fields, content} of messages) channel.publish(fields.exchange, fields.routingKey, content)
+  await channel.waitForConfirms()
+}
+
+/**
+ * Expects that these queues, and no others, exist and hold these messages in this order after a retry of each, and that no
+ * shovel is left.
+ */
 async function expectMessages(expected: Record<string, string[]>) {
   const found: Record<string, string[]> = {}
+  for (const name of Object.keys(expected)) await retryAll(name)
   for (const {name} of await listQueues()) found[name] = await drainQueue(broker, vhost, name)
   expect(found).toEqual(expected)
   expect(await send('GET', `/parameters/shovel/${v}`)).toEqual([])
@@ -46,7 +65,7 @@ async function declareOrders() {
 const expectBinding = async () =>
   expect(await send('GET', `/bindings/${v}/e/amq.topic/q/orders`)).toMatchObject([{routing_key: 'order.#'}])
 
-describe(`${count} numbered messages arrive once and in order`, () => {
+describe(`${count} numbered messages arrive once and in order, and can be retried`, () => {
   it('after move_messages', async () => {
     await declareOrders()
     await declare('archive', {'x-queue-type': 'quorum'})
@@ -70,6 +89,17 @@ describe(`${count} numbered messages arrive once and in order`, () => {
     await expectMessages({orders: []})
     expect(await succeed(['publish_message', '--from', '-'], backup)).toBe(`${count} messages published\n`)
     await expectMessages({orders: ids})
+  })
+
+  it('after a restore of messages whose exchange no longer exists', async () => {
+    await declare('orders')
+    const lines = ids.map((payload) =>
+      JSON.stringify({queue: 'orders', exchange: 'gone', routing_key: 'paid', payload}),
+    )
+    await succeed(['publish_message', '--from', '-'], lines.join('\n'))
+    await expectMessages({orders: ids})
+    await succeed(['delete_queue', 'orders'])
+    expect(await succeed(['list_exchanges', 'name'])).not.toContain('rmqctl')
   })
 
   it('after apply --replace', async () => {

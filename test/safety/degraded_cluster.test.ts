@@ -7,7 +7,9 @@ import {drainQueue, fillQueue, requeueHead} from '../helpers/live/queue_messages
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
+import {runUntil} from './interruptions.js'
 import {clusterPollOptions, outages, runCtl, takeDown} from './nodes.js'
+import {waitForMessages} from './statistics.js'
 
 const ids = Array.from({length: 100}, (_, id) => `${id}`)
 
@@ -24,6 +26,21 @@ afterAll(() => cluster?.stop())
 const rmqctl = (...args: string[]) => runRmqctl(first, args, asRmqctl)
 
 const shovelStart = /^PUT \/api\/parameters\/shovel/
+/** Matches the start of the nth shovel of a command. A requeue sorts with its first, and delivers with its second. */
+function nthShovelStart(position: number) {
+  let count = 0
+  return {test: (request: string) => shovelStart.test(request) && ++count === position}
+}
+
+/** Makes a virtual host in which `failed` has 100 dead letters of `orders`, which is on the third node. */
+async function prepareDeadLetters(vhost: string, type: string): Promise<void> {
+  await createVhost(first, vhost)
+  await declare(first, vhost, 'failed', 0, {'x-queue-type': type})
+  await declare(third, vhost, 'orders', 0, {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
+  await fillQueue(third, vhost, 'orders', ids.length, {expiration: '0'})
+  await waitForMessages(first, vhost, 'failed', ids.length)
+}
+
 const file = (definitions: object) => writeDefinitionsFile(JSON.stringify(definitions))
 
 async function declare(node: Broker, vhost: string, name: string, count: number, args: object = {}): Promise<void> {
@@ -306,7 +323,7 @@ it('the quorum queue has every message after all outages', async () => {
 describe('a node that stops while a command runs', () => {
   /** Runs rmqctl through a reverse proxy that stops the third node before it forwards the first matching request. */
   async function runStopping(
-    trigger: RegExp,
+    trigger: Pick<RegExp, 'test'>,
     args: string[],
     {before = async () => {}, whileDown = async () => {}} = {},
   ) {
@@ -401,18 +418,28 @@ describe('a node that stops while a command runs', () => {
     expect(exitCode).toBe(3)
   })
 
-  it('makes requeue_messages exit with 3 if it hosts the queue of origin', async () => {
-    await createVhost(first, 'dead')
-    await declare(first, 'dead', 'failed', 0)
-    await declare(third, 'dead', 'orders', 0, {
-      'x-dead-letter-exchange': '',
-      'x-dead-letter-routing-key': 'failed',
-    })
-    await fillQueue(third, 'dead', 'orders', ids.length, {expiration: '0'})
-    await expect.poll(() => peek('dead', 'failed'), clusterPollOptions).toEqual(ids)
-    const {exitCode} = await runStopping(shovelStart, ['requeue_messages', '-p', 'dead', 'failed'])
-    expect([...(await idsIn('dead', 'failed')), ...(await idsIn('dead', 'orders'))].sort()).toEqual(ids.toSorted())
-    expect(exitCode).toBe(3)
+  it.each([
+    ['classic', 1],
+    ['classic', 2],
+    ['quorum', 2],
+  ])(
+    'makes a requeue from a %s queue exit with 3 at shovel %i if it hosts the queue of origin',
+    async (type, shovel) => {
+      const vhost = `dead-${type}-${shovel}`
+      await prepareDeadLetters(vhost, type)
+      const {exitCode} = await runStopping(nthShovelStart(shovel), ['requeue_messages', '-p', vhost, 'failed'])
+      expect([...(await idsIn(vhost, 'failed')), ...(await idsIn(vhost, 'orders'))].sort()).toEqual(ids.toSorted())
+      expect(exitCode).toBe(3)
+    },
+  )
+
+  it('does not strand the messages that a killed requeue from a quorum queue has staged through it', async () => {
+    const vhost = 'staged'
+    await prepareDeadLetters(vhost, 'quorum')
+    await declare(first, vhost, 'spare', 0)
+    await runUntil(third, ['requeue_messages', '-p', vhost, 'failed'], nthShovelStart(2), (kill) => kill())
+    expect(await runStopping(/^GET/, ['move_messages', '-p', vhost, 'failed', 'spare'])).toMatchObject({exitCode: 0})
+    expect(await idsIn(vhost, 'spare')).toEqual(ids)
   })
 
   it('leaves a conversion for the next run, and blocks no other virtual host', async () => {
@@ -440,24 +467,41 @@ describe('a destination on a node other than the source', () => {
   const namesIn = async (vhost: string, kind: string): Promise<string[]> =>
     (await sendRequest(first, 'GET', `/${kind}/${vhost}?disable_stats=true`)).map(({name}: {name: string}) => name)
 
-  it('gets the messages in order, and nothing is left behind', async () => {
+  it('gets the messages in order, and only its lasting exchange stays', async () => {
     await prepare('across')
     await declare(first, 'across', 'spare', 0)
     const exchanges = await namesIn('across', 'exchanges')
     expect(await rmqctl('move_messages', '-p', 'across', 'orders', 'spare')).toMatchObject({exitCode: 0})
     expect(await idsIn('across', 'spare')).toEqual(ids)
     expect(await namesIn('across', 'queues')).toEqual(['orders', 'spare'])
-    expect(await namesIn('across', 'exchanges')).toEqual(exchanges)
+    expect(await namesIn('across', 'exchanges')).toEqual([...exchanges, 'spare.rmqctl'])
+    expect(await namesIn('across', 'policies')).toEqual([])
   })
 
-  it('is replaced with its messages, and nothing is left behind', async () => {
+  it.each([
+    {args: ['move_messages', 'failed', 'orders'], shovel: 1, exitCode: 65},
+    {args: ['requeue_messages', 'failed'], shovel: 2, exitCode: 3},
+  ])(
+    'leaves the messages in the source if it is deleted as the last shovel starts: $args',
+    async ({args, shovel, exitCode}) => {
+      const vhost = `deleted-at-${shovel}`
+      await prepareDeadLetters(vhost, 'quorum')
+      const remove = () => sendRequest(third, 'DELETE', `/queues/${vhost}/orders`)
+      expect(await runUntil(first, [...args, '-p', vhost], nthShovelStart(shovel), remove)).toMatchObject({exitCode})
+      expect((await idsIn(vhost, 'failed')).sort()).toEqual(ids.toSorted())
+      expect(await namesIn(vhost, 'queues')).toEqual(['failed'])
+    },
+  )
+
+  it('is replaced with its messages, and only its lasting exchange stays', async () => {
     await prepare('replaced')
     const exchanges = await namesIn('replaced', 'exchanges')
     expect(await rmqctl(...replaceQueue('replaced'))).toMatchObject({exitCode: 0})
     // A classic queue on another node may miss the last acknowledgements of a shovel that ends, and deliver these messages again.
     expect([...new Set(await idsIn('replaced', 'orders'))]).toEqual(ids)
     expect(await namesIn('replaced', 'queues')).toEqual(['orders'])
-    expect(await namesIn('replaced', 'exchanges')).toEqual(exchanges)
+    expect(await namesIn('replaced', 'exchanges')).toEqual([...exchanges, 'orders.rmqctl'])
+    expect(await namesIn('replaced', 'policies')).toEqual([])
   })
 
   it('gets the messages that match its binding to a direct exchange, and the others stay', async () => {

@@ -11,7 +11,7 @@ import {waitForMessages} from './statistics.js'
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
 describe.concurrent('requeue_messages', () => {
-  it('counts more messages than its counter queues hold', async ({isolatedVhost}) => {
+  it('counts the messages of several shovels', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await declare('dead')
     await declare('many', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
@@ -43,7 +43,7 @@ describe.concurrent('requeue_messages', () => {
       const {stdout, stderr} = await rmqctl('requeue_messages', '--formatter', 'json', '--trace-http', 'dead')
       expect(JSON.parse(stdout)).toEqual({queues: {work3: 40, work17: 40}, remaining: 0})
       // A peek would reorder a quorum queue, and count toward its delivery limit.
-      if (type === 'quorum') expect(stderr).not.toMatch(/^POST \S+\/get /m)
+      if (type === 'quorum') expect(stderr).not.toMatch(/^POST \S+\/dead\/get /m)
       else expect(stderr.match(/^PUT \S+\/api\/queues\//gm)).toHaveLength(3)
       for (const name of ['work3', 'work17']) expect(await drainQueue(broker, vhost, name)).toEqual(numbers(40))
     })
@@ -64,14 +64,15 @@ describe.concurrent('requeue_messages', () => {
       }
       await waitForMessages(broker, vhost, dead, 41)
       await fillQueue(broker, vhost, dead, 3)
-      const before = [await namesOf('queues'), await namesOf('exchanges')]
+      const lasting = [dead, ...origins].map((name) => `${name}.rmqctl`)
+      const expected = [await namesOf('queues'), new Set([...(await namesOf('exchanges')), ...lasting])]
       const {stdout, exitCode} = await rmqctl('requeue_messages', '--formatter', 'json', dead)
       expect({exitCode, ...JSON.parse(stdout)}).toEqual({
         exitCode: 0,
         queues: {[origins[0]]: 20, [origins[1]]: 21},
         remaining: 3,
       })
-      expect([await namesOf('queues'), await namesOf('exchanges')]).toEqual(before)
+      expect([await namesOf('queues'), new Set(await namesOf('exchanges'))]).toEqual(expected)
       expect(await drainQueue(broker, vhost, origins[0])).toHaveLength(20)
       expect(await drainQueue(broker, vhost, origins[1])).toHaveLength(21)
       expect(await drainQueue(broker, vhost, dead)).toEqual(numbers(3))

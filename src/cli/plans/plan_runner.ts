@@ -27,6 +27,7 @@ import {predictFailure, preflightPlan} from '../../operations/definitions/plan/r
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
 import {redactRisks} from '../../operations/definitions/report/risks.js'
+import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
 import {findTrustProblem} from '../../operations/recreate/recovery.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
@@ -203,10 +204,17 @@ export class PlanRunner {
     this.#assertDone(plan.changes, isTokenExpiring)
   }
 
-  print(comparison: Comparison, result: Pick<PlanReport, 'failure' | 'outcomes'> = {}): Promise<void> {
+  async print(comparison: Comparison, result: Pick<PlanReport, 'failure' | 'outcomes'> = {}): Promise<void> {
     const {io, printer} = this.#command
     const report = {...comparison, ...result, missingFlags: this.#listMissingFlags(comparison)}
-    return printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
+    await printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
+    const {outcomes} = result
+    // A replacement that was rolled back has moved its messages too.
+    const changes = comparison.plan.changes.filter(
+      (each) => !outcomes || outcomes.isDone(each) || outcomes.shares.get(each),
+    )
+    const exchanges = changes.flatMap(({effects}) => effects.returnExchange ?? [])
+    if (report.missingFlags.length === 0) printer.printNotes(describeLastingExchanges(exchanges))
   }
 
   #listMissingFlags({plan}: Comparison): string[] {

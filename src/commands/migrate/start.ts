@@ -9,6 +9,7 @@ import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {keyOf} from '../../model/topology.js'
+import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
   findShovelRisks,
@@ -114,9 +115,10 @@ export default class Start extends MigrationCommand<typeof Start> {
       else if (blocker) blockers.push(`${name} ${blocker}`)
       else queues.push(queue)
     }
+    const exchanges: string[][] = []
     for (const vhost of new Set(queues.map((queue) => queue.vhost))) {
       const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
-      await this.#connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost))
+      exchanges.push(await this.#connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost)))
     }
     const current = await fetchLinks(old, client, this.explicitVhost)
     const [stuck] = await waitForLinks(this.clients, current.links)
@@ -125,6 +127,7 @@ export default class Start extends MigrationCommand<typeof Start> {
         `the new cluster cannot forward messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
         'unavailable',
       )
+    this.printer.printNotes(describeLastingExchanges(exchanges.flat()))
     this.printConclusion(
       `${pluralize(queues.length, 'queue is', 'queues are')} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
     )
@@ -139,8 +142,9 @@ export default class Start extends MigrationCommand<typeof Start> {
       ? ensureShovelUser(old.client, vhost, passwords)
       : old.getCredentials())
     const access = {credentials, address, isAddressExplicit: flags['from-amqp'] !== undefined}
-    await createLinks(this.clients, queues, links, access)
+    const exchanges = await createLinks(this.clients, vhost, queues, links, access)
     await removeShovelUsers(old.client, vhost, credentials.username)
+    return exchanges
   }
 
   async #listQueues(): Promise<QueuePair[]> {

@@ -71,7 +71,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
         if (!flags['allow-data-loss']) this.#assertNoLoss(reversed, pairs)
       })
       await awaitAll([this.old.client, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
-      await switchLinks(client.withGuard(guard), pending, active, flags.gradual)
+      await switchLinks({...this.clients, new: client.withGuard(guard)}, flags.vhost, pending, active, flags.gradual)
     }
     const [stuck] = await waitForLinks(
       this.clients,

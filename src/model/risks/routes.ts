@@ -89,6 +89,7 @@ function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Message
  * @see https://www.rabbitmq.com/docs/ae
  */
 export function findExchangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
+  if (before.routing.lastingExchanges.has(name)) return []
   const [exchange, successor] = [before.routing.findExchange(name), after.routing.findExchange(name)]
   const serialize = (state: VhostState, {type = '', arguments: args = {}}) =>
     toCanonicalJson([type, args, findPolicy(state, name) ?? null])

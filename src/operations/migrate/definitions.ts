@@ -2,6 +2,7 @@ import * as exchanges from '../../client/api/exchanges/index.js'
 import * as features from '../../client/api/features.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as overview from '../../client/api/overview.js'
+import type {Grant} from '../../client/api/permissions/index.js'
 import {assertAllBindingsListed} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
@@ -11,15 +12,27 @@ import {resolveDefaultType} from '../../model/behaviour/clients.js'
 import {describePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
 import {supports} from '../../model/capabilities.js'
+import {listLastingNames} from '../../model/lasting_exchanges.js'
 import {isRejectedKey, type NamedPolicy} from '../../model/policy.js'
 import {listRejectedArguments} from '../../model/queue_arguments.js'
 import {toExport} from '../definitions/apply/undo.js'
-import {exchange, kinds, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
+import {
+  exchange,
+  kinds,
+  operatorPolicy,
+  parameter,
+  permission,
+  policy,
+  queue,
+  user,
+  vhost,
+} from '../definitions/kinds/index.js'
 import {type DefinitionItem, fetchItems, isInVhost, type Kind} from '../definitions/kinds/kind.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
 import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
+import {describeDeniedConsumers} from '../messages/lasting_exchange.js'
 import {listAmqp10Notes} from '../state/amqp10.js'
 import {type PreservedBehaviour, preserveBehaviour, type TranslatedVhost} from './behaviour.js'
 import {listLimitations} from './limitations.js'
@@ -125,6 +138,7 @@ export async function translateDefinitions(
       ...notes,
       ...describePreservingPolicies(policies),
       ...listShovelNotes(translatedVhosts, target.version),
+      ...translatedVhosts.flatMap(listPermissionNotes),
       ...(await listLimitations(clusters, allItems)),
       ...(await listAmqp10Notes(clusters.old, selectedVhost, clusters.new)),
     ],
@@ -144,6 +158,13 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
       const defaultType = resolveDefaultType(type, target.version)
       return {name, items: itemsByVhost.get(name) ?? [], exists, defaultType}
     })
+}
+
+/** Warns about the users who could not republish the messages that the shovels deliver. */
+function listPermissionNotes({items}: TranslatedVhost): string[] {
+  const grants = items.filter(({kind}) => kind === permission).map(({item}) => item as Grant)
+  const deliveries = listNames(items, queue).map((name) => ({queue: name, exchange: listLastingNames(name)[0]}))
+  return describeDeniedConsumers(grants, deliveries)
 }
 
 /** Warns about queues whose instances on the two clusters do not behave as a single queue. */

@@ -1,3 +1,4 @@
+import {fetchTopology} from '../../client/api/bindings/topology.js'
 import * as bulk from '../../client/api/definitions/bulk.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
@@ -9,7 +10,9 @@ import type {HttpClient} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
+import {lastingExchangeProperties} from '../../model/lasting_exchanges.js'
 import {keyOf} from '../../model/topology.js'
+import {planDeliveries, toLastingBinding} from '../messages/lasting_exchange.js'
 import {removeShovel} from '../messages/move/shovel.js'
 import type {ResourceRef} from '../state/counts.js'
 import {migrationPrefix} from '../temporary.js'
@@ -34,53 +37,68 @@ interface ShovelAccess {
  * keeps its direction, gets the current credentials, and has any missing parts recreated.
  *
  * @param links the existing links of the virtual host
+ * @returns the lasting exchanges of the queues on the new cluster
  */
 export async function createLinks(
   clusters: ClusterClients,
+  vhost: string,
   queues: readonly ResourceRef[],
   links: readonly MigrationLink[],
   access: ShovelAccess,
-): Promise<void> {
-  // These exchanges are auto-deleted with their queue. The shovel then fails, and no message is lost.
-  const exchanges = queues.map(({vhost, name}) => ({
-    vhost,
-    name: toLinkName(name),
-    type: 'fanout',
-    durable: true,
-    auto_delete: true,
-    internal: false,
-    arguments: {},
-  }))
-  const bindings = queues.map(({vhost, name}) => ({
-    vhost,
-    source: toLinkName(name),
-    destination: name,
-    destination_type: 'queue',
-    routing_key: '',
-    arguments: {},
-  }))
-  await awaitAll(
-    [clusters.old, clusters.new].map(async (client) => {
-      await disableDefaultDeliveryLimit(client, new Set(queues.map(({vhost}) => vhost)))
-      await bulk.createAll(client, {exchanges, bindings})
-      // A shovel would lose the messages that it publishes to an exchange without bindings.
-      await bulk.assertCreated(client, 'bindings', bindings)
-    }),
-  )
+): Promise<string[]> {
+  const exchangeOf = {
+    old: await fetchLastingNames(clusters.old, vhost, [...queues, ...links]),
+    new: await fetchLastingNames(clusters.new, vhost, [...queues, ...links]),
+  }
+  await awaitAll((['old', 'new'] as const).map((side) => prepareVhost(clusters[side], vhost, queues, exchangeOf[side])))
   const isStarted = await fetchStartedPredicate(clusters.new)
   const linkedNames = new Set(links.map(({name}) => name))
   const changedShovels = queues
     .filter(({name}) => !linkedNames.has(name))
-    .map((queue) => toShovel(queue, 'old', toOldUri(queue, access)))
+    .map((queue) => toShovel(queue, 'old', exchangeOf.old(queue), toOldUri(queue, access)))
   for (const link of links) {
     const uri = toOldUri(link, access)
     const hasCredentials = link.oldUri.username === uri.username && link.oldUri.password === uri.password
     // The default address depends on the serving node, and a restart can duplicate messages.
     const isCurrent = access.isAddressExplicit ? link.oldUri.href === uri.href : hasCredentials
-    if (!isCurrent || !isStarted(link))
-      changedShovels.push(toShovel(link, link.active, isCurrent ? link.oldUri : uri, isGradual(link)))
+    const exchange = exchangeOf[link.active](link)
+    if (!isCurrent || !isStarted(link) || link.value['dest-exchange'] !== exchange)
+      changedShovels.push(toShovel(link, link.active, exchange, isCurrent ? link.oldUri : uri, isGradual(link)))
   }
   if (changedShovels.length > 0) await bulk.create(clusters.new, 'parameters', changedShovels)
+  return queues.map(exchangeOf.new)
+}
+
+type ExchangeLookup = (queue: ResourceRef) => string
+
+/** Chooses the lasting exchanges of queues on one cluster. @throws ToolError (65) if a queue can have none */
+async function fetchLastingNames(
+  client: HttpClient,
+  vhost: string,
+  queues: readonly ResourceRef[],
+): Promise<ExchangeLookup> {
+  const names = queues.map(({name}) => name)
+  const deliveries = planDeliveries(await fetchTopology(client, vhost), names)
+  const exchangesByQueue = new Map(deliveries.map(({queue, exchange}) => [queue, exchange]))
+  return ({name}) => exchangesByQueue.get(name) as string
+}
+
+/** Declares the lasting exchanges, and an exchange that only marks the virtual host as migrating; see `fetchLinks`. */
+async function prepareVhost(
+  client: HttpClient,
+  vhost: string,
+  queues: readonly ResourceRef[],
+  exchangeOf: ExchangeLookup,
+) {
+  const names = [`${migrationPrefix}marker`, ...queues.map(exchangeOf)]
+  const bindings = queues.map((queue) => toLastingBinding(queue, exchangeOf(queue)))
+  await disableDefaultDeliveryLimit(client, [vhost])
+  await bulk.createAll(client, {
+    exchanges: names.map((name) => ({vhost, name, ...lastingExchangeProperties})),
+    bindings,
+  })
+  // A shovel would lose the messages that it publishes to an exchange without bindings.
+  await bulk.assertCreated(client, 'bindings', bindings)
 }
 
 function toOldUri({vhost}: ResourceRef, {address, credentials: {username, password}}: ShovelAccess): URL {
@@ -92,7 +110,13 @@ function toOldUri({vhost}: ResourceRef, {address, credentials: {username, passwo
 export const isGradual = ({value}: MigrationLink): boolean => value['src-consumer-args'] !== undefined
 
 /** Builds the shovel parameter of a queue. It copies no setting of an existing shovel, which is untrusted. */
-function toShovel(queue: ResourceRef & {value?: JsonObject}, active: ClusterSide, oldUri: URL, hasLowPriority = false) {
+function toShovel(
+  queue: ResourceRef & {value?: JsonObject},
+  active: ClusterSide,
+  exchange: string,
+  oldUri: URL,
+  hasLowPriority = false,
+) {
   const {vhost, name} = queue
   const newUri = shovels.toLocalUri(vhost)
   const value: JsonObject = {
@@ -104,7 +128,7 @@ function toShovel(queue: ResourceRef & {value?: JsonObject}, active: ClusterSide
     ...(hasLowPriority && {'src-consumer-args': {'x-priority': -5}}),
     'dest-protocol': 'amqp091',
     'dest-uri': active === 'new' ? newUri : oldUri.href,
-    'dest-exchange': toLinkName(name),
+    'dest-exchange': exchange,
     'ack-mode': 'on-confirm',
     // Toggled, because the broker restarts a shovel only if its value changes.
     'reconnect-delay': queue.value?.['reconnect-delay'] === 2 ? 3 : 2,
@@ -140,13 +164,15 @@ async function fetchShovelStatuses(client: HttpClient): Promise<(link: Migration
  *   leave
  */
 export async function switchLinks(
-  client: HttpClient,
+  clusters: ClusterClients,
+  vhost: string,
   links: readonly MigrationLink[],
   active: ClusterSide,
   isGradual: boolean,
 ): Promise<void> {
-  const switchedShovels = links.map((link) => toShovel(link, active, link.oldUri, isGradual))
-  await bulk.create(client, 'parameters', switchedShovels)
+  const exchangeOf = await fetchLastingNames(clusters[active], vhost, links)
+  const switchedShovels = links.map((link) => toShovel(link, active, exchangeOf(link), link.oldUri, isGradual))
+  await bulk.create(clusters.new, 'parameters', switchedShovels)
 }
 
 /** A link whose shovel is not running. */
@@ -195,7 +221,7 @@ const startTimeoutMs = 10_000
 
 /**
  * Deletes the shovels of a migration, then its users, exchanges and policies, including those left by an interrupted run.
- * Queues are not deleted.
+ * Queues and their lasting exchanges are not deleted.
  *
  * @param vhost `undefined` for all virtual hosts
  */

@@ -1,7 +1,7 @@
 import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {listLastingNames} from '../../model/lasting_exchanges.js'
 import {preflight, type Requirements} from '../preflight.js'
-import {migrationPrefix} from '../temporary.js'
 import {assertDistinctClusters, type OldCluster} from './clusters.js'
 import type {ClusterSide} from './sides.js'
 
@@ -51,7 +51,8 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
 export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
   await old.getCredentials()
   const allQueues = await queues.list(old.client, onlyVhost, ['vhost', 'name', 'messages'], {source: 'queue'})
-  const vhostNames = new Set(allQueues.map(({vhost}) => vhost))
-  const permissions = [...vhostNames].map((vhost) => ({vhost, access: 'write', name: migrationPrefix}) as const)
+  const permissions = allQueues.map(
+    ({vhost, name}) => ({vhost, access: 'write', name: listLastingNames(name)[0]}) as const,
+  )
   await preflight(old.client, {purpose: 'run shovels with --no-create-user', permissions}, old.name)
 }

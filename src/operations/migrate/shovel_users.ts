@@ -4,6 +4,7 @@ import * as permissions from '../../client/api/permissions/index.js'
 import * as users from '../../client/api/users/index.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {lastingSuffix} from '../../model/lasting_exchanges.js'
 import {migrationPrefix} from '../temporary.js'
 import type {PasswordCredentials} from './clusters.js'
 
@@ -54,7 +55,7 @@ export async function ensureShovelUser(
   const username = toUsername(password)
   // Without the `impersonator` tag, the broker rejects messages whose `user_id` names another user.
   await users.put(oldClient, username, {password}, 'impersonator')
-  await permissions.set(oldClient, vhost, username, {configure: '^$', write: `^${migrationPrefix}`, read: '.*'})
+  await permissions.set(oldClient, vhost, username, {configure: '^$', write: `\\${lastingSuffix}$`, read: '.*'})
   return {username, password}
 }
 

@@ -25,13 +25,10 @@ export interface MigrationLink extends ResourceRef {
   oldUri: URL
 }
 
-/** The maximum length of a shovel or exchange name. */
+/** The maximum length of a shovel name. */
 const maxNameBytes = 255
 
-/**
- * Derives the name of a queue's shovel and of the exchange in front of the queue. Uses a hash of the queue name if the
- * result would be too long.
- */
+/** Derives the name of a queue's shovel. Uses a hash of the queue name if the result would be too long. */
 export function toLinkName(queue: string): string {
   const name = `${migrationPrefix}${queue}`
   if (Buffer.byteLength(name) <= maxNameBytes) return name
@@ -98,7 +95,7 @@ export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVho
 
 /**
  * Returns a predicate that tests whether the old cluster has what `migrate start` creates before a link: its user or, if
- * there is none, exchanges in its virtual host.
+ * there is none, the marker exchange in its virtual host.
  */
 async function fetchLinkPredicate(
   oldClient: HttpClient,
@@ -115,7 +112,7 @@ async function fetchLinkPredicate(
 }
 
 /**
- * Lists the exchanges of migrations: `GET /api/exchanges[/{vhost}]`.
+ * Lists the marker exchanges of migrations: `GET /api/exchanges[/{vhost}]`.
  *
  * @param vhost `undefined` for all virtual hosts
  */

@@ -48,9 +48,16 @@ export async function copyMissingBindings(client: HttpClient, from: ItemRef, to:
 /**
  * Moves the bindings of one queue to another. Each binding is created before the old one is deleted, so no message is
  * dropped. A message that is published while both exist is routed to both queues.
+ *
+ * @param sources the exchanges whose bindings to move; default: all
  */
-export async function moveBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
-  const pairs = await listBindingCopies(client, from, to)
+export async function moveBindings(
+  client: HttpClient,
+  from: ItemRef,
+  to: string,
+  sources?: readonly string[],
+): Promise<void> {
+  const pairs = (await listBindingCopies(client, from, to)).filter(({old}) => sources?.includes(old.source) ?? true)
   await importTopicBindings(client, toCopies(pairs))
   for (const {old, new: copy} of pairs) {
     await bindings.create(client, copy)

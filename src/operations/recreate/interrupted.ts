@@ -11,7 +11,7 @@ import {keyOf} from '../../model/topology.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
 import type {QueueSnapshot} from '../snapshot/history.js'
 import {listIfVisible, type Snapshot} from '../snapshot/snapshot.js'
-import {isRmqctlObject, isTemporary, isUnusedMovePolicy} from '../temporary.js'
+import {isRmqctlObject, isStagingQueue, isTemporary, isUnusedMovePolicy, toMoveNamePattern} from '../temporary.js'
 import {temporaryObjectName} from './item.js'
 import {describeJournal, isEmpty, isVerified, type Journal, readJournals, type UnusableJournal} from './journal.js'
 import {isLeaseHeld} from './lease.js'
@@ -22,7 +22,7 @@ interface LeftoverMessages {
   tempQueue: QueueSnapshot
 }
 
-/** `findInterrupted` runs these rules, except `temporaryPolicy`, which needs only a snapshot. */
+/** `findInterrupted` runs these rules, except `temporaryPolicy` and `stagedMessages`, which need only a snapshot. */
 export const interruptionRules = {
   replacement: {
     name: 'interrupted-replacement',
@@ -78,6 +78,27 @@ export const interruptionRules = {
           command: ['clear_policy', '-p', vhost, name],
         })),
   } satisfies DiagnosticRule<Snapshot>,
+  /** A warning, because a running requeue looks the same between two shovels. */
+  stagedMessages: {
+    name: 'messages-in-staging-queue',
+    category: 'leak',
+    find: (snapshot) =>
+      snapshot.queues
+        .filter((queue) => isStagingQueue(queue.name) && countOf(queue) !== 0)
+        .map((queue) => describeStagedMessages(queue, snapshot)),
+  } satisfies DiagnosticRule<Snapshot>,
+}
+
+function describeStagedMessages(queue: QueueSnapshot, snapshot: Snapshot) {
+  const {vhost, name} = queue
+  const source = snapshot.queues.find((each) => each.vhost === vhost && toMoveNamePattern(each).test(name))
+  const advice = source
+    ? `from ${JSON.stringify(source.name)}. Unless rmqctl is moving them now, run the interrupted requeue_messages or move_messages again`
+    : 'from a queue that no longer exists. Move them to another queue with move_messages'
+  return {
+    objects: [{kind: 'queue' as const, vhost, name}],
+    message: `holds ${describeMessages(countOf(queue))} ${advice}`,
+  }
 }
 
 /**

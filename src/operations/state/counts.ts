@@ -45,6 +45,9 @@ export async function fetchCountIfKnown(client: HttpClient, queueRef: ResourceRe
   return (await depth.catch(ignoreError(UnsupportedFeature)))?.messages ?? 'unknown'
 }
 
+/** A quorum queue that is less than a second old may lose everything if the broker is killed (3.10.8 to 4.3.6). */
+export const newQuorumQueueDelayMs = 1300
+
 /** Quorum queues refresh their counts every 5 seconds. */
 export const quorumRefreshMs = 5500
 

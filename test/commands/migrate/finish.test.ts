@@ -31,7 +31,7 @@ describe('migrate finish', () => {
     [
       'a migration to a third cluster',
       [],
-      {'/api/exchanges': [{vhost: 'web', name: 'rmqctl-migrate-a', type: 'fanout'}]},
+      {'/api/exchanges': [{vhost: 'web', name: 'rmqctl-migrate-marker', type: 'fanout'}]},
       "vhost 'web' has migration exchanges only on http://blue:15672: check --to, select another virtual host with --vhost, or run migrate start again",
     ],
     [
@@ -163,7 +163,10 @@ describe('migrate finish, while the old cluster changes', () => {
     useFakeClock()
     const queue = createQueue('classic')
     mockClusters({
-      blue: {'/api/exchanges/%2F': [{vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}], '/api/queues': [queue]},
+      blue: {
+        '/api/exchanges/%2F': [{vhost: '/', name: 'rmqctl-migrate-marker', type: 'fanout'}],
+        '/api/queues': [queue],
+      },
       green,
     })
     const writes = recordWrites((request) =>
@@ -173,7 +176,7 @@ describe('migrate finish, while the old cluster changes', () => {
       exitCode: 3,
       stderr: expect.stringContaining(reason),
     })
-    expect(writes.has('blue DELETE /exchanges/%2F/rmqctl-migrate-a')).toBe(status === undefined)
+    expect(writes.has('blue DELETE /exchanges/%2F/rmqctl-migrate-marker')).toBe(status === undefined)
   })
 
   it('removes nothing if it has no statistics to show its clients', async () => {
@@ -191,7 +194,7 @@ describe('migrate finish, while the old cluster changes', () => {
 
 it('a dry run of migrate finish removes nothing from the old cluster', async () => {
   useFakeClock()
-  const responses = {'/api/exchanges/%2F': [{vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}]}
+  const responses = {'/api/exchanges/%2F': [{vhost: '/', name: 'rmqctl-migrate-marker', type: 'fanout'}]}
   mockClusters({blue: responses, green: responses})
   const writes = recordWrites()
   expect([(await runMigrate('finish', '--dry-run')).exitCode, [...writes.keys()]]).toEqual([0, []])

@@ -14,7 +14,7 @@ describe('migrate start', () => {
       arguments: {},
       messages: 0,
     }))
-    const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
+    const bound = {'/api/bindings/%2F/e/a.rmqctl/q/a': [{routing_key: '', properties_key: '~'}]}
     const common = {...bound, '/api/vhosts': [{name: '/'}], '/api/queues/%2F': queues}
     const shovels = ['a', 'b'].map((name) => ({
       vhost: '/',
@@ -44,7 +44,7 @@ describe('migrate start', () => {
     })
     // An exchange is deleted with its queue, so that each run creates what is missing.
     expect(sent.flatMap(({exchanges = []}) => exchanges.map(({name}) => name)).sort()).toEqual(
-      ['a', 'a', 'b', 'b'].map((name) => `rmqctl-migrate-${name}`),
+      ['a.rmqctl', 'b.rmqctl', 'rmqctl-migrate-marker'].flatMap((name) => [name, name]),
     )
     expect(sent.flatMap(({parameters = []}) => parameters)).toMatchObject([
       {name: 'rmqctl-migrate-b', value: {'src-uri': 'amqp:///%2F', 'dest-uri': 'amqp://guest:s3cret@blue:5673/%2F'}},
@@ -56,9 +56,9 @@ describe('migrate start', () => {
   it.each([
     ['the serving node', 'blue'],
     ['another node if the serving one is drained', 'other'],
-  ])('connects to %s as a user that may write only to the exchanges of the migration', async (_, host) => {
+  ])('connects to %s as a user that may write only to lasting exchanges', async (_, host) => {
     const queue = {vhost: '/', name: 'a', type: 'classic', durable: true, arguments: {}, messages: 0}
-    const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
+    const bound = {'/api/bindings/%2F/e/a.rmqctl/q/a': [{routing_key: '', properties_key: '~'}]}
     const common = {...bound, '/api/vhosts': [{name: '/'}], '/api/queues/%2F': [queue]}
     const listeners = [{node: `rabbit@${host}`, protocol: 'amqp', port: 5672}]
     mockClusters({
@@ -75,7 +75,7 @@ describe('migrate start', () => {
       .defaultReplyHeaders({vary: 'origin'})
       .put(/^\/api\/users\/rmqctl-migrate/, ({tags}) => String(tags) === 'impersonator')
       .reply(201)
-      .put(/^\/api\/permissions\/%2F\/rmqctl-migrate/, {configure: '^$', write: '^rmqctl-migrate-', read: '.*'})
+      .put(/^\/api\/permissions\/%2F\/rmqctl-migrate/, {configure: '^$', write: '\\.rmqctl$', read: '.*'})
       .reply(201)
     expect(await runMigrate('start')).toMatchObject({exitCode: 0})
     const [shovel] = imports.flatMap(({parameters = []}) => parameters)
@@ -185,7 +185,7 @@ describe('migrate start', () => {
     const shovels = [createMigrationShovel('a', 'old')]
     const common = {
       ...withQueues({...celery, name: 'a'}),
-      '/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}],
+      '/api/bindings/%2F/e/a.rmqctl/q/a': [{routing_key: '', properties_key: '~'}],
     }
     mockClusters({
       blue: common,

@@ -138,7 +138,7 @@ describe('a link', () => {
     address: new URL('amqp://blue:5672'),
     isAddressExplicit: false,
   }
-  const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
+  const bound = {'/api/bindings/%2F/e/a.rmqctl/q/a': [{routing_key: '', properties_key: '~'}]}
   const shovel = createMigrationShovel('a', 'old')
 
   it('is not made for a stream, an auto-delete queue or a temporary queue', async () => {
@@ -157,8 +157,10 @@ describe('a link', () => {
   it('has no default delivery limit, and an exchange that is deleted with its queue', async () => {
     mockClusters({blue: bound, green: bound})
     const writes = recordWrites()
-    await createLinks(connect(), [queue], [], access)
-    expect(writes.get('blue POST /definitions')).toMatchObject({exchanges: [{auto_delete: true}]})
+    await createLinks(connect(), '/', [queue], [], access)
+    expect(writes.get('blue POST /definitions')).toMatchObject({
+      exchanges: [{name: 'rmqctl-migrate-marker'}, {name: 'a.rmqctl', auto_delete: true}],
+    })
     for (const name of ['blue', 'green'])
       expect(writes.get(`${name} PUT /operator-policies/%2F/rmqctl-migrate-`)).toMatchObject({
         definition: {'delivery-limit': -1},
@@ -175,7 +177,7 @@ describe('a link', () => {
   it('gets no shovel if the broker has skipped its binding', async () => {
     mockClusters({blue: {}, green: bound})
     const writes = recordWrites()
-    await expect(createLinks(connect(), [queue], [], access)).rejects.toThrow('did not create')
+    await expect(createLinks(connect(), '/', [queue], [], access)).rejects.toThrow('did not create')
     expect(writes.get('green POST /definitions')).not.toHaveProperty('parameters')
   })
 
@@ -184,12 +186,13 @@ describe('a link', () => {
     const writes = recordWrites()
     await createLinks(
       connect(),
+      '/',
       [queue],
       [{...queue, active: 'old', shovel: shovel.name, value: {}, oldUri: new URL('amqp://attacker/%2F')}],
       access,
     )
     expect(writes.get('green POST /definitions')).toMatchObject({
-      parameters: [{value: {'dest-uri': 'amqp://app:hunter2@blue:5672/%2F'}}],
+      parameters: [{value: {'dest-uri': 'amqp://app:hunter2@blue:5672/%2F', 'dest-exchange': 'a.rmqctl'}}],
     })
   })
 

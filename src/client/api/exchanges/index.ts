@@ -68,10 +68,14 @@ export async function listTypes(client: HttpClient): Promise<string[]> {
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function find(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
-  const exchangePath = path`/exchanges/${vhost}/${name || 'amq.default'}`
-  const exchange = await ignoreNotFound(client.get<Exchange>(exchangePath, {}, {name: 'string'}))
+  const exchange = await findInKnownVhost(client, vhost, name)
   if (!exchange) await vhosts.assertExists(client, vhost)
   return exchange
+}
+
+/** Like `find`, with one request, for a virtual host that the caller has already read. */
+export function findInKnownVhost(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
+  return ignoreNotFound(client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'}))
 }
 
 /**

@@ -16,6 +16,7 @@ import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_
 import {deadLettersExcess} from '../../../model/risks/changes.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
+import {listPermissionWarnings, planDeliveries} from '../../messages/lasting_exchange.js'
 import {listBlockedUsers} from '../../recreate/block_clients.js'
 import {describePublishers} from '../../recreate/exchange.js'
 import {listJournals} from '../../recreate/journal.js'
@@ -23,6 +24,7 @@ import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
 import {listDefaultExchangePublishers} from '../../state/clients.js'
 import {measureRisks} from '../../state/risks.js'
+import {isTemporary} from '../../temporary.js'
 import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
 import {quote} from '../load/naming.js'
@@ -33,6 +35,7 @@ import {
   type Effects,
   isPolicyKind,
   keepsMessages,
+  movesMessages,
   type Plan,
   replacesQueue,
   vhostNameOf,
@@ -118,7 +121,34 @@ async function analyseVhost(
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
   }
   const {risks, state} = await measureRisks(client, before, (each) => findPlanRisks(each, changes), since)
-  return {changes, risks: [...risks, ...clientRisks], notes: describeExcess(state, planned)}
+  const returns = await analyseReturns(client, before, changes)
+  return {
+    changes: returns.changes,
+    risks: [...risks, ...clientRisks],
+    notes: [...describeExcess(state, planned), ...returns.notes],
+  }
+}
+
+/**
+ * Chooses the exchanges through which the messages of replaced queues return.
+ *
+ * @throws ToolError (65) if a queue can have no lasting exchange
+ */
+async function analyseReturns(client: HttpClient, state: VhostState, changes: readonly Change[]) {
+  const names = changes.filter(movesMessages).map(({item}) => String(item.name))
+  if (names.length === 0) return {changes, notes: []}
+  // An interrupted replacement may have moved the binding of a lasting exchange to its temporary queue.
+  const bindings = state.topology.bindings.filter(({destination}) => !isTemporary(destination))
+  const deliveries = planDeliveries({...state.topology, bindings}, names)
+  const exchangesByQueue = new Map(deliveries.map((each) => [each.queue, each.exchange]))
+  const withExchange = (change: Change) => {
+    const returnExchange = movesMessages(change) && exchangesByQueue.get(String(change.item.name))
+    return returnExchange ? withEffects(change, {returnExchange}) : change
+  }
+  return {
+    changes: changes.map(withExchange),
+    notes: await listPermissionWarnings(client, state.facts.vhost, deliveries),
+  }
 }
 
 /** Names the queues that dead-letter messages because a policy lowers their length limit. */
@@ -178,7 +208,10 @@ function indexStateEffects(before: VhostState, after: VhostState): (change: Chan
     if (kind === vhost && action === 'delete') return {queues: before.queues.length, ...toUsage(before.queues)}
     if (action === 'create' || (kind !== queue && kind !== exchange)) return {}
     const record = kind === queue && before.findQueue(String(item.name))
-    return {bindings: bindingsByEnd.get(key)?.map((each) => each.item) ?? [], ...(record && toUsage([record]))}
+    const attached = bindingsByEnd.get(key)?.map((each) => each.item) ?? []
+    if (!record) return {bindings: attached}
+    const bindings = attached.filter(({source}) => !before.routing.lastingExchanges.has(String(source)))
+    return {bindings, hasLastingExchange: bindings.length < attached.length, ...toUsage([record])}
   }
 }
 

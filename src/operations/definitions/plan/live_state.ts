@@ -1,7 +1,8 @@
 import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {getOrCompute} from '../../../lib/collections.js'
+import {getOrCompute, groupBy} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {type ExchangeTopology, findLastingExchanges} from '../../../model/lasting_exchanges.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {temporaryObjectName} from '../../recreate/item.js'
 import type {ResourceRef} from '../../state/counts.js'
@@ -84,7 +85,25 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
   const objects = await Promise.all(
     kinds.map(async (kind) => [kind, indexVisible(kind, await fetchOnce(kind))] as const),
   )
-  return new LiveState(new Map(objects), (await fetchOnce(queue)).filter(isInternalItem).map(toResourceRef))
+  return new LiveState(
+    withoutLastingExchanges(new Map(objects), items),
+    (await fetchOnce(queue)).filter(isInternalItem).map(toResourceRef),
+  )
+}
+
+/** Omits the lasting exchanges that lead only to their queues, and their bindings, unless they are among `named`. */
+function withoutLastingExchanges(objects: Map<Kind, Map<string, JsonObject>>, named: readonly DefinitionItem[]) {
+  const namedKeys = new Set(named.filter(({kind}) => kind === exchange).map(({item}) => keyOf(exchange, item)))
+  const groupByVhost = (kind: Kind) => groupBy([...(objects.get(kind)?.values() ?? [])], (item) => item.vhost)
+  const bindingsByVhost = groupByVhost(binding)
+  for (const [vhostName, liveExchanges] of groupByVhost(exchange)) {
+    const exchanges = liveExchanges.filter((item) => !namedKeys.has(keyOf(exchange, item)))
+    const bindings = bindingsByVhost.get(vhostName) ?? []
+    const names = findLastingExchanges({exchanges, bindings} as unknown as ExchangeTopology)
+    for (const item of exchanges) if (names.has(String(item.name))) objects.get(exchange)?.delete(keyOf(exchange, item))
+    for (const item of bindings) if (names.has(String(item.source))) objects.get(binding)?.delete(keyOf(binding, item))
+  }
+  return objects
 }
 
 const toTemporaryQueue = (item: JsonObject): JsonObject => ({

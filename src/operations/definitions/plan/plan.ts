@@ -58,6 +58,10 @@ export type Effects = Readonly<{
   blockedUsers?: string[]
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
+  /** Whether the queue is bound to its lasting exchange, which `bindings` omits. */
+  hasLastingExchange?: boolean
+  /** The exchange through which the messages of a replaced queue return. */
+  returnExchange?: string
   /** Whether the plan has a risk for the object, or for one in the deleted virtual host. */
   hasRisk?: boolean
   /** How a replaced or migrated queue will behave differently, beyond what `differences` shows. */
@@ -91,7 +95,8 @@ export const replacesQueue = ({kind, action}: Change): boolean => kind === queue
 /** Whether a replacement needs a temporary queue and shovels. An empty classic queue without bindings does not. */
 export function movesMessages(change: Change): boolean {
   const {live, effects} = change
-  return replacesQueue(change) && (live?.type !== 'classic' || effects.messages !== 0 || effects.bindings?.length !== 0)
+  const isBound = effects.hasLastingExchange === true || effects.bindings?.length !== 0
+  return replacesQueue(change) && (live?.type !== 'classic' || effects.messages !== 0 || isBound)
 }
 
 /** Whether a kind is that of policies or of operator policies. */

@@ -141,11 +141,12 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
 }
 
 /** The API deletes queues, exchanges and bindings as a client would. */
-function listResourceAccess({kind, action, item, effects: {bindings = []}}: Change): ResourceAccess[] {
+function listResourceAccess({kind, action, item, effects: {bindings = [], returnExchange}}: Change): ResourceAccess[] {
   const vhost = String(item.vhost)
   if (action === 'replace') {
     const name = String(item.name)
     const names = [name, temporaryObjectName({kind: kind === queue ? 'queue' : 'exchange', name})]
+    if (returnExchange !== undefined) names.push(returnExchange)
     return [
       ...names.flatMap((each) =>
         (['configure', 'write', 'read'] as const).map((access) => ({vhost, access, name: each})),

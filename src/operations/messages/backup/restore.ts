@@ -1,4 +1,3 @@
-import {createHash} from 'node:crypto'
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as messages from '../../../client/api/messages/index.js'
@@ -17,18 +16,20 @@ import {findRefusal} from '../../../model/risks/exemptions.js'
 import {sumVolumes, unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import {loadVhost} from '../../state/load.js'
 import {measureRisks} from '../../state/risks.js'
-import {TemporaryRoute} from '../move/route.js'
+import {isRmqctlObject} from '../../temporary.js'
+import {declareLastingExchange, warnOfDeniedConsumers} from '../lasting_exchange.js'
 
 /**
  * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the
- * original exchange is used only if it routes nowhere else, and a temporary exchange otherwise.
+ * original exchange is used only if it routes nowhere else, and the queue's lasting exchange otherwise.
  */
 export class MessageRestorer {
   /** The exchange to publish to, by the original exchange and queue of a message. */
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
-  /** The temporary exchange of each queue that needs one. */
+  /** The lasting exchange of each queue that needs one. */
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
-  readonly #temporaryRoutes: Promise<TemporaryRoute>[] = []
+  /** The names of those that have been declared. */
+  readonly lastingExchanges = new Set<string>()
   /** The state of each queue before its first message, and the volume that it has received since. */
   readonly #receivers = new Map<string, {state: VhostState; messages: number; bytes: number}>()
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
@@ -37,7 +38,6 @@ export class MessageRestorer {
   readonly #checkLock = new Mutex()
   readonly #publisher: HttpClient
   readonly #controller = new AbortController()
-  #closing: Promise<void> | undefined
   readonly #client: HttpClient
   readonly #vhost: string
   readonly #isLossAllowed: boolean
@@ -70,13 +70,13 @@ export class MessageRestorer {
     const {exchange} = message
     const isSentToQueue = exchange === '' && listKeys(message).every((key) => key === queue)
     const target = isSentToQueue ? '' : await this.#resolveExchange(exchange, queue)
-    const usedRoute = target === toExchangeName(queue) ? this.#exchangesByQueue.get(queue) : undefined
+    const usedRoute = this.lastingExchanges.has(target) ? this.#exchangesByQueue.get(queue) : undefined
     if (await this.#send(message, target)) return true
     // Unroutable: the exchange, the binding or the queue has been deleted. Concurrent messages share one new route.
     if (this.#exchangesByQueue.get(queue) === usedRoute) this.#exchangesByQueue.delete(queue)
-    const temporaryExchange = this.#getTemporaryExchange(queue)
-    this.#exchangesByOrigin.set(originKey(exchange, queue), temporaryExchange)
-    if (await this.#send(message, await temporaryExchange)) return true
+    const lastingExchange = this.#getLastingExchange(queue)
+    this.#exchangesByOrigin.set(originKey(exchange, queue), lastingExchange)
+    if (await this.#send(message, await lastingExchange)) return true
     throw queues.notFoundError(this.#vhost, queue)
   }
 
@@ -139,12 +139,13 @@ export class MessageRestorer {
 
   #resolveExchange(exchange: string, queue: string): Promise<string> {
     return getOrCompute(this.#exchangesByOrigin, originKey(exchange, queue), async () =>
-      (await this.#routesOnlyTo(queue, exchange)) ? exchange : this.#getTemporaryExchange(queue),
+      (await this.#routesOnlyTo(queue, exchange)) ? exchange : this.#getLastingExchange(queue),
     )
   }
 
   async #routesOnlyTo(queue: string, name: string): Promise<boolean> {
-    const exchange = name === '' ? undefined : await exchanges.find(this.#client, this.#vhost, name)
+    const exchange =
+      name === '' || isRmqctlObject(name) ? undefined : await exchanges.find(this.#client, this.#vhost, name)
     // A policy may set an alternate exchange, which receives unroutable messages.
     if (!exchange || exchange.internal || exchange.policy || exchange.arguments['alternate-exchange']) return false
     const outgoing = await bindings.listBySource(this.#client, this.#vhost, name)
@@ -154,38 +155,23 @@ export class MessageRestorer {
     )
   }
 
-  #getTemporaryExchange(queue: string): Promise<string> {
-    return getOrCompute(this.#exchangesByQueue, queue, () => this.#openTemporaryRoute(queue))
+  #getLastingExchange(queue: string): Promise<string> {
+    return getOrCompute(this.#exchangesByQueue, queue, () => this.#declareLastingExchange(queue))
   }
 
-  async #openTemporaryRoute(queue: string): Promise<string> {
+  async #declareLastingExchange(queue: string): Promise<string> {
     const vhost = this.#vhost
     if (!(await queues.exists(this.#client, vhost, queue))) throw queues.notFoundError(vhost, queue)
+    await warnOfDeniedConsumers(this.#client, {vhost, name: queue})
     this.#controller.signal.throwIfAborted()
-    const route = TemporaryRoute.toQueue(this.#client, undefined, {vhost, name: queue}, toExchangeName(queue))
-    this.#temporaryRoutes.push(route)
-    return (await route).exchange
+    const exchange = await declareLastingExchange(this.#client, {vhost, name: queue})
+    this.lastingExchanges.add(exchange)
+    return exchange
   }
 
-  /**
-   * Deletes the temporary exchanges. Once this is called, for example by a shutdown hook, `publish` rejects instead of
-   * sending.
-   */
-  close(): Promise<void> {
+  /** Once this is called, for example by a shutdown hook, `publish` rejects instead of sending. */
+  stop(): void {
     this.#controller.abort()
-    this.#closing ??= this.#closeRoutes()
-    return this.#closing
-  }
-
-  async #closeRoutes(): Promise<void> {
-    for (const pendingRoute of this.#temporaryRoutes) {
-      const route = await pendingRoute.catch(() => undefined)
-      await route?.close().catch(() => {
-        this.#client.warn(
-          `the exchange ${route.exchange} could not be deleted and is no longer needed: run delete_exchange.`,
-        )
-      })
-    }
   }
 }
 
@@ -194,9 +180,5 @@ function listKeys(message: messages.Message): string[] {
   const {CC = [], BCC = []} = getProperties(message).headers ?? {}
   return [message.routing_key, CC, BCC].flat().map(String)
 }
-
-/** The name is deterministic, so that the next run deletes an exchange left behind by a killed one. */
-const toExchangeName = (queue: string) =>
-  `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
 
 const originKey = (exchange: string, queue: string) => JSON.stringify([exchange, queue])

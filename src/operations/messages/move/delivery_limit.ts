@@ -19,7 +19,7 @@ import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} fr
 // The delivery counts of a quorum queue's messages are unknown, so any requeue may exceed its delivery limit.
 
 /** Finite, because a queue without a limit requeues at its tail, and because -1 requires 4.0. */
-const raisedLimit = 1_000_000
+export const raisedLimit = 1_000_000
 
 type QueueDefinition = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 

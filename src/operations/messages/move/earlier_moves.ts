@@ -4,45 +4,112 @@ import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
+import {isObject} from '../../../lib/json.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {movePrefix, toMoveNamePattern} from '../../temporary.js'
+import {removeOrphanedQueue} from '../../state/orphaned_queue.js'
+import {isStagingQueue, movePrefix, toMoveNamePattern} from '../../temporary.js'
+import {MoveInProgressError} from './route.js'
 import {waitForEarlierShovel} from './shovel.js'
+import {createStagingError, rollBackStaging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
 const quietPeriodMs = 6000
 
 /**
- * Waits for earlier moves out of a queue, and deletes what they have left, for example because rmqctl was killed. Their
- * last shovel would otherwise take messages from this move, or wait for more forever. A move that is alive but has
- * paused stops before its next shovel; see `TemporaryRoute.assertOpen`.
+ * Waits for earlier moves out of a queue, returns their staged messages to it, and deletes what they have left, for
+ * example because rmqctl was killed. Their last shovel would otherwise take messages from this move, or wait for more
+ * forever. A move that is alive but has paused stops before its next shovel; see `TemporaryRoute.assertOpen`.
  *
  * @param vhost of the destination, which has the temporary exchanges
+ * @returns an error (3) if staged messages could not return. Throw it after the move, which may make room for them.
  * @throws ToolError as `waitForEarlierShovel` does
  */
-export async function finishEarlierMoves(client: HttpClient, source: ResourceRef, vhost: string): Promise<void> {
+export async function finishEarlierMoves(
+  client: HttpClient,
+  source: ResourceRef,
+  vhost: string,
+): Promise<ToolError | undefined> {
   const pattern = toMoveNamePattern(source)
-  const selectNames = (objects: {name: string}[]) => objects.map(({name}) => name).filter((name) => pattern.test(name))
-  const listShovels = async () => selectNames(await parameters.listInVhost(client, source.vhost, 'shovel'))
-  const [exchangeNames, queueNames, policyNames, shovelNames] = await Promise.all([
-    exchanges.listNamesByPrefix(client, vhost, movePrefix).then((names) => names.filter((name) => pattern.test(name))),
-    queues.list(client, vhost, ['name', 'state'], {prefix: movePrefix, source: 'metadata'}).then(selectNames),
-    policies.listInVhost(client, 'policies', source.vhost).then(selectNames),
-    listShovels(),
+  const vhosts = [...new Set([vhost, source.vhost])]
+  const [found, shovels] = await Promise.all([
+    mapConcurrently(vhosts, (each) => listLeftovers(client, each, (name) => pattern.test(name))),
+    listShovels(client, source),
   ])
-  if ([exchangeNames, queueNames, policyNames, shovelNames].flat().length === 0) return
+  const objects = [...found.flatMap((each) => [...each.exchanges, ...each.queues, ...each.policies]), ...shovels]
+  const moveNames = new Set(objects.flatMap(({name}) => pattern.exec(name)?.[0] ?? []))
+  if (moveNames.size === 0) return undefined
+  await waitForShovels(client, source)
 
-  const awaitShovels = async (resetTimeout: () => void) => {
-    for (const name of await listShovels()) {
-      await waitForEarlierShovel(client, name, source)
+  let failure: ToolError | undefined
+  for (const each of vhosts) {
+    // Without its first exchange, a move starts no shovel, and nothing is routed into the rest.
+    for (const name of moveNames) await ignoreNotFound(exchanges.remove(client, each, name))
+    for (const name of moveNames) failure = (await removeLeftovers(client, source, each, name)) ?? failure
+  }
+  return failure
+}
+
+async function listLeftovers(client: HttpClient, vhost: string, isSelected: (name: string) => boolean) {
+  const [exchangeNames, allQueues, allPolicies] = await Promise.all([
+    exchanges.listNamesByPrefix(client, vhost, movePrefix),
+    queues.list(client, vhost, ['name', 'type', 'state'], {prefix: movePrefix, source: 'metadata'}),
+    policies.listInVhost(client, 'policies', vhost),
+  ])
+  return {
+    exchanges: exchangeNames.filter(isSelected).map((name) => ({name})),
+    queues: allQueues.filter(({name}) => isSelected(name)),
+    policies: allPolicies.filter(({name}) => isSelected(name)),
+  }
+}
+
+async function listShovels(client: HttpClient, source: ResourceRef): Promise<parameters.Parameter[]> {
+  const pattern = toMoveNamePattern(source)
+  return (await parameters.listInVhost(client, source.vhost, 'shovel')).filter(({name}) => pattern.test(name))
+}
+
+async function waitForShovels(client: HttpClient, source: ResourceRef): Promise<void> {
+  const {vhost} = source
+  const awaitCurrent = async (resetTimeout: () => void) => {
+    for (const {name, value} of await listShovels(client, source)) {
+      const queue = String(isObject(value) && value['src-queue'])
+      const isDelivering = isStagingQueue(queue) && (await queues.exists(client, vhost, queue))
+      await waitForEarlierShovel(client, name, isDelivering ? {vhost, name: queue} : source).catch(async (error) => {
+        // A move that is alive deletes its staging queues right after their last shovel.
+        if (!isDelivering || (await queues.exists(client, vhost, queue))) throw error
+      })
       resetTimeout()
     }
   }
   await client.waitFor(`an earlier move out of '${source.name}'`, () =>
-    poll(awaitShovels, {until: () => false, intervalMs: 250, timeoutMs: quietPeriodMs}),
+    poll(awaitCurrent, {until: () => false, intervalMs: 250, timeoutMs: quietPeriodMs}),
   )
-  // The entry exchange sorts first. Without it, nothing can be routed into the rest.
-  for (const name of exchangeNames.toSorted()) await ignoreNotFound(exchanges.remove(client, vhost, name))
-  for (const name of queueNames) await ignoreNotFound(queues.remove(client, vhost, name, []))
-  for (const name of policyNames) await ignoreNotFound(policies.clear(client, 'policies', source.vhost, name))
+}
+
+/** Deletes the objects of one move. @returns an error if its staging queues have to stay */
+async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: string, moveName: string) {
+  const leftovers = await listLeftovers(client, vhost, (name) => name.startsWith(moveName))
+  const stagingQueues = leftovers.queues.filter(({name}) => isStagingQueue(name))
+  const stagingPolicy = leftovers.policies.find(
+    ({name}) => stagingQueues.length > 0 && name === toStagingPrefix(moveName),
+  )
+  for (const {name} of leftovers.policies.filter((policy) => policy !== stagingPolicy))
+    await ignoreNotFound(policies.clear(client, 'policies', vhost, name))
+  for (const {name} of leftovers.exchanges) await ignoreNotFound(exchanges.remove(client, vhost, name))
+  for (const {name} of leftovers.queues.filter((queue) => !isStagingQueue(queue.name)))
+    await ignoreNotFound(queues.remove(client, vhost, name, []))
+  if (stagingQueues.length === 0 || vhost !== source.vhost) return undefined
+
+  const staging = {source, name: moveName, queues: stagingQueues.map(({name, type}) => ({vhost, name, type}))}
+  try {
+    const action = stagingPolicy ? 'create' : 'delete'
+    await mapConcurrently(stagingQueues, ({name}) => removeOrphanedQueue(client, vhost, {action, queue: name}))
+    await rollBackStaging(client, await selectExisting(client, staging))
+    return undefined
+  } catch (error) {
+    if (!(error instanceof ToolError) || error instanceof MoveInProgressError) throw error
+    return createStagingError(staging, error)
+  }
 }

@@ -11,9 +11,9 @@ import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount} from '../../state/counts.js'
 import {generateMoveName} from '../../temporary.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
-import {withRouteCleanup} from './route.js'
-import {IdleShovelError, moveChunk, type ShovelOutcome} from './shovel.js'
-import {dataLossError, type MoveDestination, type MoveSource} from './source_destination.js'
+import {dataLossError, type ShovelOutcome, withRouteCleanup} from './route.js'
+import {IdleShovelError, moveChunk} from './shovel.js'
+import type {MoveDestination, MoveSource} from './source_destination.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
@@ -24,14 +24,14 @@ export const moveRequirements = {
   publishes: true,
 } as const satisfies Requirements
 
-export interface MoveOptions extends Omit<MoveDestination, 'name'> {
+export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listLastingExchanges'> {
   source: MoveSource
   /** The number of messages to move. */
   total: number
   /** Ends the move after the messages in flight. */
   signal: AbortSignal
-  /** Awaited before each shovel starts, with the number of messages that it is to move. */
-  beforeChunk?: (size: number) => Promise<void>
+  /** Replaces the routing keys of the messages. */
+  routingKey?: string | undefined
 }
 
 export interface MoveResult extends ShovelOutcome {
@@ -65,7 +65,7 @@ class CapacityShrank extends Error {}
  *   shovel is idle, and for other failures after the first chunk; see also `moveChunk`.
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
-  const {source, queue, route, total, signal} = options
+  const {source, queue, route, routingKey, total, signal} = options
   const result: MoveResult = {moved: 0, rejected: 0, isStarved: false, wasDisrupted: false}
   if (total === 0) return result
   const initialDepths = {
@@ -96,19 +96,17 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       if (capacity === 0) capacity = await options.fetchCapacity()
       const size = Math.min(maxSize, capacity, total - result.moved)
       if (size === 0) break
-      await options.beforeChunk?.(size)
       await raiseDeliveryLimit(client, source)
       const initialDepth = await fetchDepth(client, source)
       const onProgress = (ready: number) => {
         progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
       }
-      const chunk = {source, route, signal, size, shovelName, onProgress, initialDepth, isCancellable}
+      const chunk = {source, route, routingKey, signal, size, shovelName, onProgress, initialDepth, isCancellable}
       const outcome = await route
-        .assertOpen()
-        .then(() => moveChunk(client.withGuard(guardStart(size)), chunk))
+        .carry(() => moveChunk(client.withGuard(guardStart(size)), chunk), signal)
         .catch(ignoreError(CapacityShrank))
         .catch(async (error) => {
-          // If the queue was deleted, the original error names only the temporary exchange in front of it.
+          // If the queue was deleted, the original error names only the exchange in front of it.
           if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
             throw queues.notFoundError(queue.vhost, queue.name)
           throw error
@@ -123,11 +121,13 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       if (outcome.wasDisrupted) return
       await assertReceiversAvailable(client, options, result.moved - moved)
       if (outcome.isStarved) return
+      if (outcome.wasRejected) break
     }
     const isFull = capacity === 0 && result.moved < total && !signal.aborted
-    const requeued = options.mayRequeue
+    const rejectedCount = options.mayRequeue
       ? await fetchRejectedCount(client, {source, destination: queue, size: result.moved}, initialDepths)
       : 0
+    const requeued = Math.min(result.moved, Math.max(rejectedCount, options.countUnroutable?.() ?? 0))
     result.moved -= requeued
     result.rejected = isFull ? total - result.moved : requeued
     if (queue && source.type === 'classic')

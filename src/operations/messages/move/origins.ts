@@ -5,6 +5,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError} from '../../../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import type {VhostState} from '../../../model/vhost_state.js'
+import {isTemporary} from '../../temporary.js'
 import type {MoveSource} from './source_destination.js'
 
 /** The queues that dead letters may come from. */
@@ -27,7 +28,7 @@ export interface DeadLetterOrigins {
  */
 export function findDeadLetterOrigins(state: VhostState, source: string, omitted: string[] = []): DeadLetterOrigins {
   const origins = state.queues.filter(
-    ({name, exclusive}) => name !== source && !exclusive && state.deadLetterRoute(name),
+    ({name, exclusive}) => name !== source && !exclusive && !isTemporary(name) && state.deadLetterRoute(name),
   )
   const deadLetterTargets = new Map(origins.map(({name}) => [name, new Set(state.deadLetterRoute(name)?.queues)]))
   const directOrigins = origins.filter(({name}) => deadLetterTargets.get(name)?.has(source))

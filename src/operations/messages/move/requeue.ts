@@ -8,14 +8,16 @@ import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Context} from '../../../output/context.js'
 import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchRejectedCount, type ResourceRef} from '../../state/counts.js'
+import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
-import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
+import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
+import {describeLastingExchanges, listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
 import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
 import {findDeadLetterOrigins, findUnnamedOrigins} from './origins.js'
-import {RequeueTopology} from './requeue_topology.js'
-import {withRouteCleanup} from './route.js'
-import {dataLossError, type MoveSource} from './source_destination.js'
+import {openRequeueRoute} from './requeue_topology.js'
+import {dataLossError, withRouteCleanup} from './route.js'
+import type {MoveSource} from './source_destination.js'
+import {StagedRoute} from './staged_route.js'
 
 /** Dead letters are routed by the headers that name their queue. */
 export const requeueRequirements: Requirements = {
@@ -27,12 +29,14 @@ export const requeueRequirements: Requirements = {
 interface RequeueResult {
   result: MoveResult
   /**
-   * The number of messages that each queue received, including the source; `undefined` if the broker does not report
-   * it.
+   * The number of messages that each queue received, including the source; `undefined` if the move was
+   * disrupted.
    */
   given?: Map<string, number> | undefined
   /** Whether there were routes only to the origins that the messages at the head of the source had named. */
   hasPeeked?: boolean
+  /** How the messages arrive, as sentences without a full stop. */
+  notes: string[]
 }
 
 /**
@@ -59,7 +63,7 @@ export async function requeueDeadLetters(
   const origins = findDeadLetterOrigins(state, source.name, [...unnamed, ...omitted])
   if (options.total === 0 || origins.queues.length === 0) {
     const result = {moved: options.total, rejected: 0, isStarved: false, wasDisrupted: false}
-    return {result, given: new Map([[source.name, options.total]])}
+    return {result, given: new Map([[source.name, options.total]]), notes: []}
   }
   const receivers = origins.queues
   // The size of the chunks respects this limit.
@@ -79,29 +83,50 @@ export async function requeueDeadLetters(
     isLossAllowed
       ? undefined
       : findLossIn(await loadVhost(client, source.vhost, {queues: origins.directQueues}), messages)
-  const initialDepths = {source: await fetchDepth(client, source)}
-  const topology = await RequeueTopology.open(client, source, origins)
-  const outcome = await withRouteCleanup(topology, async () => {
-    const fetchCapacity = () => fetchMinCapacity(client, state, receivers, lossyQueues)
-    const {route} = topology
-    const beforeChunk = (size: number) => topology.reserveCapacity(size)
-    const moveOptions = {...options, source, route, receivers, fetchCapacity, findLoss, beforeChunk, mayRequeue: false}
-    const result = await moveMessages(client, context.io, moveOptions)
-    const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)
-    if (!result.wasDisrupted) await topology.assertOriginsBound(countsByQueue)
-    const rejectingQueues = selectRejecting(state, receivers)
-    if (!countsByQueue || rejectingQueues.length === 0) return {result, given: countsByQueue}
-    const size = result.moved - (countsByQueue.get(source.name) ?? 0)
-    const rejected = await fetchRejectedCount(client, {source, size}, initialDepths)
-    const [firstRejecting, ...others] = rejectingQueues
-    if (firstRejecting && others.length === 0)
-      countsByQueue.set(firstRejecting, (countsByQueue.get(firstRejecting) ?? 0) - rejected)
-    return {
-      result: {...result, rejected: result.rejected + rejected, moved: result.moved - rejected},
-      given: countsByQueue,
-    }
-  })
-  return {...outcome, hasPeeked: unnamed.length > 0}
+  await checkLastingExchanges(client, state, origins.directQueues, source.name)
+  const route = new StagedRoute(client, source, {destinations: receivers, total: options.total, isLossAllowed})
+  await openRequeueRoute(client, route, origins)
+  const fetchCapacity = () => fetchMinCapacity(client, state, receivers, lossyQueues)
+  // The route checks the availability of the queues that it has messages for.
+  const moveOptions = {...options, source, route, receivers: [], fetchCapacity, findLoss, mayRequeue: false}
+  const sorted = await withRouteCleanup(route, () => moveMessages(client, context.io, moveOptions))
+  const given = new Map([...route.deliveries].map(([name, {count}]) => [name, count]))
+  const notes = [
+    ...describeLastingExchanges(route.listLastingExchanges()),
+    ...receivers.filter((name) => given.get(name)).flatMap((name) => describeReplacedKey(state, name)),
+  ]
+  return {
+    result: withDeliveredCount(sorted, [...given.values()]),
+    given: sorted.wasDisrupted ? undefined : given,
+    hasPeeked: unnamed.length > 0,
+    notes,
+  }
+}
+
+/** A shovel also counts the messages that were rejected, and its count is an estimate if it was deleted. */
+function withDeliveredCount(sorted: MoveResult, counts: readonly number[]): MoveResult {
+  const moved = counts.reduce((sum, count) => sum + count, 0)
+  const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.wasRejected
+  return {...sorted, moved, rejected: sorted.rejected + (isEstimate ? 0 : Math.max(0, sorted.moved - moved))}
+}
+
+/** Warns of consumers that cannot republish. @throws ToolError (65) if a queue can have no lasting exchange */
+async function checkLastingExchanges(
+  client: HttpClient,
+  state: VhostState,
+  origins: readonly string[],
+  source: string,
+) {
+  const deliveries = planDeliveries(state.topology, [...origins, source]).filter(({queue}) => queue !== source)
+  for (const warning of await listPermissionWarnings(client, state.facts.vhost, deliveries)) client.warn(`${warning}.`)
+}
+
+function describeReplacedKey(state: VhostState, origin: string): string[] {
+  const {deadLetterKey: key} = state.retention(origin)
+  if (key === undefined || key === origin) return []
+  return [
+    `the messages for '${origin}' keep its dead-letter routing key '${key}'; to set another, use move_messages --routing-key`,
+  ]
 }
 
 /**

@@ -1,14 +1,38 @@
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
+import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {toExactPattern} from '../../../model/byte_pattern.js'
 import {replicaFields} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {generateMoveName, generateTemporaryName, isAbandoned, maxTemporaryAgeMs, movePrefix} from '../../temporary.js'
+import {
+  generateMoveName,
+  isAbandoned,
+  isTemporary,
+  maxTemporaryAgeMs,
+  movePrefix,
+  overridePriority,
+} from '../../temporary.js'
+import {declareLastingExchange} from '../lasting_exchange.js'
+
+export interface ShovelOutcome {
+  /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
+  isStarved: boolean
+  /**
+   * Whether the broker was unavailable or the shovel stalled or failed, so that some messages may have been moved
+   * twice and others not at all.
+   */
+  wasDisrupted: boolean
+  /** Whether the shovel was deleted because of `isCancellable`. */
+  wasCancelled?: boolean
+  /** Whether a destination has rejected staged messages. */
+  wasRejected?: boolean
+}
 
 export interface BindingDestination {
   name: string
@@ -16,15 +40,19 @@ export interface BindingDestination {
 }
 
 /**
- * Temporary exchanges that a shovel publishes through. Publishing directly to a queue would replace the routing key,
- * and a `CC` header would send copies to other queues. A fanout exchange avoids both.
+ * The exchange that a shovel publishes to, and the temporary objects behind it.
  *
- * If the queue behind a fanout exchange is deleted, the exchange is auto-deleted, the shovel fails, and the messages
- * stay in the source. They also stay there if the node of the queue goes down; see `#ensureGuard`.
+ * If the destination queue is deleted, its exchange is auto-deleted, the shovel fails, and the messages stay in the
+ * source. They also stay there if the node of the queue goes down; see `#addRejectingExchange`.
  */
 export class TemporaryRoute {
-  /** The entry exchange, to which the shovel publishes. */
-  readonly exchange: string
+  /** The name of the route's first temporary exchange, and the prefix of its other objects. */
+  readonly name: string
+  /** The entry exchange, to which the shovel publishes. Consumers see its name. */
+  exchange: string
+  /** The queue whose lasting exchange is the entry exchange. */
+  #queue: string | undefined
+  readonly #declaredPolicies: string[] = []
   readonly #declaredExchanges: string[] = []
   readonly #declaredQueues: string[] = []
   readonly #topicExchanges = new Set<string>()
@@ -33,47 +61,68 @@ export class TemporaryRoute {
   readonly #guards = new Map<string, Promise<string>>()
   #rejectingExchange: Promise<string> | undefined
   readonly #client: HttpClient
-  readonly #source: ResourceRef | undefined
-  readonly #name: string | undefined
+  readonly #source: ResourceRef
+  readonly #hasGeneratedName: boolean
 
   /**
-   * @param source the queue that the shovel consumes from; `undefined` for a publisher that is notified of unroutable
-   *   messages
-   * @param name of the entry exchange, if the caller cleans up after killed runs itself. Otherwise the name is
-   *   generated, and `open` deletes abandoned exchanges with such names.
+   * @param source the queue that the shovel consumes from
+   * @param name of the route, if the caller cleans up after killed runs itself. Otherwise the name is generated, and
+   *   `open` deletes abandoned exchanges with such names.
    */
   constructor(
     client: HttpClient,
-    source: ResourceRef | undefined,
+    source: ResourceRef,
     readonly vhost: string,
     name?: string,
   ) {
     this.#client = client
     this.#source = source
-    this.#name = name
-    this.exchange = name ?? (source ? generateMoveName(source) : generateTemporaryName('move'))
+    this.#hasGeneratedName = name === undefined
+    this.name = name ?? generateMoveName(source)
+    this.exchange = this.name
   }
 
-  /** Opens a route to a single queue. */
+  /** Opens a route to a single queue, through its lasting exchange unless it is a temporary queue. */
   static async toQueue(
     client: HttpClient,
-    source: ResourceRef | undefined,
-    {vhost, name}: ResourceRef,
-    exchange?: string,
+    source: ResourceRef,
+    queue: ResourceRef,
+    name?: string,
   ): Promise<TemporaryRoute> {
-    const route = new TemporaryRoute(client, source, vhost, exchange)
-    await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'queue'}))
+    const route = new TemporaryRoute(client, source, queue.vhost, name)
+    await route.open(async () => {
+      if (isTemporary(queue.name))
+        await route.bind(await route.addExchange('fanout'), {name: queue.name, type: 'queue'})
+      else await route.#enterAtLastingExchange(queue)
+    })
     return route
+  }
+
+  async #enterAtLastingExchange(queue: ResourceRef): Promise<void> {
+    // This exchange routes nothing. It shows later moves that this one has not ended; see `finishEarlierMoves`.
+    if (this.#hasGeneratedName) await this.addExchange('fanout')
+    this.exchange = await declareLastingExchange(this.#client, queue)
+    this.#queue = queue.name
+    if (!(await mayBecomeUnroutable(this.#client, queue, this.#sourceNodes))) return
+    // Unlike an argument, a policy can be removed from the exchange after the move.
+    const name = await this.#addRejectingExchange()
+    this.#declaredPolicies.push(name)
+    await policies.set(this.#client, 'policies', this.vhost, name, {
+      pattern: toExactPattern(this.exchange),
+      'apply-to': 'exchanges',
+      priority: overridePriority,
+      definition: {'alternate-exchange': name},
+    })
   }
 
   /** Calls `declare` to build the route. Rolls back if that fails. */
   async open(declare: () => Promise<unknown>): Promise<void> {
-    if (this.#name === undefined) await this.#deleteAbandonedExchanges()
-    if (this.#source) this.#sourceNodes = await fetchSourceNodes(this.#client, this.#source)
+    if (this.#hasGeneratedName) await this.#deleteAbandonedExchanges()
+    this.#sourceNodes = await fetchSourceNodes(this.#client, this.#source)
     try {
       await declare()
     } catch (error) {
-      await this.close()
+      await this.close().catch(ignoreError(ToolError))
       throw error
     }
   }
@@ -84,44 +133,34 @@ export class TemporaryRoute {
   }
 
   /**
-   * Declares an exchange and returns its name.
+   * Declares an auto-delete exchange and returns its name.
    *
-   * @param autoDelete whether it is deleted with its last binding
-   * @param suffix appended to the name of the entry exchange; omit it to declare the entry exchange itself
+   * @param suffix appended to the name of the route
    */
   async addExchange(
     type: string,
-    {
-      suffix,
-      alternateExchange,
-      autoDelete = true,
-    }: {suffix?: string; alternateExchange?: string; autoDelete?: boolean} = {},
+    {suffix, alternateExchange}: {suffix?: string; alternateExchange?: string} = {},
   ): Promise<string> {
-    const name = suffix === undefined ? this.exchange : `${this.exchange}-${suffix}`
+    const name = suffix === undefined ? this.name : `${this.name}-${suffix}`
     this.#declaredExchanges.push(name)
     if (type === 'topic') this.#topicExchanges.add(name)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
-    const properties = {type, durable: true, auto_delete: autoDelete, internal: false, arguments: exchangeArguments}
+    const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
     await exchanges.declare(this.#client, this.vhost, name, properties)
     return name
   }
 
   async bind(source: string, destination: BindingDestination, routingKey = '', args: JsonObject = {}): Promise<void> {
     const {name, type} = destination
-    // A queue named after the route is only a counter.
-    const isReceiver = type === 'queue' && !name.startsWith(this.exchange)
     const needsGuard =
-      isReceiver && (await mayBecomeUnroutable(this.#client, {vhost: this.vhost, name}, this.#sourceNodes))
+      type === 'queue' && (await mayBecomeUnroutable(this.#client, {vhost: this.vhost, name}, this.#sourceNodes))
     const target: BindingDestination = needsGuard
       ? {name: await this.#ensureGuard(destination), type: 'exchange'}
       : destination
     await this.#createBinding(source, target, routingKey, args)
   }
 
-  /**
-   * Puts a guard exchange in front of a queue that may become unroutable. Its alternate exchange routes to queues that
-   * reject every publish, so that the shovel requeues the messages in the source.
-   */
+  /** Puts an exchange in front of a queue that may become unroutable, to give it an alternate exchange. */
   #ensureGuard(queue: BindingDestination): Promise<string> {
     const addGuard = async (suffix: string) => {
       this.#rejectingExchange ??= this.#addRejectingExchange()
@@ -134,6 +173,10 @@ export class TemporaryRoute {
     return guard
   }
 
+  /**
+   * Declares the alternate exchange for queues that may become unroutable. It routes to queues that reject every publish,
+   * so that the shovel requeues the messages in the source.
+   */
   async #addRejectingExchange(): Promise<string> {
     const exchange = await this.addExchange('fanout', {suffix: 'reject'})
     for (const [index, node] of this.#sourceNodes.entries()) {
@@ -152,21 +195,36 @@ export class TemporaryRoute {
     return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args}, outcomeIfLost)
   }
 
+  /** Runs the shovel of one chunk, and returns when its messages have passed the whole route. */
+  async carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
+    await this.assertOpen()
+    return runShovel()
+  }
+
   /**
    * A shovel that publishes to a missing exchange requeues its messages until they reach their delivery limit.
    *
-   * @throws ToolError (3) if the entry exchange is gone, for example because the process was suspended and a later move
-   *   took it for killed
+   * @throws ToolError (3) if the route's exchange is gone, for example because the process was suspended and a later move
+   *   took it for killed, or if the lasting exchange no longer leads to exactly its queue
    */
   async assertOpen(): Promise<void> {
-    if (await exchanges.find(this.#client, this.vhost, this.exchange)) return
-    throw new ToolError(
-      'the move stopped, because its temporary exchange was deleted. Run the command again.',
-      'partial',
+    const createError = (reason: string) =>
+      new ToolError(`the move stopped, because ${reason}. Run the command again.`, 'partial')
+    if (this.#hasGeneratedName && !(await exchanges.find(this.#client, this.vhost, this.name)))
+      throw createError('its temporary exchange was deleted')
+    if (this.#queue === undefined) return
+    const outgoing = await bindings.listBySource(this.#client, this.vhost, this.exchange)
+    if (
+      outgoing.length === 0 ||
+      outgoing.some((each) => each.destination !== this.#queue || each.destination_type !== 'queue')
     )
+      throw createError(`the bindings of exchange '${this.exchange}' have changed`)
   }
 
+  /** Deletes the temporary objects. */
   async close(): Promise<void> {
+    for (const name of this.#declaredPolicies.splice(0))
+      await ignoreNotFound(policies.clear(this.#client, 'policies', this.vhost, name))
     for (const name of this.#declaredExchanges.splice(0)) await this.#deleteExchange(name)
     for (const name of this.#declaredQueues.splice(0))
       await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
@@ -226,18 +284,27 @@ async function declareRejectingQueue(client: HttpClient, {vhost, name}: Resource
 /** The broker is unavailable, and will resume the move when it recovers. */
 export class MoveInProgressError extends ToolError {}
 
+/** Messages may remain in the staging queues of a move. */
+export class StagedMessagesError extends ToolError {}
+
+/** Creates the error (2) that refuses a move. */
+export const dataLossError = (reason: string) =>
+  new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
+
 /**
  * Runs a move and then closes its route. Leaves the route open after a `MoveInProgressError`, because the shovel still
  * needs it.
  */
 export async function withRouteCleanup<T>(route: {close: () => Promise<void>}, run: () => Promise<T>): Promise<T> {
-  try {
-    const result = await run()
-    await route.close()
-    return result
-  } catch (error) {
-    // The error of the move is more useful than a cleanup error.
-    if (!(error instanceof MoveInProgressError)) await route.close().catch(() => {})
+  const result = await run().catch(async (error) => {
+    if (error instanceof MoveInProgressError) throw error
+    // The error of the move is more useful than a cleanup error, unless that says where messages are.
+    await route.close().catch((cleanupError) => {
+      if (cleanupError instanceof StagedMessagesError && error instanceof ToolError)
+        throw new ToolError(`${error.message} Some ${cleanupError.message}`, 'partial', {cause: error})
+    })
     throw error
-  }
+  })
+  await route.close()
+  return result
 }

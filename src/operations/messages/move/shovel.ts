@@ -7,19 +7,7 @@ import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOut
 import {isDefined, poll} from '../../../lib/poll.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
-import {MoveInProgressError, type TemporaryRoute} from './route.js'
-
-export interface ShovelOutcome {
-  /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
-  isStarved: boolean
-  /**
-   * Whether the broker was unavailable or the shovel stalled or failed, so that some messages may have been moved
-   * twice and others not at all.
-   */
-  wasDisrupted: boolean
-  /** Whether the shovel was deleted because of `isCancellable`. */
-  wasCancelled?: boolean
-}
+import {MoveInProgressError, type ShovelOutcome, type TemporaryRoute} from './route.js'
 
 /** A shovel acknowledged none of the source's ready messages, and has been deleted. It may have published some. */
 export class IdleShovelError extends ToolError {}
@@ -27,6 +15,8 @@ export class IdleShovelError extends ToolError {}
 export interface ChunkOptions {
   source: ResourceRef
   route: Pick<TemporaryRoute, 'vhost' | 'exchange'>
+  /** Replaces the routing keys of the messages. */
+  routingKey?: string | undefined
   /** The number of messages to move, or `'queue-length'` for all that are in the source when the shovel starts. */
   size: number | 'queue-length'
   /** The message counts of the source before the shovel starts. */
@@ -180,7 +170,13 @@ export async function waitForEarlierShovel(client: HttpClient, name: string, sou
 const showsConsumption = (before: QueueDepth, after: QueueDepth): boolean =>
   after.messages < before.messages || after.messages_unacknowledged !== before.messages_unacknowledged
 
-const toShovelDefinition = ({source, route, size, initialDepth}: ChunkOptions): shovels.ShovelDefinition => ({
+const toShovelDefinition = ({
+  source,
+  route,
+  routingKey,
+  size,
+  initialDepth,
+}: ChunkOptions): shovels.ShovelDefinition => ({
   'src-protocol': 'amqp091',
   'src-uri': shovels.toLocalUri(source.vhost),
   'src-queue': source.name,
@@ -190,6 +186,7 @@ const toShovelDefinition = ({source, route, size, initialDepth}: ChunkOptions): 
   'dest-protocol': 'amqp091',
   'dest-uri': shovels.toLocalUri(route.vhost),
   'dest-exchange': route.exchange,
+  ...(routingKey !== undefined && {'dest-exchange-key': routingKey}),
   'ack-mode': 'on-confirm',
 })
 

@@ -12,8 +12,12 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
+import {isTemporary} from '../../temporary.js'
+import {warnOfDeniedConsumers} from '../lasting_exchange.js'
+import {warnOfUnroutableDeadLetters} from './dead_letter_keys.js'
 import {type DeliveryLimitPlan, planDeliveryLimit} from './delivery_limit.js'
-import {fetchSourceNodes, mayBecomeUnroutable, TemporaryRoute} from './route.js'
+import {dataLossError, fetchSourceNodes, mayBecomeUnroutable, TemporaryRoute} from './route.js'
+import {StagedRoute} from './staged_route.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 
@@ -73,46 +77,73 @@ export interface MoveDestination {
   findLoss: (messages: number) => Promise<string | undefined>
   /** Whether messages may return to the source, because they are rejected or unroutable. */
   mayRequeue: boolean
+  /** Returns how many messages the route has returned to the source so far. */
+  countUnroutable?: () => number
+  /** Lists the lasting exchanges that the move has used. */
+  listLastingExchanges: () => string[]
+}
+
+/** The messages that a destination is checked for. */
+export interface MoveRequest {
+  source: MoveSource
+  /** The number of messages to move. For 0, no route is declared. */
+  total: number
+  /** Replaces the routing keys of the messages. */
+  routingKey?: string | undefined
+  isLossAllowed: boolean
 }
 
 /**
  * Checks a destination queue and opens a route to it. The caller must close the route.
  *
- * @param total the number of messages to move
  * @throws ToolError (65) if the queue does not exist, (69) if it is unavailable, (2) if messages would be lost
  */
 export async function openQueueDestination(
   client: HttpClient,
   queueRef: ResourceRef,
-  source: MoveSource,
-  total: number,
-  isLossAllowed: boolean,
+  request: MoveRequest,
 ): Promise<MoveDestination> {
   const {vhost, name} = queueRef
+  const {source, total, isLossAllowed} = request
   await fetchAvailableQueue(client, queueRef)
-  const state = await loadVhost(client, vhost, {queues: [name]})
+  const state = await loadVhost(client, vhost, {queues: withKeyedQueue([name], request)})
   if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
-  if (!isLossAllowed) assertNoLoss(await measureArrivalRisks(client, state, [name], {source, messages: total}))
+  if (!isLossAllowed) assertNoLoss(await measureMoveRisks(client, state, [name], request))
+  const destination = {name, queue: queueRef, ...describeReceivers(client, state, [name], request)}
+  if (total === 0) return {...destination, route: new TemporaryRoute(client, source, vhost)}
+  await warnOfUnroutableDeadLetters(client, state, name, request)
+  await warnOfDeniedConsumers(client, queueRef)
   const route = await TemporaryRoute.toQueue(client, source, queueRef)
-  return {name, queue: queueRef, route, ...describeReceivers(client, state, [name], source, isLossAllowed)}
+  return {...destination, route, listLastingExchanges: () => (isTemporary(name) ? [] : [route.exchange])}
 }
+
+/** A queue that dead-letters to the default exchange sends messages to the queue that their routing key names. */
+const withKeyedQueue = (names: readonly string[], {routingKey}: MoveRequest) =>
+  routingKey ? [...names, routingKey] : names
+
+const measureMoveRisks = (
+  client: HttpClient,
+  state: VhostState,
+  names: readonly string[],
+  {source, total, routingKey}: MoveRequest,
+) => measureArrivalRisks(client, state, names, {source, messages: total, routingKey})
 
 const describeReceivers = (
   client: HttpClient,
   state: VhostState,
   receivers: readonly string[],
-  source: MoveSource,
-  isLossAllowed: boolean,
+  request: MoveRequest,
 ) => ({
   receivers,
-  async findLoss(messages: number) {
-    if (isLossAllowed) return undefined
-    const current = await loadVhost(client, state.facts.vhost, {queues: receivers})
+  async findLoss(total: number) {
+    if (request.isLossAllowed) return undefined
+    const current = await loadVhost(client, state.facts.vhost, {queues: withKeyedQueue(receivers, request)})
     const existing = receivers.filter((name) => current.findQueue(name))
-    return findRefusal('move', await measureArrivalRisks(client, current, existing, {source, messages}))
+    return findRefusal('move', await measureMoveRisks(client, current, existing, {...request, total}))
   },
   fetchCapacity: () => fetchMinCapacity(client, state, receivers),
   mayRequeue: selectRejecting(state, receivers).length > 0,
+  listLastingExchanges: () => [],
 })
 
 /** @throws ToolError (2) if a move needs `--allow-data-loss` for one of the risks */
@@ -120,10 +151,6 @@ function assertNoLoss(risks: readonly Risk[]): void {
   const reason = findRefusal('move', risks)
   if (reason !== undefined) throw dataLossError(reason)
 }
-
-/** Creates the error (2) that refuses a move. */
-export const dataLossError = (reason: string) =>
-  new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
 
 /**
  * A route cannot guard queues behind an exchange that it does not own.
@@ -144,46 +171,54 @@ const copyableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
  * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source wherever the route can return
  * them, even if loss is allowed. The caller must close the route.
  *
- * @param total the number of messages to move
  * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
  *   unavailable, (2) if it or a queue behind it may drop messages
  */
 export async function openExchangeDestination(
   client: HttpClient,
   exchangeRef: ResourceRef,
-  source: MoveSource,
-  total: number,
-  isLossAllowed: boolean,
+  request: MoveRequest,
 ): Promise<MoveDestination> {
+  const {source, total, routingKey, isLossAllowed} = request
   const {vhost, name} = exchangeRef
   const exchange = await exchanges.find(client, vhost, name)
   if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
-  const state = await loadVhost(client, vhost, {exchanges: [name]})
+  const state = await loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
   const {routing} = state
   const outgoingBindings = state.topology.bindings.filter((binding) => binding.source === name)
   const alternate = routing.findAlternateExchange(name)
-  const receivers = state.findReceivers(name)
+  const receivers = state.findReceivers(name, {routingKey})
   await assertAvailable(client, vhost, receivers)
   if (outgoingBindings.length === 0 && alternate === undefined)
     throw new ToolError(
       `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
       'unavailable',
     )
-  if (!isLossAllowed) assertNoLoss(await measureArrivalRisks(client, state, receivers, {source, messages: total}))
+  if (routingKey !== undefined && routing.reachesQueue(name, {routingKey}) === 'never')
+    throw new ToolError(`unroutable: no binding on '${name}' matches the routing key '${routingKey}'.`, 'unavailable')
+  if (!isLossAllowed) assertNoLoss(await measureMoveRisks(client, state, receivers, request))
   const route = new TemporaryRoute(client, source, vhost)
+  const destination = {name, route, ...describeReceivers(client, state, receivers, request)}
+  if (total === 0) return destination
 
-  const destination = {name, route, ...describeReceivers(client, state, receivers, source, isLossAllowed)}
   const routesAll = (each: string) => routing.reachesQueue(each) === 'certainly'
   const doDownstreamExchangesRouteAll = outgoingBindings.every(
     ({destination: target, destination_type: type}) => type === 'queue' || routesAll(target),
   )
   const isCaughtByAlternate = alternate !== undefined && routesAll(alternate) && doDownstreamExchangesRouteAll
-  const isRouted = isCaughtByAlternate || routing.reachesQueue(name, {}, state.isLongLived) === 'certainly'
+  const isRouted = isCaughtByAlternate || routing.reachesQueue(name, {routingKey}, state.isLongLived) === 'certainly'
+  // Unroutable messages must not return to the source with another key.
   const isCopyable =
-    vhost === source.vhost && copyableExchangeTypes.includes(exchange.type) && doDownstreamExchangesRouteAll
+    routingKey === undefined &&
+    vhost === source.vhost &&
+    copyableExchangeTypes.includes(exchange.type) &&
+    doDownstreamExchangesRouteAll
   if (isRouted || !isCopyable) {
     if (!isRouted && !isLossAllowed) throw dataLossError(`exchange '${name}' drops unroutable messages`)
     if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
+    if (exchange.internal) warnOfTemporaryName(client, `'${name}' is internal`, 'move them to a queue')
+    else route.exchange = name
+    // The binding also proves that the user may write to the exchange, and it ends the move if that is deleted.
     await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'exchange'}))
     return destination
   }
@@ -191,12 +226,22 @@ export async function openExchangeDestination(
     type === 'queue' ? [] : [...routing.findReachableQueues(target)],
   )
   if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, indirectReceivers)
-  await route.open(async () => {
-    const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
-    await route.bind(fallbackExchange, {name: source.name, type: 'queue'})
-    const exchangeCopy = await route.addExchange(exchange.type, {alternateExchange: fallbackExchange})
+  warnOfTemporaryName(client, `'${name}' would drop unroutable messages`, 'move them to a queue, or set --routing-key')
+  const copy = new StagedRoute(client, source, {destinations: [], total, isLossAllowed})
+  await copy.openStaged(exchange.type, copy.restExchange, async () => {
     for (const {destination: target, destination_type: type, routing_key: key, arguments: args} of outgoingBindings)
-      await route.bind(exchangeCopy, {name: target, type}, key, args)
+      await copy.bind(copy.name, {name: target, type}, key, args)
   })
-  return {...destination, mayRequeue: true}
+  return {
+    ...destination,
+    route: copy,
+    mayRequeue: true,
+    countUnroutable: () => copy.deliveries.get(source.name)?.count ?? 0,
+    listLastingExchanges: copy.listLastingExchanges,
+  }
 }
+
+const warnOfTemporaryName = (client: HttpClient, reason: string, advice: string) =>
+  client.warn(
+    `the messages arrive through a temporary exchange, because ${reason}. A consumer that republishes them there, as Celery does to retry a task, loses them. To avoid this, ${advice}.`,
+  )

@@ -8,6 +8,7 @@ import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
+import {newQuorumQueueDelayMs} from '../../state/counts.js'
 import {type PendingRequest, probeTimeout, removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {type ReplacementItem, temporaryObjectName} from '../item.js'
 import {minGroupSize} from '../requirements.js'
@@ -141,9 +142,6 @@ export async function sleepUntil(time: number): Promise<void> {
   if (time > clock.now()) await clock.sleep(time - clock.now())
 }
 
-/** A quorum queue that is less than a second old may lose everything if the broker is killed (3.10.8 to 4.3.6). */
-const newQueueDelayMs = 1300
-
 /**
  * Declares the queue or the temporary queue of a member, in a journaled step. Nothing may be moved or bound to it before
  * `durableAt`.
@@ -166,7 +164,7 @@ export async function declareQueue(
     await removeOrphanedQueue(client, vhost, {action: 'create', queue: name})
     await queues.declare(client, vhost, name, declaration)
   } finally {
-    member.durableAt = clock.now() + newQueueDelayMs
+    member.durableAt = clock.now() + newQuorumQueueDelayMs
   }
 }
 

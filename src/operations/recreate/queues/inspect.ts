@@ -1,4 +1,5 @@
 import * as exchanges from '../../../client/api/exchanges/index.js'
+import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {clock} from '../../../lib/clock.js'
@@ -57,12 +58,15 @@ function toLastRequest(member: QueueReplacement): PendingRequest {
   return request.queue === member.item.name && isReplaced(member) ? {...request, action: 'create'} : request
 }
 
-/** Deletes the exchanges and queues of the routes that were left open. They are named after the temporary queue. */
+/** Deletes the objects of the routes that were left open. They are named after the temporary queue. */
 async function deleteRoutes(group: QueueGroup, queueNames: readonly string[]): Promise<void> {
   const {client, vhost} = group
   const exchangeNames = (await exchanges.list(client, vhost, ['name'])).map(({name}) => name)
+  const policyNames = (await policies.listInVhost(client, 'policies', vhost)).map(({name}) => name)
   await group.forEach(group.members, async ({tempQueue}) => {
     const isInRoute = (name: string) => name.startsWith(`${tempQueue.name}-`)
+    for (const name of policyNames.filter(isInRoute))
+      await ignoreNotFound(policies.clear(client, 'policies', vhost, name))
     for (const name of exchangeNames.filter(isInRoute)) await ignoreNotFound(exchanges.remove(client, vhost, name))
     for (const name of queueNames.filter(isInRoute)) await ignoreNotFound(queues.remove(client, vhost, name, []))
   })

@@ -1,7 +1,9 @@
 import type {Guard} from '../../../client/http/guards.js'
 import {untilWritten} from '../../../client/http/revalidation.js'
+import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {TemporaryRoute, withRouteCleanup} from '../../messages/move/route.js'
 import {fetchDepth} from '../../state/counts.js'
+import {moveBindings} from '../bindings.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
@@ -17,6 +19,9 @@ export async function moveMessages(
   guard: Guard = () => {},
 ): Promise<boolean> {
   const [source, destination] = direction === 'out' ? [item, tempQueue] : [tempQueue, item]
+  // A lasting exchange has moved to the temporary queue like any other, and must not lead the messages there again.
+  if (direction === 'back')
+    await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, listLastingNames(item.name))
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
   return withRouteCleanup(route, async () => {
     const initialDepth = await fetchDepth(client, source)

@@ -1,14 +1,18 @@
+import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {listUnavailable} from '../../../client/api/queues/unavailable.js'
 import type {Guard} from '../../../client/http/guards.js'
 import {runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
+import {groupBy} from '../../../lib/collections.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {pluralize} from '../../../lib/text.js'
+import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Retention} from '../../../model/retention.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
+import {declareLastingExchange} from '../../messages/lasting_exchange.js'
 import {countReady, fetchDepth, fetchMovableCount} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
@@ -48,7 +52,7 @@ export async function restoreQueues(
   await group.forEach(group.members, async (member) => {
     const {item, queue, tempQueue} = member
     if (!queue) throw queues.notFoundError(vhost, item.name)
-    await createBindings(client, item.bindings ?? [])
+    await restoreSavedBindings(group, member)
     if (!member.hasTempQueue) return
     const unavailableQueue = unavailableQueues.find(({name}) => name === item.name || name === tempQueue.name)
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
@@ -73,6 +77,15 @@ export async function restoreQueues(
     if (reason) throw createLeftoverError(member, reason, await fetchMovableCount(client, tempQueue))
     await moveRemainingMessages(group, member)
   })
+}
+
+/** Restores the bindings of a discarded queue. An auto-delete exchange may have been deleted with it. */
+async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueReplacement): Promise<void> {
+  for (const [source, saved] of groupBy(item.bindings ?? [], (binding) => binding.source)) {
+    if (await exchanges.find(client, vhost, source)) await createBindings(client, saved)
+    else if (listLastingNames(item.name).includes(source)) await declareLastingExchange(client, item)
+    else client.warn(`'${item.name}' is no longer bound to '${source}', because that exchange does not exist.`)
+  }
 }
 
 /**

@@ -1,7 +1,8 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {Mutex} from '../../../lib/parallel.js'
-import {type ChunkOptions, moveChunk, type ShovelOutcome} from '../../messages/move/shovel.js'
+import type {ShovelOutcome} from '../../messages/move/route.js'
+import {type ChunkOptions, moveChunk} from '../../messages/move/shovel.js'
 import {generateTemporaryName} from '../../temporary.js'
 
 /** How long a shovel runs before the next one may start beside it. */

@@ -1,6 +1,7 @@
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
+import {overridePriority} from '../../temporary.js'
 import {temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
 import {deliveryLimit} from './definition.js'
@@ -13,7 +14,7 @@ const toPolicyName = ({name}: ReplacementRun) => temporaryObjectName({kind: 'que
 export const temporaryQueuePolicy = {
   pattern: '^rmqctl-queue-[0-9a-f]{16}$',
   'apply-to': 'queues',
-  priority: 1_000_000_000,
+  priority: overridePriority,
   definition: {'delivery-limit': deliveryLimit},
 }
 

@@ -1,10 +1,13 @@
+import * as permissions from '../../../client/api/permissions/index.js'
 import * as queues from '../../../client/api/queues/index.js'
+import * as session from '../../../client/api/session/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {writeIf} from '../../../client/http/revalidation.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
+import {declareLastingExchange} from '../../messages/lasting_exchange.js'
 import {countReady, fetchDepth} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
@@ -24,6 +27,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   const members = [...counts.keys()]
   if (members.length === 0) return
   await group.forEach(members, ({item}) => context.run.proveShovels(item))
+  await proveLastingExchanges(group, members)
   await setTemporaryPolicy(context.run)
   const oldState = await loadVhost(client, vhost, {declaredQueues: members.map(({queue}) => queue as Queue)})
   const define = ({item}: QueueReplacement) => toTemporaryQueue(item.name, oldState.retention(item.name))
@@ -55,6 +59,17 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
       member.hasTempQueue = true
     },
   )
+}
+
+/**
+ * Messages can leave a temporary queue only through the lasting exchange. If the preflight check could not read the
+ * user's permissions for it, it is declared before any message is moved.
+ */
+async function proveLastingExchanges(group: QueueGroup, members: readonly QueueReplacement[]): Promise<void> {
+  const {client} = group
+  if (session.isAdministrator(await session.whoami(client)) && (await permissions.findOwn(client, [group.vhost])))
+    return
+  await group.forEach(members, ({item}) => declareLastingExchange(client, item))
 }
 
 /**

@@ -17,6 +17,7 @@ const testFiles: Record<string, string> = {
   'interrupted-replacement': 'test/safety/doctor.test.ts',
   'unverified-journal': 'test/safety/untrusted_journals.test.ts',
   'messages-in-temporary-queue': 'test/safety/interrupted_conversions.test.ts',
+  'messages-in-staging-queue': 'test/safety/interrupted_requeues.test.ts',
   'temporary-policy': 'test/safety/delivery_limits.test.ts',
   'interrupted-deletion': 'test/safety/interrupted_requests.test.ts',
 }

@@ -180,13 +180,9 @@ describe('a restore', () => {
 
   async function restore(...messages: Message[]): Promise<void> {
     const restoration = new MessageRestorer(client, '/', false)
-    try {
-      for (const each of messages) {
-        await restoration.assertKept('orders', each)
-        await restoration.publish('orders', each)
-      }
-    } finally {
-      await restoration.close()
+    for (const each of messages) {
+      await restoration.assertKept('orders', each)
+      await restoration.publish('orders', each)
     }
   }
 
@@ -237,7 +233,7 @@ describe('a restore', () => {
     },
   )
 
-  it('fails if even the temporary exchange does not route the message', async () => {
+  it('fails if even the lasting exchange does not route the message', async () => {
     broker.addQueue('orders')
     broker.on(/publish$/, () => [200, {routed: false}])
     await expect(restore(message('m1'))).rejects.toThrow("there is no queue 'orders'")
@@ -248,10 +244,10 @@ describe('a restore', () => {
     expect(broker.writes).toEqual([])
   })
 
-  it('publishes nothing after it is closed', async () => {
+  it('publishes nothing after it is stopped', async () => {
     broker.addQueue('orders')
     const restorer = new MessageRestorer(client, '/', false)
-    await restorer.close()
+    restorer.stop()
     await expect(restorer.publish('orders', message('m1'))).rejects.toThrow()
     expect(broker.writes).toEqual([])
   })

@@ -22,19 +22,29 @@ describe('a temporary route', () => {
   const open = () => TemporaryRoute.toQueue(connectToMock(), source, {vhost: '/', name: 'b'})
 
   it('is deleted with its queue, so that it cannot confirm and drop messages', async () => {
-    await open()
-    expect([...broker.exchanges.values()]).toMatchObject([{auto_delete: true}])
+    expect(broker.exchanges.get((await open()).exchange)).toMatchObject({auto_delete: true})
   })
 
   it('falls back on a queue that rejects everything if a node failure can unbind the destination', async () => {
     putOnOtherNode()
-    const {exchange} = await open()
-    expect(broker.exchanges.get(`${exchange}-guard-0`)).toMatchObject({
-      arguments: {'alternate-exchange': `${exchange}-reject`},
-    })
-    expect(broker.queues.get(`${exchange}-reject-0`)?.arguments).toMatchObject({
+    const route = await open()
+    expect([...broker.policies.values()]).toMatchObject([
+      {pattern: '^b\\.rmqctl$', 'apply-to': 'exchanges', definition: {'alternate-exchange': `${route.name}-reject`}},
+    ])
+    expect(broker.queues.get(`${route.name}-reject-0`)?.arguments).toMatchObject({
       'x-max-length': 0,
       'x-overflow': 'reject-publish',
+    })
+    await route.close()
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('guards such a queue behind a temporary exchange too', async () => {
+    putOnOtherNode()
+    const route = new TemporaryRoute(connectToMock(), source, '/')
+    await route.open(async () => route.bind(await route.addExchange('direct'), {name: 'b', type: 'queue'}))
+    expect(broker.exchanges.get(`${route.name}-guard-0`)).toMatchObject({
+      arguments: {'alternate-exchange': `${route.name}-reject`},
     })
   })
 
@@ -59,7 +69,12 @@ describe('a temporary route', () => {
 })
 
 describe('a route to an exchange', () => {
-  const open = (from = source) => openExchangeDestination(connectToMock(), {vhost: '/', name: 'events'}, from, 3, false)
+  const open = (from = source) =>
+    openExchangeDestination(
+      connectToMock(),
+      {vhost: '/', name: 'events'},
+      {source: from, total: 3, isLossAllowed: false},
+    )
   const withAlternate = {arguments: {'alternate-exchange': 'rest'}}
 
   function addBoundExchange(name: string, type: string, fields = {}): void {

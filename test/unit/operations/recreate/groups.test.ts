@@ -190,7 +190,7 @@ describe('a group of queues', {timeout: 120_000}, () => {
       JSON.stringify(args).includes('quorum') ? [400, {error: 'bad_request', reason: 'invalid arg'}] : undefined,
     )
     let existsLater: boolean | undefined
-    once(/^PUT \/exchanges\/.*-back/, () => (existsLater = broker.queues.has('bad')))
+    once(/^PUT \/exchanges\/.*\.rmqctl/, () => (existsLater = broker.queues.has('bad')))
     const results = await replace([addQueue('bad', 2), addQueue('good', 1)])
     expect(results).toEqual({bad: expect.stringContaining('invalid arg'), good: 'done'})
     expect(existsLater).toBe(true)

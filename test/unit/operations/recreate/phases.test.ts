@@ -436,7 +436,7 @@ describe('the messages of a temporary queue', () => {
   it('do not keep the bindings from returning if a rollback cannot move them', async () => {
     broker.on(/^PUT \/parameters/, () => [400, {error: 'bad_request', reason: 'refused'}])
     await runPhases(createItem(), rollBack)
-    expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders'}])
+    expect(broker.userBindings).toMatchObject([{source: 'events', destination: 'orders'}])
     expectKept()
   })
 

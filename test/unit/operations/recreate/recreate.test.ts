@@ -61,7 +61,7 @@ async function replace(item: ReplacementItem, options: ReplaceOptions = {}): Pro
 function expectQueue(args: Arguments, payloads = all): void {
   expect(broker.queues.get('orders')?.arguments).toEqual(args)
   expect(broker.getPayloads('orders')).toEqual(payloads)
-  expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
+  expect(broker.userBindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
   expect(broker.leftovers).toEqual([])
 }
 

@@ -197,7 +197,7 @@ describe('with an interrupted run', () => {
       const stdout = `queue 'orders' in vhost '/' ${result}: 3 messages in 'orders'\nUnblocked: user 'web'\n`
       expect(await abort()).toEqual({exitCode: 0, stdout, stderr: ''})
       expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual([type, payloads])
-      expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
+      expect(broker.userBindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
       expect([connectionLimit, broker.leftovers]).toEqual([5, []])
     })
 
@@ -332,7 +332,7 @@ describe('with an interrupted run', () => {
         stderr: expect.stringContaining(`3 are still in '${temporary}'`),
       })
       expect([connectionLimit, broker.getPayloads(temporary)]).toEqual([5, payloads])
-      expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders'}])
+      expect(broker.userBindings).toMatchObject([{source: 'events', destination: 'orders'}])
     })
 
     it('does not delete a stream that has replaced the queue', async () => {

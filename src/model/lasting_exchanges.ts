@@ -1,0 +1,78 @@
+import {createHash} from 'node:crypto'
+import {groupBy} from '../lib/collections.js'
+import type {Binding, Exchange} from './topology.js'
+
+// A consumer sees the exchange that a message was last published to, and may publish to it again, as Celery does to retry
+// a task. rmqctl therefore delivers messages to a queue through its lasting exchange, which it does not delete.
+
+/**
+ * A fanout exchange keeps routing keys, and sends no copies for a `CC` header. It is auto-deleted with its queue, so that a
+ * shovel then fails and its messages stay in the source.
+ */
+export const lastingExchangeProperties = {
+  type: 'fanout',
+  durable: true,
+  auto_delete: true,
+  internal: false,
+  arguments: {},
+}
+
+export const lastingSuffix = '.rmqctl'
+
+const maxNameBytes = 255
+
+/** So many characters of four bytes leave room for a hash and the suffix. */
+const maxPrefixLength = 50
+
+type BindingEnds = Pick<Binding, 'source' | 'destination' | 'destination_type'>
+
+/** Exchanges of one virtual host, with their bindings. */
+export interface ExchangeTopology {
+  exchanges: readonly (Pick<Exchange, 'name' | 'type'> & Partial<Exchange>)[]
+  bindings: readonly BindingEnds[]
+}
+
+/**
+ * Lists the names that the lasting exchange of a queue may have, in order of preference: `QUEUE.rmqctl` if the broker
+ * allows it, and a name with a hash. Both start like the queue's name, so that a permission for that prefix covers them.
+ */
+export function listLastingNames(queue: string): [string, ...string[]] {
+  const preferred = `${queue}${lastingSuffix}`
+  const prefix = [...queue].slice(0, maxPrefixLength).join('')
+  const hash = createHash('sha256').update(queue).digest('hex').slice(0, 16)
+  const fallback = `${prefix}.${hash}${lastingSuffix}`.replace(/^amq\./, 'amq-')
+  const isAllowed = Buffer.byteLength(preferred) <= maxNameBytes && !preferred.startsWith('amq.')
+  return isAllowed ? [preferred, fallback] : [fallback]
+}
+
+const hasLastingProperties = (exchange: ExchangeTopology['exchanges'][number]): boolean =>
+  exchange.type === 'fanout' && exchange.auto_delete === true && exchange.durable !== false && !exchange.internal
+
+/** Returns the names of the lasting exchanges that are bound to nothing but their queues. */
+export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): Set<string> {
+  const candidates = exchanges.filter((each) => each.name.endsWith(lastingSuffix) && hasLastingProperties(each))
+  const names = new Set(candidates.map(({name}) => name))
+  for (const {source, destination, destination_type: type} of bindings) {
+    if (type === 'exchange') names.delete(destination)
+    if (names.has(source) && (type !== 'queue' || !listLastingNames(destination).includes(source))) names.delete(source)
+  }
+  return names
+}
+
+/**
+ * Returns a function that chooses the lasting exchange of a queue: an existing one that leads nowhere else, or else a
+ * name that is free. Its result is `undefined` if other exchanges have all the names.
+ */
+export function createLastingChooser({exchanges, bindings}: ExchangeTopology): (queue: string) => string | undefined {
+  const exchangesByName = new Map(exchanges.map((exchange) => [exchange.name, exchange]))
+  const bindingsBySource = groupBy(bindings, ({source}) => source)
+  return (queue) => {
+    const leadsToQueue = (binding: BindingEnds) => binding.destination_type === 'queue' && binding.destination === queue
+    const isReusable = (name: string) => {
+      const exchange = exchangesByName.get(name)
+      return exchange && hasLastingProperties(exchange) && (bindingsBySource.get(name) ?? []).every(leadsToQueue)
+    }
+    const names = listLastingNames(queue)
+    return names.find(isReusable) ?? names.find((name) => !exchangesByName.has(name))
+  }
+}

@@ -1,0 +1,149 @@
+import * as bindings from '../../client/api/bindings/index.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
+import * as permissions from '../../client/api/permissions/index.js'
+import * as session from '../../client/api/session/index.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
+import {formatList} from '../../lib/text.js'
+import {compileBytePatterns} from '../../model/byte_pattern.js'
+import {
+  createLastingChooser,
+  type ExchangeTopology,
+  lastingExchangeProperties,
+  listLastingNames,
+} from '../../model/lasting_exchanges.js'
+import type {ResourceRef} from '../state/counts.js'
+
+/** A queue, and the exchange through which it gets moved messages. */
+export interface Delivery {
+  queue: string
+  exchange: string
+}
+
+/**
+ * Chooses the lasting exchange of a queue, and changes nothing: `GET /api/exchanges/{vhost}/{name}` and
+ * `…/bindings/source`.
+ *
+ * @throws ToolError (65) if other exchanges have all its names
+ */
+export async function chooseLastingExchange(
+  client: HttpClient,
+  {vhost, name: queue}: ResourceRef,
+): Promise<{name: string; exists: boolean}> {
+  for (const name of listLastingNames(queue)) {
+    const exchange = await exchanges.findInKnownVhost(client, vhost, name)
+    if (!exchange) return {name, exists: false}
+    const topology = {exchanges: [exchange], bindings: await bindings.listBySource(client, vhost, name)}
+    if (createLastingChooser(topology)(queue) === name) return {name, exists: true}
+  }
+  throw createTakenError(queue)
+}
+
+/** Like `chooseLastingExchange`, for queues whose virtual host has been loaded. */
+export function planDeliveries(topology: ExchangeTopology, queues: readonly string[]): Delivery[] {
+  const choose = createLastingChooser(topology)
+  return queues.map((queue) => {
+    const exchange = choose(queue)
+    if (exchange === undefined) throw createTakenError(queue)
+    return {queue, exchange}
+  })
+}
+
+const createTakenError = (queue: string) =>
+  new ToolError(
+    `rmqctl needs the exchange '${listLastingNames(queue).at(-1)}' to deliver messages to '${queue}', but it has other properties or bindings: delete it.`,
+    'dataError',
+  )
+
+/** Returns the binding of a queue to its lasting exchange. */
+export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): bindings.BindingIdentity => ({
+  vhost,
+  source: exchange,
+  destination: name,
+  destination_type: 'queue',
+  routing_key: '',
+  arguments: {},
+})
+
+/**
+ * Declares and binds the lasting exchange of a queue, and returns its name. Idempotent.
+ *
+ * @throws ToolError (65) as `chooseLastingExchange` does, (77) if the user may not declare or bind it
+ */
+export async function declareLastingExchange(client: HttpClient, queue: ResourceRef): Promise<string> {
+  const {name, exists} = await chooseLastingExchange(client, queue)
+  if (!exists) await exchanges.declare(client, queue.vhost, name, lastingExchangeProperties)
+  try {
+    await bindings.create(client, toLastingBinding(queue, name))
+  } catch (error) {
+    // The broker does not auto-delete an exchange that never had a binding.
+    if (!exists) await exchanges.remove(client, queue.vhost, name, true).catch(ignoreError(ToolError))
+    throw error
+  }
+  return name
+}
+
+const formatNames = (names: readonly string[]) =>
+  formatList(
+    names.map((name) => `'${name}'`),
+    5,
+  )
+
+/** Names the lasting exchanges of an operation, in at most one sentence without a full stop. */
+export function describeLastingExchanges(exchangeNames: Iterable<string>): string[] {
+  const names = [...new Set(exchangeNames)]
+  if (names.length === 0) return []
+  const subject =
+    names.length === 1
+      ? `the exchange ${formatNames(names)}, which lasts as long as its queue`
+      : `the exchanges ${formatNames(names)}, which last as long as their queues`
+  return [`messages arrive through ${subject}`]
+}
+
+/**
+ * Warns of the users who may consume from a queue, but not publish to its exchange, in sentences without a full stop. A
+ * user who may publish nowhere has never republished a message.
+ */
+export function describeDeniedConsumers(
+  grants: readonly Pick<permissions.Grant, 'vhost' | 'user' | 'read' | 'write'>[],
+  deliveries: readonly Delivery[],
+): string[] {
+  const publishers = grants.filter(({read, write}) => read !== '' && write !== '' && write !== '^$')
+  const matchRead = compileBytePatterns(publishers.map(({read}) => read))
+  const matchWrite = compileBytePatterns(publishers.map(({write}) => write))
+  const matches = deliveries.map(({queue, exchange}) => ({
+    exchange,
+    reads: matchRead(queue),
+    writes: matchWrite(exchange),
+  }))
+  return publishers.flatMap(({vhost, user}, index) => {
+    const denied = matches.filter(({reads, writes}) => reads(index) !== false && writes(index) !== true)
+    if (denied.length === 0) return []
+    const names = formatNames(denied.map(({exchange}) => exchange))
+    return `user '${user}' may consume the messages, but not write to ${names} in vhost '${vhost}', so retries that it publishes there would be lost, as with Celery: extend its write pattern with set_permissions`
+  })
+}
+
+/**
+ * Like `describeDeniedConsumers`, for the current permissions: `GET /api/vhosts/{vhost}/permissions`. Only administrators
+ * can list them, so other users are told the requirement.
+ */
+export async function listPermissionWarnings(
+  client: HttpClient,
+  vhost: string,
+  deliveries: readonly Delivery[],
+): Promise<string[]> {
+  if (deliveries.length === 0) return []
+  if (session.isAdministrator(await session.whoami(client)))
+    return describeDeniedConsumers(await permissions.listInVhost(client, vhost), deliveries)
+  const names = formatNames(deliveries.map(({exchange}) => exchange))
+  return [
+    `consumers that republish messages, as Celery does, need write permission on ${names}; only an administrator can check that`,
+  ]
+}
+
+/** Prints the result of `listPermissionWarnings` for the lasting exchange of a queue. Changes nothing. */
+export async function warnOfDeniedConsumers(client: HttpClient, queue: ResourceRef): Promise<void> {
+  const deliveries = [{queue: queue.name, exchange: (await chooseLastingExchange(client, queue)).name}]
+  for (const warning of await listPermissionWarnings(client, queue.vhost, deliveries)) client.warn(`${warning}.`)
+}
