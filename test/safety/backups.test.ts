@@ -379,11 +379,7 @@ describe('a restored message', {timeout: 60_000}, () => {
     expect(body.map(({name}: {name: string}) => name).filter((name: string) => name.startsWith('rmqctl'))).toEqual([])
   })
 
-  it('leaves no exchange behind if the command is interrupted, or after the next one if it was killed', async () => {
-    const listTemporaryExchanges = async () =>
-      (await callApi(broker, 'GET', `/exchanges/${v}?columns=name`)).body.filter(({name}: {name: string}) =>
-        name.startsWith('rmqctl-restore-'),
-      )
+  it('reports how far it has come if it is interrupted, and reuses the exchange of a run that was killed', async () => {
     await Promise.all(['many', 'others'].map((name) => declare(name)))
     await rmqctl('declare_exchange', '--type', 'fanout', 'both')
     for (const name of ['many', 'others']) await rmqctl('declare_binding', 'both', name)
@@ -403,13 +399,12 @@ describe('a restored message', {timeout: 60_000}, () => {
     }
     const {stderr} = await end('SIGINT')
     expect(stderr).toMatch(/^Interrupted: \d+ messages were published, [^\n]*\n$/)
-    expect(await listTemporaryExchanges()).toEqual([])
     expect([0, 1]).toContain((await drainQueue(broker, vhost, 'many')).length - Number(/\d+/.exec(stderr)))
     await end('SIGKILL')
-    expect(await listTemporaryExchanges()).toHaveLength(1)
     await rmqctl('purge_queue', 'many')
     expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(0)
-    expect(await listTemporaryExchanges()).toEqual([])
+    const {body: bindings} = await callApi(broker, 'GET', `/queues/${v}/many/bindings`)
+    expect(bindings.map(({source}: {source: string}) => source).sort()).toEqual(['', 'both', 'many.rmqctl'])
     expect(await drainQueue(broker, vhost, 'many')).toEqual(numbers(3))
   })
 

@@ -162,7 +162,7 @@ describe('an unfinished conversion', () => {
     },
     {
       moment: 'the new queue exists',
-      trigger: /^PUT \/api\/exchanges\/.*-back/,
+      trigger: /^PUT \/api\/exchanges\/.*\.rmqctl/,
       result: 'was already replaced',
       type: 'quorum',
     },

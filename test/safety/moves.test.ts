@@ -50,7 +50,7 @@ describe.concurrent('move_messages', () => {
     expect(await get('whole to')).toEqual({
       ...before,
       queue: 'whole to',
-      exchange: expect.stringMatching(/^rmqctl-move-/),
+      exchange: 'whole to.rmqctl',
       redelivered: false,
     })
   })
@@ -196,8 +196,9 @@ describe.concurrent('move_messages', () => {
     expect(await rmqctl('move_messages', '--to-exchange', 'mixed', 'logs')).toEqual({
       exitCode: 3,
       stdout: '',
-      stderr:
-        "Error: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue rejects publishes. The others are still in 'mixed'.\n",
+      stderr: expect.stringMatching(
+        /^Warning: the messages arrive through a temporary exchange.*\nError: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue rejects publishes. The others are still in 'mixed'.\n$/,
+      ),
     })
     expect(await drainQueue(broker, vhost, 'errors')).toEqual(['a.error', 'b.error'])
     expect(await drainQueue(broker, vhost, 'mixed')).toEqual(['a.info'])

@@ -150,7 +150,7 @@ describe('the journal of an interrupted run', () => {
 
   it('does not accept a deletion that a tenant adds', async () => {
     await createOrders('pending')
-    await runUntil(broker, ['convert_queues', '-p', 'pending'], /^PUT \/api\/exchanges\/.*-back/, (kill) => kill())
+    await runUntil(broker, ['convert_queues', '-p', 'pending'], /^PUT \/api\/exchanges\/.*\.rmqctl/, (kill) => kill())
     const [name] = await listJournalNames(tenant)
     const {value} = await sendRequest(tenant, 'GET', `/global-parameters/${name}`)
     await forge({...value, items: [{...value.items[0], pending: {action: 'delete', queue: 'orders'}}]}, name)
@@ -181,7 +181,7 @@ describe('the journal of an interrupted run', () => {
   it('is reconstructed by --abort once a tenant has deleted it', async () => {
     await createOrders('erased')
     const convert = (...args: string[]) => rmqctl('convert_queues', '-p', 'erased', ...args)
-    await runUntil(broker, ['convert_queues', '-p', 'erased'], /^PUT \/api\/exchanges\/.*-back/, (kill) => kill())
+    await runUntil(broker, ['convert_queues', '-p', 'erased'], /^PUT \/api\/exchanges\/.*\.rmqctl/, (kill) => kill())
     await sendRequest(tenant, 'DELETE', `/global-parameters/${await listJournalNames(tenant)}`)
     for (const {stderr} of [await convert(), await rmqctl('apply', unchangedFile('erased'))])
       expect(stderr).toMatch(/has no journal.*apply --abort -p erased/)

@@ -207,7 +207,6 @@ export class PlanRunner {
   async print(comparison: Comparison, result: Pick<PlanReport, 'failure' | 'outcomes'> = {}): Promise<void> {
     const {io, printer} = this.#command
     const report = {...comparison, ...result, missingFlags: this.#listMissingFlags(comparison)}
-    await printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
     const {outcomes} = result
     // A replacement that was rolled back has moved its messages too.
     const changes = comparison.plan.changes.filter(
@@ -215,6 +214,7 @@ export class PlanRunner {
     )
     const exchanges = changes.flatMap(({effects}) => effects.returnExchange ?? [])
     if (report.missingFlags.length === 0) printer.printNotes(describeLastingExchanges(exchanges))
+    await printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
   }
 
   #listMissingFlags({plan}: Comparison): string[] {
