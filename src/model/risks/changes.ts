@@ -156,11 +156,13 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
 /** A queue holds the at-least-once dead letters that no target accepts. A consumer cannot get them, but a new target can. */
 function findHeldHazards({name, before, after, from, to, isMoved}: Transition): Hazard[] {
   const route = findDeadLetterRoute({name, retention: from}, before.routing, before.isLongLived)
+  const newTargets = listTargets(after, name, to).filter((target) => !route?.queues.includes(target))
+  // Following a chain of delay queues, as Celery has, takes seconds.
+  if (!isMoved && newTargets.length === 0) return []
   const hazards = route?.queues.flatMap(toOutlet(before, name, from).findHazards) ?? []
   const mayRefuse = hazards.some(({cause}) => cause === 'rejection' || cause === 'dead-letter-route')
   if (route?.arrival === 'certainly' && !mayRefuse) return []
   if (isMoved) return [{cause: 'dead-letter-strategy', when: 'now'}]
-  const newTargets = listTargets(after, name, to).filter((target) => !route?.queues.includes(target))
   const timeouts = newTargets
     .flatMap(toOutlet(after, name, to).findHazards)
     .filter(({delayMs}) => delayMs !== undefined)
