@@ -89,16 +89,36 @@ describe('convert_queues', () => {
     ])
   })
 
-  it('skips queues whose consumers are incompatible', async () => {
+  it('skips a queue whose consumer is incompatible, if the others can still be declared', async () => {
+    const settings = '[{rabbit,[{quorum_relaxed_checks_on_redeclaration,true}]}]'
+    broker({
+      queues: [createClassicQueue('celery'), createClassicQueue('idle')],
+      consumers: [['celery', 'py-amqp']],
+      settings,
+    })
+    expect(await plan()).toMatchObject({
+      exitCode: 0,
+      lines: [expect.stringMatching(/± queue +idle/)],
+      stderr: expect.stringContaining('Note: "celery" stays classic'),
+    })
+  })
+
+  it('says what the new default type does to future queues', async () => {
+    broker({queues: [createClassicQueue('a')]})
+    expect((await plan()).stdout).toMatch(/new durable queues without x-queue-type become quorum .*\n +vhost \/\n/)
+  })
+
+  it('converts nothing if an incompatible consumer keeps the default type classic', async () => {
     const queues = [createClassicQueue('celery'), createClassicQueue('idle'), createClassicQueue('used')]
     const consumers: BrokerState['consumers'] = [
       ['celery', 'py-amqp'],
       ['used', 'pika'],
     ]
     broker({queues, consumers})
-    const {stderr, lines} = await plan()
-    expect(lines).toEqual([expect.stringMatching(/± queue +idle/)])
+    const {exitCode, stderr, lines} = await plan()
+    expect({exitCode, lines}).toEqual({exitCode: 2, lines: []})
     expect(stderr).toContain('"celery" stays classic: app-celery (py-amqp, user web, 10.0.0.1:0) may use global QoS')
+    expect(stderr).toContain('"idle" stays classic: declarations without x-queue-type: quorum fail with 406')
     expect(stderr).toContain(
       '"used" stays classic: declarations without x-queue-type: quorum fail with 406, which may affect app-used (pika, user web, 10.0.0.1:1)',
     )

@@ -220,6 +220,69 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
   })
 })
 
+describe.concurrent('the default queue type', {timeout: 180_000}, () => {
+  function writeQuorumDefault(vhost: string): string {
+    const file = join(directory, `${vhost}.yaml`)
+    writeFileSync(file, `vhosts: [{name: ${vhost}, default_queue_type: quorum}]`)
+    return file
+  }
+
+  /** Connects a client that declares two queues without a type, and consumes from neither. */
+  async function startPublisher({vhost, connect}: Awaited<ReturnType<typeof createFixture>>) {
+    const channel = await connect()
+    for (const name of ['tasks', 'reports']) await channel.assertQueue(name)
+    await vi.waitUntil(
+      async () => (await sendRequest(broker, 'GET', `/vhosts/${vhost}/connections`)).length,
+      statistics,
+    )
+  }
+
+  it.for<[string, (vhost: string) => string[]]>([
+    ['convert_queues converts one queue', () => ['convert_queues', 'reports']],
+    ['apply converts one queue', () => ['apply', '--replace', writeQuorumQueue('reports')]],
+    ['apply changes only the default', (vhost) => ['apply', writeQuorumDefault(vhost)]],
+  ])('breaks a publisher if %s, which needs --ignore-clients', async ([, toArgs], {isolatedVhost, expect}) => {
+    const {vhost, rmqctl, connect} = isolatedVhost
+    await startPublisher(isolatedVhost)
+    const args = toArgs(vhost)
+    expect(await rmqctl(...args)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('--ignore-clients')})
+    await (await connect()).assertQueue('reports')
+    expect(await rmqctl(...args, '--ignore-clients')).toMatchObject({exitCode: 0})
+    await expect((await connect()).assertQueue('reports')).rejects.toMatchObject({code: 406})
+  })
+
+  it('changes with all queues, without an option and without breaking a publisher', async ({isolatedVhost, expect}) => {
+    await startPublisher(isolatedVhost)
+    const channel = await isolatedVhost.connect()
+    await channel.assertExchange('delays', 'direct')
+    await channel.bindQueue('tasks', 'delays', 'permanent')
+    expect(await isolatedVhost.convert()).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('new durable queues without x-queue-type become quorum queues'),
+    })
+    await channel.assertQueue('reports')
+    expect(await isolatedVhost.typeOf('reports')).toBe('quorum')
+  })
+
+  it('makes future delay queues lose messages, which needs --ignore-clients', async ({isolatedVhost, expect}) => {
+    await isolatedVhost.declare('messages')
+    await sendRequest(broker, 'PUT', `/exchanges/${isolatedVhost.vhost}/delays`, {type: 'direct', durable: true})
+    expect(await isolatedVhost.convert()).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('--ignore-clients'),
+    })
+    expect(await isolatedVhost.convert('--ignore-clients')).toMatchObject({exitCode: 0})
+
+    const channel = await isolatedVhost.connect()
+    const declare = async (name: string, args = {}) =>
+      (await channel.assertQueue(name, {expires: 10_000, arguments: args})).messageCount
+    const renew = async () => [await declare('typed', {'x-queue-type': 'classic'}), await declare('untyped')]
+    await renew()
+    for (const name of ['typed', 'untyped']) expect(await publishEach(channel, name, 1)).toHaveLength(1)
+    await vi.waitFor(async () => expect(await renew()).toEqual([1, 0]), statistics)
+  })
+})
+
 describe('with relaxed checks on redeclaration', {timeout: 180_000}, () => {
   it('the plan reports whether a declaration without a type fails', async ({expect, onTestFinished}) => {
     const relaxed = await startNode({

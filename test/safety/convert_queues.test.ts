@@ -90,16 +90,22 @@ describe('convert_queues', {timeout: 600_000}, () => {
     await waitForConsumers(broker, vhost, ['jobs', ...pythonLibraries])
     const checked = await runRmqctlInNewProcess(broker, ['check_upgrade', '4.3'], asRmqctl)
     if (version !== '4.3') expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
-    const first = await convert(vhost)
+    const refused = await convert(vhost, '--disconnect')
+    expect(refused).toMatchObject({exitCode: 2, stderr: expect.stringContaining('with x-max-priority fail with 406')})
+    // These clients declare their queues without a type, and 3.10.8 cannot change the default.
+    const options = ['--ignore-clients', ...(isOld ? ['--match', `^(?!(jobs|${pythonLibraries.join('|')})$).`] : [])]
+    const first = await convert(vhost, ...options)
     expect(first.stderr).toContain('stay classic, because they are not durable.')
     expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('the plan needs --disconnect.')})
     expect(first.stdout).toContain('temporarily blocks clients of worker')
     if (isOld)
-      expect(first.stderr).toMatch(/"jobs" stays classic: declarations without x-queue-type: quorum fail .* worker \(/)
+      expect(refused.stderr).toMatch(
+        /"jobs" stays classic: declarations without x-queue-type: quorum fail .* worker \(/,
+      )
     // 4.0 to 4.2 do not report global prefetch. Celery uses it, and looks like any other kombu client.
     const isSuspect = isVersionAtLeast('4.0') && !isVersionAtLeast('4.3')
-    if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) may use global QoS/)
-    const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
+    if (isSuspect) expect(refused.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) may use global QoS/)
+    const done = await convert(vhost, '--disconnect', ...options)
     expect(done.exitCode, done.stdout + done.stderr).toBe(0)
     for (const client of clients) {
       const handled = client.done.length

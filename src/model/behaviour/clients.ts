@@ -21,13 +21,21 @@ export interface QueueActivity {
   hashExchanges: string[]
 }
 
-/** How a broker treats a declaration of an existing queue, before and after the change. */
+/** How a broker treats a declaration of an existing queue, before and after the change, and who may send one. */
 export interface DeclarationRules {
   /** The results of `resolveDefaultType`. */
   defaultType: {before: string | undefined; after: string | undefined}
   /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set afterwards. */
   hasRelaxedChecks: boolean
+  /** The applications that may declare any queue of the virtual host, as publishers do. Unknown without statistics. */
+  vhostClients: readonly ClientApplication[] | 'unknown'
 }
+
+/** Returns the rules for a change after which the virtual host has the default queue type `after`. */
+export const withDefaultType = (rules: DeclarationRules, after: string | undefined): DeclarationRules => ({
+  ...rules,
+  defaultType: {...rules.defaultType, after},
+})
 
 /**
  * Returns the type that the broker adds to a declaration without one, or `undefined` if it adds none. Such a
@@ -72,13 +80,14 @@ export function compareConsumers(
 
 /**
  * Lists the declarations that the old queue accepts and the new one rejects with 406 PRECONDITION_FAILED. The API does
- * not show declarations, so connected clients are assumed to declare the queue, and to omit its type if they can.
+ * not show declarations, so all clients of the virtual host are assumed to declare the queue, and to omit its type if
+ * they can.
  */
 export function compareDeclarations(
   before: QueueDefinition,
   after: QueueDefinition,
   {clients}: QueueActivity,
-  {defaultType, hasRelaxedChecks}: DeclarationRules,
+  {defaultType, hasRelaxedChecks, vhostClients}: DeclarationRules,
 ): BehaviourChange[] {
   const isRelaxed = (type?: string) => hasRelaxedChecks && type === 'classic' && after.type === 'quorum'
   const isAccepted = (type?: string) => (type ?? 'classic') === after.type || isRelaxed(type)
@@ -93,15 +102,28 @@ export function compareDeclarations(
     rejections.push([`with ${formatList(droppedArguments)}`, true])
   if (canOmitType && !isAccepted(likelyType)) rejections.push([`without x-queue-type: ${after.type}`, true])
   else if (!isAccepted(before.type)) rejections.push([`with x-queue-type: ${before.type}`, !canOmitType])
-  return rejections.map(([how, isLikely]) => {
-    const isBreaking = isLikely && clients.length > 0
-    const message = `declarations ${how} fail with 406${isBreaking ? `, which may affect ${formatClients(clients)}` : ''}`
-    return {feature: 'declaration', impact: isBreaking ? 'clients' : 'notice', message}
-  })
+  const declaringClients = clients.length > 0 ? clients : vhostClients
+  return rejections.map(([how, isLikely]) => describeRejection(how, isLikely ? declaringClients : []))
 }
 
-/** A queue that no other type supports is classic, whatever the default type is. */
-const resolveOmittedType = ({durable, auto_delete}: QueueDefinition, defaultType: string | undefined) =>
-  durable && !auto_delete ? defaultType : 'classic'
+/**
+ * Describes declarations that fail with 406.
+ *
+ * @param how completes "declarations …"
+ * @param clients the applications that are likely to send such a declaration
+ */
+export function describeRejection(how: string, clients: DeclarationRules['vhostClients']): BehaviourChange {
+  const message = `declarations ${how} fail with 406`
+  if (clients !== 'unknown' && clients.length === 0) return {feature: 'declaration', impact: 'notice', message}
+  const affected = clients === 'unknown' ? 'clients that the broker does not list' : formatClients(clients)
+  return {feature: 'declaration', impact: 'clients', message: `${message}, which may affect ${affected}`}
+}
+
+/** Whether the default type applies to a declaration of a queue. A queue that no other type supports is always classic. */
+export const followsDefaultType = (queue: QueueDefinition & {exclusive?: boolean}): boolean =>
+  queue.durable && !queue.auto_delete && !queue.exclusive
+
+const resolveOmittedType = (queue: QueueDefinition, defaultType: string | undefined) =>
+  followsDefaultType(queue) ? defaultType : 'classic'
 
 const formatClients = (clients: readonly ClientApplication[]): string => formatList(clients.map(formatApplication), 3)

@@ -40,14 +40,16 @@ export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
 }
 
 /**
- * Lists the features that would change in the same way if the queue kept its type, and those that the new type stands
- * for: a queue that is created from the same definitions accepts the same declarations, and has the same delivery limit.
+ * Lists the features that would change in the same way if the queue kept its type, and the delivery limit, which a
+ * queue that is created from the same definitions has too. New arguments ask for new declarations. A new type does not:
+ * whether clients can still omit it depends on the default type.
  */
 function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
   const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
   const sideEffects = compareSettings(withOldType, after).map(({feature}) => feature)
   const changedSettings = compareSettings(before, after).map(({feature}) => feature)
-  return ['declaration', 'delivery-limit', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
+  const declarations = before.queue.type === after.queue.type ? ['declaration'] : []
+  return [...declarations, 'delivery-limit', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
 }
 
 /** Compares the effective settings of a queue. If a policy is ambiguous, any possible difference counts. */

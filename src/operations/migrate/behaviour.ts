@@ -1,4 +1,6 @@
+import {withDefaultType} from '../../model/behaviour/clients.js'
 import {compareBehaviour} from '../../model/behaviour/compare.js'
+import {compareFutureQueues} from '../../model/behaviour/default_type.js'
 import {derivePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
 import type {NamedPolicy} from '../../model/policy.js'
@@ -46,7 +48,7 @@ export async function preserveBehaviour(
     .filter(({name}) => !existing.findQueue(name))
   if (newQueues.length === 0) return {policies: [], queues: new Map()}
   const loaded = await loadWholeVhost(clusters.old, vhost)
-  const {activities, defaultType: oldDefaultType} = await fetchClientFacts(clusters.old, loaded)
+  const {activities, declarations: oldDeclarations} = await fetchClientFacts(clusters.old, loaded)
   const hasRelaxedChecks = await fetchHasRelaxedChecks(clusters.new)
   const before = loaded.withConsumers((name) => activities.get(name)?.clients)
   const transitions = newQueues.flatMap((after) =>
@@ -61,7 +63,8 @@ export async function preserveBehaviour(
   const policies = derivePreservingPolicies(transitions, target)
   const after = copied.withChanges({rules: {...rules, policies: [...rules.policies, ...policies]}})
 
-  const declarations = {defaultType: {before: oldDefaultType, after: translated.defaultType}, hasRelaxedChecks}
+  const declarations = {...withDefaultType(oldDeclarations, translated.defaultType), hasRelaxedChecks}
+  const vhostBehaviour = compareFutureQueues(before, declarations)
   const queues = new Map<string, MigratedQueue>()
   for (const {name} of newQueues) {
     const activity = activities.get(name)
@@ -70,7 +73,8 @@ export async function preserveBehaviour(
     // Messages move when the queue is switched, and the present count says nothing about then.
     const behaviour = compareBehaviour(from, to, {...activity, messages: 'unknown'}, declarations)
     const risks = findChangeRisks(before, after, name).filter((risk) => !isExempt('migrate', risk))
-    queues.set(keyOf({vhost, name}), {effects: {behaviour, expectedSettings: listPossibleSettings(to)}, risks})
+    const effects = {behaviour, expectedSettings: listPossibleSettings(to)}
+    queues.set(keyOf({vhost, name}), {effects, risks, vhostBehaviour})
   }
   return {policies, queues}
 }

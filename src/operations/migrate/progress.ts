@@ -7,9 +7,8 @@ import type {ClientApplication} from '../../model/application.js'
 import type {Queue} from '../../model/queue.js'
 import {type Count, countOf} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
-import {groupByApplication, listConnections} from '../state/clients.js'
+import {listConnections, listExternalApplications} from '../state/clients.js'
 import type {ResourceRef} from '../state/counts.js'
-import {migrationPrefix} from '../temporary.js'
 import type {ClusterClients} from './sides.js'
 import type {MigrationLink} from './stored_links.js'
 
@@ -41,15 +40,12 @@ export async function fetchLinkProgress(
 
 /**
  * Lists the connected applications, excluding the broker's internal connections and the shovels of the migration. Other
- * shovels are included, because they also publish or consume. Internal connections are recognized by protocol, since
- * some MQTT, STOMP and AMQP 1.0 connections also have the type `direct`.
+ * shovels are included, because they also publish or consume.
  *
  * @param vhost `undefined` for all virtual hosts
  */
 export async function listConnectedApplications(client: HttpClient, vhost?: string): Promise<ClientApplication[]> {
-  const connections = await listConnections(client, vhost)
-  const external = connections.filter(({protocol}) => !protocol?.startsWith('Direct'))
-  return groupByApplication(external).filter(({name}) => !name.startsWith(`Shovel ${migrationPrefix}`))
+  return listExternalApplications(await listConnections(client, vhost))
 }
 
 /**

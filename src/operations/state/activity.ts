@@ -1,9 +1,11 @@
 import * as channels from '../../client/api/channels.js'
+import type {Connection} from '../../client/api/connections/index.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as environment from '../../client/api/nodes/environment.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
-import {type QueueActivity, resolveDefaultType} from '../../model/behaviour/clients.js'
+import {ignoreError, StatisticsDisabled} from '../../lib/errors.js'
+import {type DeclarationRules, type QueueActivity, resolveDefaultType} from '../../model/behaviour/clients.js'
 import {countOf} from '../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../model/vhost_state.js'
 import * as clients from './clients.js'
@@ -15,9 +17,8 @@ const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 export interface ClientFacts {
   /** `users` are those of the clients that consume from the queue or may poll it. */
   activities: ReadonlyMap<string, QueueActivity & {users: string[]}>
-  /** See `DeclarationRules`. */
-  defaultType: string | undefined
-  hasRelaxedChecks: boolean
+  /** The rules if the default queue type stays. */
+  declarations: DeclarationRules
 }
 
 /**
@@ -30,12 +31,11 @@ export interface ClientFacts {
  */
 export async function fetchClientFacts(client: HttpClient, state: VhostState): Promise<ClientFacts> {
   const {vhost, rules} = state.facts
-  const [receivers, connections, liveChannels, liveVhosts, hasRelaxedChecks] = await Promise.all([
+  const [receivers, connections, liveChannels, declarationSettings] = await Promise.all([
     clients.listReceiversByQueue(client, vhost),
     clients.listConnections(client, vhost),
     channels.list(client, ['name', 'connection_details.name', 'global_prefetch_count'], vhost),
-    listNamedVhosts(client, [vhost], ['default_queue_type', 'metadata']),
-    fetchHasRelaxedChecks(client),
+    fetchDeclarationSettings(client, state),
   ])
   const hashBindings = state.topology.bindings.filter(
     ({source, destination_type: type}) =>
@@ -68,9 +68,31 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
     }
   }
   const activities = new Map(state.queues.map((queue) => [queue.name, toActivity(queue)]))
+  return {activities, declarations: {...declarationSettings, vhostClients: listDeclaringClients(connections)}}
+}
+
+/** Fetches only the `declarations` of `fetchClientFacts`. It needs no statistics. */
+export async function fetchDeclarationRules(client: HttpClient, state: VhostState): Promise<DeclarationRules> {
+  const [settings, connections] = await Promise.all([
+    fetchDeclarationSettings(client, state),
+    clients.listConnections(client, state.facts.vhost).catch(ignoreError(StatisticsDisabled)),
+  ])
+  return {...settings, vhostClients: connections ? listDeclaringClients(connections) : 'unknown'}
+}
+
+/** The clients of MQTT and of the stream protocol cannot declare the queues of other applications. */
+const listDeclaringClients = (connections: readonly Connection[]) =>
+  clients.listExternalApplications(connections.filter(({protocol = ''}) => !/mqtt|stream/i.test(protocol)))
+
+async function fetchDeclarationSettings(client: HttpClient, {facts: {vhost, rules}}: VhostState) {
+  const [liveVhosts, hasRelaxedChecks] = await Promise.all([
+    listNamedVhosts(client, [vhost], ['default_queue_type', 'metadata']),
+    fetchHasRelaxedChecks(client),
+  ])
   const stored = liveVhosts.find(({name}) => name === vhost)
   const storedType = stored?.metadata?.default_queue_type ?? stored?.default_queue_type
-  return {activities, defaultType: resolveDefaultType(storedType, rules.version), hasRelaxedChecks}
+  const type = resolveDefaultType(storedType, rules.version)
+  return {defaultType: {before: type, after: type}, hasRelaxedChecks}
 }
 
 /**

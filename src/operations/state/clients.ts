@@ -10,6 +10,7 @@ import {getOrCompute} from '../../lib/collections.js'
 import type {ClientApplication} from '../../model/application.js'
 import {supports} from '../../model/capabilities.js'
 import {countPolls, findPollingChannels, pollFields} from '../../model/polling.js'
+import {migrationPrefix} from '../temporary.js'
 
 /** A client that consumes from a queue, or may poll it or publish to it. */
 export interface QueueClient {
@@ -57,6 +58,13 @@ export function groupByApplication(connections: readonly Connection[]): ClientAp
     getOrCompute(applications, key, () => ({...application, connections: []})).connections.push(connection.name)
   }
   return [...applications.values()]
+}
+
+/** Like `groupByApplication`, without the connections inside the broker and those of the shovels of a migration. */
+export function listExternalApplications(connections: readonly Connection[]): ClientApplication[] {
+  // The type `direct` would also match some MQTT, STOMP and AMQP 1.0 connections.
+  const external = connections.filter(({protocol}) => !protocol?.startsWith('Direct'))
+  return groupByApplication(external).filter(({name}) => !name.startsWith(`Shovel ${migrationPrefix}`))
 }
 
 /**

@@ -124,6 +124,26 @@ describe('migrate plan', () => {
     expect((await runMigrate('plan')).stdout).toContain('declarations without x-queue-type: quorum fail with 406')
   })
 
+  it.each([
+    ['--queue-type', [{name: '/'}], ['--queue-type', 'quorum'], 'vhost /'],
+    ['a new virtual host', [], ['--queue-type', 'quorum'], 'vhost /'],
+    ['the default of the new cluster', [{name: '/', default_queue_type: 'quorum'}], [], 'queue jobs'],
+    ['nothing', [{name: '/'}], [], undefined],
+  ])('reports whether %s turns future delay queues into quorum queues', async (_, vhosts, args, subject) => {
+    const queue = {vhost: '/', name: 'jobs', type: 'classic', durable: true, auto_delete: false, arguments: {}}
+    mockClusters({
+      blue: {
+        '/api/vhosts': [{name: '/'}],
+        '/api/queues/%2F': [{...queue, messages: 0}],
+        '/api/exchanges/%2F': [{name: 'delays', type: 'direct', durable: true, arguments: {}}],
+      },
+      green: {'/api/vhosts': vhosts},
+    })
+    const {exitCode, stdout} = await runMigrate('plan', ...args)
+    expect(exitCode).toBe(0)
+    expect(/Risk of breaking clients:\n.*exchange "delays".*\n +(.*)/.exec(stdout)?.[1]).toBe(subject)
+  })
+
   it('changes nothing that the new cluster has already', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, messages: 5, consumers: 0}
     const policy = {vhost: '/', name: 'limit', pattern: '.*', 'apply-to': 'queues', priority: 0}

@@ -4,10 +4,11 @@ import * as session from '../../../client/api/session/index.js'
 import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
-import {countBy} from '../../../lib/collections.js'
+import {countBy, groupValues} from '../../../lib/collections.js'
 import {ConfigError, ignoreStatus} from '../../../lib/errors.js'
 import {isSameJson} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
+import type {BehaviourChange} from '../../../model/behaviour/change.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
 import type {Risk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -18,7 +19,7 @@ import {describeUnmanagedShovel, listShovels, mustStop, type Shovel, usesItem} f
 import {listAmqp10Notes} from '../../state/amqp10.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
-import {exchange, kinds, parameter, queue} from '../kinds/index.js'
+import {exchange, kinds, parameter, queue, vhost as vhostKind} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
@@ -34,6 +35,7 @@ import {
   type Plan,
   type PruneOptions,
   replacesQueue,
+  vhostNameOf,
   withEffects,
 } from './plan.js'
 import {planRecoveries} from './unfinished_runs.js'
@@ -54,6 +56,8 @@ interface ComparisonOptions extends PruneOptions {
 export interface MigratedQueue {
   effects: Effects
   risks: Risk[]
+  /** What another default queue type on the new cluster does to the future queues of its virtual host. */
+  vhostBehaviour: BehaviourChange[]
 }
 
 /** The result of comparing the desired state with the live state of a broker. */
@@ -108,12 +112,32 @@ export async function compare(
   const risks = [analysis, shovels, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
   const complete = (change: Change, index: number) =>
     withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
-  const plan = withoutSecrets({...draft, changes: changes.map(complete), recoveries, risks}, desired.secrets)
+  const completed = withVhostBehaviour(changes.map(complete), migrated)
+  const plan = withoutSecrets({...draft, changes: completed, recoveries, risks}, desired.secrets)
   const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
   const notes = [
     ...new Set([...desired.notes, ...argumentNotes, ...(analysis.notes ?? []), ...shovels.notes, ...journalNotes]),
   ]
   return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}
+}
+
+/**
+ * Adds the `vhostBehaviour` of migrated queues once per virtual host: to its own change, or else to its first queue.
+ *
+ * @param migrated has an entry for each change
+ */
+function withVhostBehaviour(changes: readonly Change[], migrated: readonly (MigratedQueue | undefined)[]): Change[] {
+  const pending = new Map<string, BehaviourChange[]>()
+  for (const [index, change] of changes.entries())
+    if (migrated[index]) pending.set(vhostNameOf(change), migrated[index].vhostBehaviour)
+  // Virtual hosts are sorted before queues.
+  return changes.map((change) => {
+    const added = change.kind === vhostKind || change.kind === queue ? pending.get(vhostNameOf(change)) : undefined
+    if (!added?.length) return change
+    pending.delete(vhostNameOf(change))
+    const byMessage = groupValues([...(change.effects.behaviour ?? []), ...added], ({message}) => message)
+    return withEffects(change, {behaviour: byMessage.map(([first]) => first)})
+  })
 }
 
 /** Removes referenced values from risks and behaviour. The limit in a live policy may also have come from a reference. */

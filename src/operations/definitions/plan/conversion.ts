@@ -4,7 +4,8 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
-import {formatList} from '../../../lib/text.js'
+import {formatList, selectPlural} from '../../../lib/text.js'
+import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {compareBehaviour} from '../../../model/behaviour/compare.js'
 import {
   derivePreservingPolicies,
@@ -49,7 +50,8 @@ export interface QuorumConversion {
  * default queue type of a virtual host becomes `quorum` unless a remaining classic queue needs the
  * old default.
  *
- * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if that would break its clients
+ * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if clients prevent the conversion
+ *   of a named queue, or of all selected queues
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
   const [{rabbitmq_version: version}, liveVhosts, journals] = await Promise.all([
@@ -70,6 +72,9 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     loaded.set(name, {state, clients})
     conversions.push(planVhostConversion({unfinished, state, ...clients}, options))
   }
+  const incompatibilities = conversions.flatMap((each) => each.incompatibilities)
+  if (incompatibilities.length > 0 && (options.names.length > 0 || !conversions.some(({hasWork}) => hasWork)))
+    throw new NothingChanged(`${incompatibilities.join('. ')}. To convert anyway, add --ignore-clients.`)
   return {
     loaded,
     definitions: {
@@ -92,7 +97,8 @@ interface VhostInfo extends ClientFacts {
 }
 
 function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
-  const {state, activities, hasRelaxedChecks, defaultType: before} = vhostInfo
+  const {state, activities, declarations, unfinished} = vhostInfo
+  const {before} = declarations.defaultType
   const {vhost: name, rules} = state.facts
   const liveQueues = listQueues(vhostInfo)
   const isSelected = createQueueSelector(liveQueues, name, options)
@@ -102,12 +108,17 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
     before: {queue: state.findQueue(String(item.name)) ?? toQueueDefinition(item), rules},
     after: toQueueDefinition(toQuorumQueue(item)),
   })
+  // Skipping a queue of an interrupted run would keep the old default for those that it has converted. The plan asks
+  // for --ignore-clients instead.
+  const resumedNames = new Set(
+    unfinished.filter(({defaultType}) => defaultType === 'quorum').flatMap(({items}) => items.map(({name}) => name)),
+  )
   const findBrokenClients = (item: JsonObject, after: string | undefined): string | undefined => {
     const queueActivity = activities.get(String(item.name))
-    if (options.ignoresClients || !queueActivity?.clients.length) return undefined
+    if (options.ignoresClients || !queueActivity || resumedNames.has(String(item.name))) return undefined
     const transition = toTransition(item)
-    const declarations = {defaultType: {before, after}, hasRelaxedChecks}
-    const changes = compareBehaviour(transition.before, {queue: transition.after, rules}, queueActivity, declarations)
+    const planned = withDefaultType(declarations, after)
+    const changes = compareBehaviour(transition.before, {queue: transition.after, rules}, queueActivity, planned)
     return changes.find(({impact}) => impact === 'clients')?.message
   }
 
@@ -115,12 +126,10 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
   const convertsAll = convertibleQueues.every((item) => isSelected(item) && !findBrokenClients(item, 'quorum'))
   const after = convertsAll && supports(rules.version, 'defaultQueueTypeUpdate') ? 'quorum' : before
   const convertedQueues = convertibleQueues.filter((item) => isSelected(item) && !findBrokenClients(item, after))
-  const incompatibilities = convertibleQueues.filter(isSelected).flatMap((item) => {
-    const reason = findBrokenClients(item, after)
-    return reason === undefined ? [] : [`${quote(String(item.name))} stays classic: ${reason}`]
-  })
-  if (options.names.length > 0 && incompatibilities.length > 0)
-    throw new NothingChanged(`${incompatibilities[0]}. To convert it anyway, add --ignore-clients.`)
+  const skippedQueues = convertibleQueues.filter((item) => isSelected(item) && findBrokenClients(item, after))
+  const incompatibilities = [...groupBy(skippedQueues, (item) => findBrokenClients(item, after))].map(
+    ([reason, items]) => `${formatQueueNames(items)} ${selectPlural(items, 'stays', 'stay')} classic: ${reason}`,
+  )
 
   const unconvertibleQueues = classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item))
   const notes = [...describeUnconvertibleQueues(unconvertibleQueues), ...incompatibilities]
@@ -131,9 +140,11 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
     existingQueues: liveQueues.map(toQueueDefinition),
     includesFutureQueues: after !== before,
   })
-  const isConverting = convertedQueues.length > 0 || vhostInfo.unfinished.some((each) => each.defaultType === 'quorum')
+  const isConverting = convertedQueues.length > 0 || unfinished.some((each) => each.defaultType === 'quorum')
   return {
     vhosts: after === before || !isConverting ? [] : [{name, default_queue_type: 'quorum'}],
+    hasWork: convertedQueues.length > 0 || unfinished.length > 0,
+    incompatibilities,
     policies,
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     queueRefs: liveQueues.map(toResourceRef),

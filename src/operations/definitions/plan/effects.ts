@@ -10,7 +10,9 @@ import {countBy, groupBy} from '../../../lib/collections.js'
 import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
+import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {predictBehaviour} from '../../../model/behaviour/compare.js'
+import {compareFutureQueues, compareKeptQueues} from '../../../model/behaviour/default_type.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
 import {deadLettersExcess} from '../../../model/risks/changes.js'
@@ -21,17 +23,20 @@ import {listBlockedUsers} from '../../recreate/block_clients.js'
 import {describePublishers} from '../../recreate/exchange.js'
 import {listJournals} from '../../recreate/journal.js'
 import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members.js'
-import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
+import {type ClientFacts, fetchClientFacts, fetchDeclarationRules} from '../../state/activity.js'
 import {listDefaultExchangePublishers} from '../../state/clients.js'
+import {loadWholeVhost} from '../../state/load.js'
 import {measureRisks} from '../../state/risks.js'
-import {isTemporary} from '../../temporary.js'
+import {isRmqctlObject, isTemporary} from '../../temporary.js'
 import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
+import {isPluginQueue} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
 import {fetchLinkRisks} from './links.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
 import {
   type Change,
+  changesDefaultType,
   type Effects,
   isPolicyKind,
   keepsMessages,
@@ -76,7 +81,8 @@ export async function analyseChanges(
     const analysis = isAnalysed
       ? await analyseVhost(client, group, since, known)
       : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
-    return {...analysis, changes: await withOutageBlockers(client, name, analysis.changes)}
+    const described = await withDefaultTypeEffects(client, analysis.changes, known)
+    return {...analysis, changes: await withOutageBlockers(client, name, described)}
   })
   return {
     changes: sortByKindAndName(analyses.flatMap((each) => each.changes)),
@@ -149,6 +155,23 @@ async function analyseReturns(client: HttpClient, state: VhostState, changes: re
     changes: changes.map(withExchange),
     notes: await listPermissionWarnings(client, state.facts.vhost, deliveries),
   }
+}
+
+/** Adds what a new default queue type does to future queues, and to those that the changes of its virtual host keep. */
+async function withDefaultTypeEffects(client: HttpClient, changes: readonly Change[], loaded: LoadedVhost | undefined) {
+  const vhostChange = changes.find(changesDefaultType)
+  if (!vhostChange) return changes
+  const state = loaded?.state ?? (await loadWholeVhost(client, vhostNameOf(vhostChange)))
+  const current = loaded?.clients.declarations ?? (await fetchDeclarationRules(client, state))
+  const declarations = withDefaultType(current, String(vhostChange.item.default_queue_type))
+  const retyped = changes.filter(
+    ({kind, action, differences}) =>
+      kind === queue && (action === 'delete' || differences.some(({path}) => path === 'type')),
+  )
+  const retypedNames = new Set(retyped.map(({item}) => item.name))
+  const kept = state.queues.filter(({name}) => !retypedNames.has(name) && !isRmqctlObject(name) && !isPluginQueue(name))
+  const behaviour = [...compareFutureQueues(state, declarations), ...compareKeptQueues(kept, declarations)]
+  return changes.map((change) => (change === vhostChange ? withEffects(change, {behaviour}) : change))
 }
 
 /** Names the queues that dead-letter messages because a policy lowers their length limit. */
@@ -226,14 +249,14 @@ async function fetchClientEffects(
   changes: readonly Change[],
   loaded: ClientFacts | undefined,
 ) {
-  const [{activities, defaultType, hasRelaxedChecks}, directPublishers, absentUsers] = await Promise.all([
+  const [{activities, declarations: current}, directPublishers, absentUsers] = await Promise.all([
     loaded ?? fetchClientFacts(client, before),
     listDefaultExchangePublishers(client, before.facts.vhost),
     listUsersBlockedByOtherRuns(client, before.facts.vhost),
   ])
   const otherUsers = [...directPublishers, ...absentUsers].map(({user}) => user)
-  const plannedType = changes.find(({kind}) => kind === vhost)?.item.default_queue_type?.toString()
-  const declarations = {defaultType: {before: defaultType, after: plannedType ?? defaultType}, hasRelaxedChecks}
+  const plannedType = changes.find(changesDefaultType)?.item.default_queue_type?.toString()
+  const declarations = withDefaultType(current, plannedType ?? current.defaultType.before)
   return ({item}: Change): Effects & {users: string[]} => {
     const name = String(item.name)
     const activity = activities.get(name)

@@ -64,7 +64,7 @@ export type Effects = Readonly<{
   returnExchange?: string
   /** Whether the plan has a risk for the object, or for one in the deleted virtual host. */
   hasRisk?: boolean
-  /** How a replaced or migrated queue will behave differently, beyond what `differences` shows. */
+  /** How a replaced or migrated queue, or a virtual host with a new default type, will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
   /** The settings that such a queue is expected to have. There are several if its policy is ambiguous. */
   expectedSettings?: EffectiveSettings[]
@@ -91,6 +91,10 @@ export function listNeeds({action, effects}: Change): RequiredFlag[] {
 
 /** Whether a change deletes a queue and declares it again. */
 export const replacesQueue = ({kind, action}: Change): boolean => kind === queue && action === 'replace'
+
+/** Whether a change gives an existing virtual host another default queue type. */
+export const changesDefaultType = ({kind, action, differences}: Change): boolean =>
+  kind === vhost && action === 'update' && differences.some(({path}) => path === 'default_queue_type')
 
 /** Whether a replacement needs a temporary queue and shovels. An empty classic queue without bindings does not. */
 export function movesMessages(change: Change): boolean {

@@ -44,17 +44,17 @@ export function listPlanSections(plan: Plan): PlanSection[] {
   const {changes, risks} = plan
   const vhosts = new Set([...changes.flatMap(({item}) => item.vhost ?? []), ...risks.map(({vhost}) => vhost)])
   const label = (kind: string, {vhost, name}: {vhost?: unknown; name?: unknown}) =>
-    `${kind} ${name}${vhosts.size > 1 ? ` in vhost ${vhost}` : ''}`
+    `${kind} ${name}${vhosts.size > 1 && vhost !== undefined ? ` in vhost ${vhost}` : ''}`
   // A setting that is a risk is not also listed as a change in behaviour.
   const listSettings = ({cause, fields}: Risk) => [cause, ...fields.map(({path}) => path)]
   const riskKeys = new Set(risks.flatMap((risk) => listSettings(risk).map((cause) => toRiskKey({...risk, cause}))))
   const listBehaviour = (impact: BehaviourChange['impact']) =>
-    changes.flatMap(({item, redactedItem = item, effects: {behaviour = []}}) =>
+    changes.flatMap(({kind, item, redactedItem = item, effects: {behaviour = []}}) =>
       behaviour
         .filter(
           (each) => each.impact === impact && !riskKeys.has(toRiskKey({...item, kind: 'queue', cause: each.feature})),
         )
-        .map(({message}) => ({cause: message, line: label('queue', redactedItem)})),
+        .map(({message}) => ({cause: message, line: label(kind.name, redactedItem)})),
     )
   const losses = redactRisks(plan).map((risk) => ({
     cause: describeSharedCause(risk),

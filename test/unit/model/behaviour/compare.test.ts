@@ -62,7 +62,7 @@ describe('compareSettings', () => {
 })
 
 describe('compareBehaviour from a classic to a quorum queue', () => {
-  const declarations = {defaultType: {before: 'classic', after: 'quorum'}, hasRelaxedChecks: false}
+  const declarations = {defaultType: {before: 'classic', after: 'quorum'}, hasRelaxedChecks: false, vhostClients: []}
   const convert = (version: string, args: JsonObject, activity: Partial<QueueActivity>) => {
     const before = createState(createQueue('classic', args), version)
     const after = createState(createQueue('quorum', args), version)
@@ -110,7 +110,7 @@ describe('compareDeclarations', () => {
     [undefined, undefined, true, ['clients: declarations without x-queue-type: quorum']],
     ['classic', 'quorum', true, []],
   ])('with the default type %s, then %s, and relaxed checks %s', (before, after, hasRelaxedChecks, expected) => {
-    const rules = {defaultType: {before, after}, hasRelaxedChecks}
+    const rules = {defaultType: {before, after}, hasRelaxedChecks, vhostClients: []}
     const changes = compareDeclarations(
       createQueue('classic'),
       createQueue('quorum'),

@@ -1,0 +1,73 @@
+import {formatList} from '../../lib/text.js'
+import type {VhostState} from '../vhost_state.js'
+import type {BehaviourChange} from './change.js'
+import {type DeclarationRules, describeRejection, followsDefaultType} from './clients.js'
+import type {QueueDefinition} from './settings.js'
+
+const consequences = new Map([
+  ['classic', 'classic queues, which are not replicated'],
+  [
+    'quorum',
+    'quorum queues, which reject x-max-priority and server-generated names, and whose x-expires is not renewed by a declaration',
+  ],
+  ['stream', 'streams, which reject basic.get, TTLs and dead-lettering'],
+])
+
+const changesDefaultType = ({before = 'classic', after = 'classic'}: DeclarationRules['defaultType']) =>
+  before !== after
+
+/**
+ * Lists what a new default queue type does to the queues that clients declare later. Empty if the default stays. Signs of
+ * temporary delay queues count even without a connected client, because a PHP application connects only for a request.
+ *
+ * @param state the virtual host that the clients use now, with all queues and routes
+ */
+export function compareFutureQueues(state: VhostState, {defaultType}: DeclarationRules): BehaviourChange[] {
+  if (!changesDefaultType(defaultType)) return []
+  const {before = 'classic', after = 'classic'} = defaultType
+  const notice: BehaviourChange = {
+    feature: 'default-queue-type',
+    impact: 'notice',
+    message: `new durable queues without x-queue-type become ${consequences.get(after) ?? `${after} queues`}`,
+  }
+  const signs = before === 'classic' ? listSignsOfDelayQueues(state) : []
+  if (signs.length === 0) return [notice]
+  const outcome = after === 'quorum' ? 'would expire with their messages' : 'could not be declared'
+  const message = `an application seems to declare temporary delay queues (${formatList(signs, 3)}), which ${outcome} unless it sets x-queue-type: classic`
+  return [notice, {feature: 'delay-queues', impact: 'clients', message}]
+}
+
+/**
+ * Names the objects of an application that keeps a delay queue alive by declaring it before each message, as Symfony
+ * Messenger does. While no message is delayed, only its direct exchange `delays` remains, without bindings.
+ */
+function listSignsOfDelayQueues({queues, topology}: VhostState): string[] {
+  const boundExchanges = new Set(topology.bindings.map(({source}) => source))
+  const exchanges = topology.exchanges.filter(
+    ({name, type}) => type === 'direct' && /delay/i.test(name) && !boundExchanges.has(name),
+  )
+  return [
+    ...exchanges.map(({name}) => `exchange ${JSON.stringify(name)}`),
+    ...queues.filter(isTemporaryDelayQueue).map(({name}) => `queue ${JSON.stringify(name)}`),
+  ]
+}
+
+const isTemporaryDelayQueue = (queue: QueueDefinition): boolean =>
+  queue.type === 'classic' &&
+  followsDefaultType(queue) &&
+  ['x-expires', 'x-message-ttl', 'x-dead-letter-exchange'].every((name) => name in queue.arguments)
+
+/**
+ * Lists the declarations of existing queues that a new default queue type makes fail with 406, because the broker adds
+ * the default before it compares the types (seen on 3.13.7, 4.2.5 and 4.3.6).
+ *
+ * @param keptQueues the queues of applications that keep their type
+ */
+export function compareKeptQueues(keptQueues: readonly QueueDefinition[], rules: DeclarationRules): BehaviourChange[] {
+  const {before = 'classic', after} = rules.defaultType
+  const isRelaxed = rules.hasRelaxedChecks && before === 'quorum' && after === 'classic'
+  const rejected = keptQueues.filter((queue) => queue.type === before && followsDefaultType(queue))
+  if (!changesDefaultType(rules.defaultType) || isRelaxed || rejected.length === 0) return []
+  const names = rejected.map(({name}) => JSON.stringify(name))
+  return [describeRejection(`of ${formatList(names, 5)} without x-queue-type: ${before}`, rules.vhostClients)]
+}

@@ -1,0 +1,86 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {listNeeds} from '../../../../src/operations/definitions/plan/plan.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {FakeDirectory} from '../../../helpers/fake_directory.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {absent, planDefinitions} from '../../../helpers/plans.js'
+
+mockNetwork()
+
+let broker: FakeDirectory
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeDirectory()
+  broker.addQueue('q')
+})
+
+const newDefault = {vhosts: [{name: '/', default_queue_type: 'quorum'}]}
+const newType = {queues: [{name: 'q', type: 'quorum'}]}
+const connect = (fields = {}) =>
+  broker.on(/^GET .*\/connections/, () => [
+    200,
+    [{name: 'c', vhost: '/', user: 'web', protocol: 'AMQP 0-9-1', ...fields}],
+  ])
+const breaksClients = async (definitions: object) =>
+  (await planDefinitions(definitions)).changes.flatMap(listNeeds).includes('ignore-clients')
+
+describe('a plan for a virtual host whose client consumes nothing', () => {
+  it.each([
+    ['only the default type', newDefault],
+    ['only the type of a queue', newType],
+  ])('needs --ignore-clients to change %s', async (_, definitions) => {
+    expect(await breaksClients(definitions)).toBe(false)
+    connect()
+    expect(await breaksClients(definitions)).toBe(true)
+  })
+
+  it.each([
+    ['both types together', {...newDefault, ...newType}],
+    ['the default type and delete the classic queue', {...newDefault, ...absent({queues: [{name: 'q'}]})}],
+    ['the description', {vhosts: [{name: '/', description: 'new', default_queue_type: 'classic'}]}],
+  ])('may change %s', async (_, definitions) => {
+    connect()
+    expect(await breaksClients(definitions)).toBe(false)
+  })
+
+  it.each([{exclusive: true}, {auto_delete: true}, {durable: false}, {type: 'quorum'}])(
+    'may change the default type if the queue has %j',
+    async (overrides) => {
+      connect()
+      broker.addQueue('q').overrides = overrides
+      expect(await breaksClients(newDefault)).toBe(false)
+    },
+  )
+
+  it.each(['Direct 0-9-1', 'MQTT 5-0'])('ignores a client that uses %s', async (protocol) => {
+    connect({protocol})
+    expect(await breaksClients(newDefault)).toBe(false)
+  })
+})
+
+describe('quorum as the default type, without a listed client,', () => {
+  const delay = {'x-message-ttl': 1000, 'x-dead-letter-exchange': ''}
+  const disabled = {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'}
+
+  it.each<[string, () => unknown]>([
+    ['an unbound delay exchange', () => broker.addExchange('delays', 'direct')],
+    ['a delay queue that expires', () => broker.addQueue('wait', [], {...delay, 'x-expires': 11_000})],
+    ['connections that cannot be listed', () => broker.on(/^GET .*\/connections/, () => [400, disabled])],
+  ])('needs --ignore-clients because of %s', async (_, arrange) => {
+    arrange()
+    expect(await breaksClients(newDefault)).toBe(true)
+  })
+
+  it.each<[string, () => unknown]>([
+    ['another unbound exchange', () => broker.addExchange('events', 'direct')],
+    ['a delay exchange of another type', () => broker.addExchange('celery_delayed_0', 'topic')],
+    ['a permanent delay queue', () => broker.addQueue('wait', [], delay)],
+  ])('is only a notice despite %s', async (_, arrange) => {
+    arrange()
+    const [change] = (await planDefinitions(newDefault)).changes
+    expect(change?.effects.behaviour).toMatchObject([
+      {feature: 'default-queue-type', impact: 'notice'},
+      {feature: 'declaration', impact: 'notice'},
+    ])
+  })
+})
