@@ -61,6 +61,13 @@ interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
   notes?: string[]
 }
 
+interface QueueUsers {
+  /** The users whose clients may receive from a queue, or publish to it through the default exchange. */
+  users: string[]
+  /** The users whose clients consume from the queue or may poll it. */
+  receivers: string[]
+}
+
 /** What a command has already read about a virtual host, in order to work out the desired state. */
 export interface LoadedVhost {
   state: VhostState
@@ -112,18 +119,21 @@ async function analyseVhost(
   const changes: Change[] = []
   const clientRisks: Risk[] = []
   for (const each of planned) {
-    const {users = [], ...behaviour} = (replacesQueue(each) && findClientEffects?.(each)) || {}
+    const {users = [], receivers = [], ...behaviour} = (replacesQueue(each) && findClientEffects?.(each)) || {}
     const contents = each.kind === vhost && each.action === 'delete' && (await fetchVhostContents(client, name))
+    const blockedUsers = users.filter((user) => user !== caller.name)
+    // The caller is never blocked, but its consumers are cancelled with their queue.
+    const interruptsClients = blockedUsers.length > 0 || receivers.length > 0
     const change = withEffects(each, {
       ...findStateEffects(each),
       ...behaviour,
-      ...(users.length > 0 && {blockedUsers: users.filter((user) => user !== caller.name)}),
+      ...(interruptsClients && {blockedUsers}),
       ...(contents && {contents: new Set(contents.map(({kind, item}) => keyOf(kind, item)))}),
     })
     const ref = toResourceRef(change.item)
     const staleReplica = replacesQuorumQueue(change) ? await findStaleReplicaRisk(client, ref, downNodes) : undefined
     changes.push({...change, blocker: change.blocker ?? staleReplica ?? findUnwritableBinding(change)})
-    const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, users))
+    const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, {users, receivers}))
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
   }
   const {risks, state} = await measureRisks(client, before, (each) => findPlanRisks(each, changes), since)
@@ -257,10 +267,11 @@ async function fetchClientEffects(
   const otherUsers = [...directPublishers, ...absentUsers].map(({user}) => user)
   const plannedType = changes.find(changesDefaultType)?.item.default_queue_type?.toString()
   const declarations = withDefaultType(current, plannedType ?? current.defaultType.before)
-  return ({item}: Change): Effects & {users: string[]} => {
+  return ({item}: Change): Effects & QueueUsers => {
     const name = String(item.name)
     const activity = activities.get(name)
     return {
+      receivers: activity?.users ?? [],
       users: [...new Set([...(activity?.users ?? []), ...otherUsers])],
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
     }
@@ -276,11 +287,13 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
 }
 
 /** Returns the `detail` of a risk if clients that cannot be blocked may use an object while it is replaced. */
-async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, users: readonly string[]) {
+async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, {users, receivers}: QueueUsers) {
   if (kind === exchange) return describePublishers(client, toResourceRef(item))
   const caller = await session.whoami(client)
-  if (users.includes(caller.name))
+  if (receivers.includes(caller.name))
     return `has clients of ${caller.name} that cannot be blocked and may lose messages, because you log in as ${caller.name} too: use another user`
+  if (users.includes(caller.name))
+    return `may lose what clients of ${caller.name} publish through the default exchange, and they cannot be blocked, because you log in as ${caller.name} too: close their connections, or use another user`
   return session.canMonitor(caller)
     ? undefined
     : `may have clients that lose messages, because ${caller.name} cannot list their connections: use a user with the monitoring tag`

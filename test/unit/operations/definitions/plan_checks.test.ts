@@ -256,6 +256,15 @@ describe('the replacement of a queue', () => {
     expect(change.effects.blockedUsers).toEqual(blockedUsers)
   })
 
+  it.each([
+    ['has not published', {}, ['replace']],
+    ['has published', {publish: 1}, ['replace', 'allow-data-loss']],
+  ])('needs no --disconnect for a channel of the caller that %s', async (_, stats, needs) => {
+    setChannel({user: 'guest', message_stats: stats})
+    broker.responses.set('/exchanges/amq.default', {name: '', message_stats: {publish_in: 1}})
+    expect(listNeeds(await planChange())).toEqual(needs)
+  })
+
   it.each<[string, () => unknown]>([
     ['messages', () => setQueue({}, {messages: 1})],
     ['a count that may be stale', () => setQueue(quorum)],
