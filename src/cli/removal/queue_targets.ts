@@ -3,7 +3,7 @@ import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
-import {selectPlural} from '../../lib/text.js'
+import {formatList, selectPlural} from '../../lib/text.js'
 import {countsFromStatistics} from '../../model/queue.js'
 import {countOf, describeMessages, describeUnknownCounts, isAvailable} from '../../model/queue_counts.js'
 import type {Io} from '../../output/io.js'
@@ -64,13 +64,14 @@ export const createQueueTargets = (
     return sentences.filter(Boolean).join(' ')
   },
   findBlocker(items) {
-    const staleCount = items.filter(queues.hasStaleCounts).length
-    if (isLossAllowed || staleCount === 0 || !selection?.conditions.some(excludesUsedQueues)) return undefined
+    const staleNames = items.filter(queues.hasStaleCounts).map(({name}) => `'${name}'`)
+    if (isLossAllowed || staleNames.length === 0 || !selection?.conditions.some(excludesUsedQueues)) return undefined
+    const names = formatList(staleNames, 5)
+    const pronoun = selectPlural(staleNames, 'it', 'them')
     const cause = items.find((queue) => queue[countsFromStatistics])?.[countsFromStatistics]
     if (cause)
-      return `${cause === 'always' ? 'Before RabbitMQ 3.8' : 'While a queue is unresponsive'}, counts are stale, so these queues may hold more messages than reported. Add --allow-data-loss to include them.`
-    const subject =
-      staleCount === 1 ? 'One is a quorum queue or a stream' : `${staleCount} are quorum queues or streams`
-    return `${subject}, and may hold more messages than reported. Add --allow-data-loss to include them, or --where type=classic to exclude them.`
+      return `${cause === 'always' ? 'Before RabbitMQ 3.8' : 'While a queue is unresponsive'}, counts are stale, so ${names} may hold more messages than reported. Add --allow-data-loss to include ${pronoun}.`
+    const predicate = selectPlural(staleNames, 'is a quorum queue or a stream', 'are quorum queues or streams')
+    return `${names} ${predicate}, and may hold more messages than reported. Add --allow-data-loss to include ${pronoun}, or --where type=classic to exclude ${pronoun}.`
   },
 })

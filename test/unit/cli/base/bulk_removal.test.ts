@@ -71,6 +71,14 @@ describe('a selection of queues', () => {
   )
 
   it.each([
+    [['tmp.a'], /'tmp.a' is a quorum queue .* include it, .* exclude it\./],
+    [['tmp.a', 'tmp.b'], /'tmp.a' and 'tmp.b' are quorum queues .* include them, /],
+  ])('is refused with the names of the quorum queues %j', async (names, message) => {
+    for (const name of names) broker.addQueue(name, [], quorum)
+    expect((await remove('delete_queue', '--if-empty')).stderr).toMatch(message)
+  })
+
+  it.each([
     ['messages=0', () => broker.addQueue('tmp', createMessages(1))],
     ['consumers=0', () => broker.consumedQueues.add('tmp')],
   ])('by %s has the broker check that too', async (condition, use) => {
