@@ -289,10 +289,12 @@ export class PlanRunner {
   async #assertAllowed(comparison: Comparison): Promise<void> {
     const refusal = this.#findRefusal(comparison)
     if (!refusal && !this.#findTrustProblem(comparison)) return
-    await this.print(comparison)
+    const {client, io} = this.#command
+    const failure = await predictFailure(client, comparison.plan, io.redactor)
+    await this.print(comparison, {failure: failure?.reason})
     this.#assertTrusted(comparison)
     // No flag would help if the broker cannot do it.
-    await preflightPlan(this.#command.client, comparison.plan)
+    if (failure) await preflightPlan(client, comparison.plan)
     throw refusal
   }
 

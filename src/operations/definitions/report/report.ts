@@ -174,7 +174,7 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
  * Formats the summary lines of a plan: the numbers of planned or applied changes, the ignored objects, the overrides
  * and the missing flags.
  */
-export function formatSummary({plan, missingFlags, outcomes}: PlanReport): string[] {
+export function formatSummary({plan, missingFlags, failure, outcomes}: PlanReport): string[] {
   const {recoveries, changes, unchanged, unmanaged, builtIn, dangling} = plan
   const isApplied = outcomes !== undefined
   const countedChanges = isApplied ? changes.filter(outcomes.isDone) : changes
@@ -199,10 +199,10 @@ export function formatSummary({plan, missingFlags, outcomes}: PlanReport): strin
   if (dangling > 0) lines.push(`${pluralize(dangling, 'binding')} in the export ignored (queue or exchange missing).`)
   lines.push(...formatOverrides(plan.overrides))
   const options = missingFlags.map((flag) => `--${flag}`)
+  const advice = failure === undefined ? 'To apply this, add' : 'Once the plan can be applied, add'
   // A full stop after a name could be taken for a part of it.
-  if (options.some((option) => option.includes('=')))
-    lines.push('To apply this, add:', ...options.map((each) => `  ${each}`))
-  else if (options.length > 0) lines.push(`To apply this, add ${options.join(' ')}.`)
+  if (options.some((option) => option.includes('='))) lines.push(`${advice}:`, ...options.map((each) => `  ${each}`))
+  else if (options.length > 0) lines.push(`${advice} ${options.join(' ')}.`)
   if (missingFlags.includes('allow-data-loss') && new Set(plan.risks.map(({name}) => name)).size > 1)
     lines.push('To accept the risks of one queue or exchange, use --allow-data-loss-for <name>.')
   return lines.map(escapeLineForTerminal)

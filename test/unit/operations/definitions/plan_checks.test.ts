@@ -215,6 +215,15 @@ it.each<Case>([
   expect(exitCode).not.toBe(0)
 })
 
+it.each(['diff', 'apply'])('%s does not promise that an option helps if the plan would fail', async (command) => {
+  const file = toFile(queueReplacement)
+  expect((await run(command, file)).stdout).toContain('To apply this, add --replace.')
+  broker.responses.set('/permissions/guest', {vhost: '/', user: 'guest', ...fullAccess, configure: '^q$'})
+  expect((await run(command, file)).stdout).toContain(
+    'Once the plan can be applied, add --replace.\nApplying this plan would fail',
+  )
+})
+
 describe('the replacement of a queue', () => {
   const planChange = async () => (await planDefinitions(queueReplacement)).changes[0] as Change
   const setChannel = (fields: object) =>
