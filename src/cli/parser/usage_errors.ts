@@ -97,12 +97,14 @@ const isUnreachable = (error: ToolError) =>
   (error instanceof TimedOut && error.limit === 'connect') ||
   /^(connect|getaddrinfo)$/.test((error.cause as NodeJS.ErrnoException | undefined)?.syscall ?? '')
 
-/** On a terminal, reminds a user who has not chosen a broker on the command line of the saved ones. */
+/** Reminds a user who has not chosen a broker on the command line of the saved ones. A log does not get their names. */
 async function describeProfiles(context: Context, options: Options): Promise<string | undefined> {
   const isChosen = [...options.keys()].some((name) => name === 'profile' || isAddressKey(name))
-  if (isChosen || !context.io.stderr.isInteractive) return undefined
+  if (isChosen) return undefined
   const profiles = await readProfiles({config: lastValue(options, 'config')}, context).catch(ignoreError(ConfigError))
   const names = [...(profiles?.tables.keys() ?? [])].filter((name) => name !== profiles?.defaultProfile?.value)
   if (names.length === 0) return undefined
+  if (!context.io.stderr.isInteractive)
+    return "To use a saved profile, add --profile NAME. 'rmqctl config list' shows the names."
   return `Saved profiles: ${formatList(names, 10)}. Select one with --profile NAME, or with 'rmqctl config use NAME'.`
 }

@@ -117,6 +117,12 @@ describe('a failed connection', () => {
     expect(await fail(code)).toContain('Saved profiles: prod and lab. Select one with --profile')
   })
 
+  it('points to the saved profiles in a log, instead of advising to set a URL', async () => {
+    const stderr = await fail('ECONNREFUSED', [], {...terminal, isTTY: false})
+    expect(stderr).toContain('To use a saved profile, add --profile NAME.')
+    expect(stderr).not.toMatch(/RMQCTL_URL|prod/)
+  })
+
   it('does not list them if an option names the broker, or in a log', async () => {
     expect(await fail('ECONNREFUSED', ['--profile', 'prod'])).not.toContain('Saved')
     expect(await fail('ECONNREFUSED', [], {...terminal, isTTY: false})).not.toContain('Saved')
