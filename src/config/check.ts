@@ -6,7 +6,7 @@ import {findTrustProblem} from '../lib/file_owners.js'
 import {shellJoin} from '../lib/shell_quote.js'
 import {capitalize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
-import {assertConsistentProfile} from './contradictions.js'
+import {assertConsistentProfile, listContradictingKeys} from './contradictions.js'
 import {CredentialResolver} from './credentials.js'
 import {orderEndpoints} from './endpoint_order.js'
 import {checkExecutable} from './executables.js'
@@ -41,8 +41,8 @@ export interface ConfigFinding {
   message: string
   /** Whether the value is invalid on any machine, not only on this one. */
   isMalformed?: boolean
-  /** Whether settings of the profile exclude each other. */
-  isContradiction?: boolean
+  /** Set if settings of the profile exclude each other: see `listContradictingKeys`. */
+  contradictingKeys?: string[]
 }
 
 /** Validates a config file without contacting a broker or running the commands that it configures. */
@@ -96,7 +96,10 @@ export async function checkProfile(
     ([key]) => !findings.some(({setting, isMalformed}) => isMalformed && setting === key),
   )
   const contradiction = await findProblem(() => assertConsistentProfile(Object.fromEntries(wellFormed), profile, file))
-  if (contradiction !== '') findings.push({profile, status: 'failed', message: contradiction, isContradiction: true})
+  if (contradiction !== '') {
+    const contradictingKeys = listContradictingKeys(Object.fromEntries(wellFormed), profile, file)
+    findings.push({profile, status: 'failed', message: contradiction, contradictingKeys})
+  }
   if (findings.some(({status}) => status === 'failed')) return findings
   const layer = createProfileLayer(table, profile, file)
   const combinationProblem = await findProblem(() => checkCombination(layer, context))

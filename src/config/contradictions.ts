@@ -1,3 +1,4 @@
+import {ToolError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {loginKeys, tokenKeys} from './credentials.js'
 import {createProfileLayer, type SettingKey} from './layers.js'
@@ -27,4 +28,20 @@ export function assertConsistentProfile(table: TomlTable, profile: string, file:
     throw layer.createError('The credentials in url take precedence over username.')
   if (layer.values.tls_server_name !== undefined && addresses.every(({url}) => url.protocol === 'http:'))
     throw layer.createError('tls_server_name requires an https:// URL.')
+}
+
+/** Lists the keys of a profile whose removal ends its first contradiction, except for `url`, which identifies the broker. */
+export function listContradictingKeys(table: TomlTable, profile: string, file: string): string[] {
+  const findContradiction = (omittedKey?: string) => {
+    try {
+      const entries = Object.entries(table).filter(([key]) => key !== omittedKey)
+      assertConsistentProfile(Object.fromEntries(entries), profile, file)
+      return undefined
+    } catch (error) {
+      if (error instanceof ToolError) return error.message
+      throw error
+    }
+  }
+  const contradiction = findContradiction()
+  return Object.keys(table).filter((key) => key !== 'url' && findContradiction(key) !== contradiction)
 }

@@ -144,9 +144,11 @@ async function checkChangedProfile(
   const findings = await checkProfile(context, table, profile, profiles.file)
   const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
   if (malformed) throw new UsageError(malformed.message)
-  const contradiction = findings.find(({isContradiction}) => isContradiction)
+  const contradiction = findings.find(({contradictingKeys}) => contradictingKeys)
   if (!contradiction) return findings
-  const advice = profiles.tables.has(profile) ? ' To remove a setting, add --unset KEY.' : ''
+  const savedKeys = contradiction.contradictingKeys?.filter((key) => !changes.has(key)) ?? []
+  const options = savedKeys.map((key) => `--unset ${key}`).join(' or ')
+  const advice = options && ` To remove the saved setting, add ${options}.`
   throw new UsageError(`the profile is not saved: ${toClause(contradiction.message)}.${advice}`)
 }
 

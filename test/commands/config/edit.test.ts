@@ -103,6 +103,15 @@ describe('a profile that would contradict itself', () => {
   })
 
   it.each([
+    [{url, vhost: 'a', password: 's3cret'}, 'token=hunter2', ['--unset password']],
+    [{url, tls_server_name: 'mq'}, 'url=http://mq', ['--unset tls_server_name']],
+    [{url}, 'kube_service=mq', null],
+  ])('is refused with the saved setting to remove: %j with %s', async (prod, setting, options) => {
+    config.write(stringify({prod}))
+    expect((await config.run('edit', 'prod', setting)).stderr.match(/(?<=add |or )--unset \w+/g)).toEqual(options)
+  })
+
+  it.each([
     [{url, password: 's3cret'}, 'token=hunter2 --unset password'],
     [{url, password: 's3cret', token: 's3cret'}, '--unset token'],
     [{url: 'https://alice@mq.example'}, 'password_file=missing'],
