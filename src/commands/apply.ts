@@ -27,7 +27,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   ]
   static override section = 'Definitions'
   static override access =
-    'the administrator tag for users, permissions and limits; access to the virtual host for everything else'
+    'the administrator tag for users, permissions and limits; access to the virtual host for everything else; the rabbitmq_shovel plugin to replace queues'
   static override args = {
     file: Args.string({multiple: true, description: `${definitionFileArgs.file.description}; optional with --abort`}),
   }

@@ -26,7 +26,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   ]
   static override section = 'Queues'
   static override guides = ['quorum-queues']
-  static override access = 'the administrator tag'
+  static override access = 'the administrator tag and the rabbitmq_shovel plugin'
   static override args = {
     queue: Args.string({multiple: true, required: false, description: 'Names of queues to convert'}),
   }

@@ -31,7 +31,8 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   ]
   static override section = 'Messages'
   static override guides = ['shovel-dynamic']
-  static override access = 'the policymaker tag and permissions in both virtual hosts, or the administrator tag'
+  static override access =
+    'the policymaker tag and permissions in both virtual hosts, or the administrator tag; also the rabbitmq_shovel plugin'
   static override exits = {
     differs: 'Nothing was moved, because the source or the destination may drop messages',
     partial: 'Some messages were not moved, or the broker or its shovel failed during the move',

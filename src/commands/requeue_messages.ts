@@ -19,7 +19,8 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders failed']
   static override section = 'Messages'
   static override guides = ['dlx', 'shovel-dynamic']
-  static override access = 'the policymaker tag, and permissions for all queues in the virtual host'
+  static override access =
+    'the policymaker tag, permissions for all queues in the virtual host, and the rabbitmq_shovel plugin'
   static override exits = {
     differs: 'Nothing was moved, because the dead-letter queue or a queue of origin may drop messages',
     partial: 'Some messages were not moved, or the broker or its shovel failed during the move',

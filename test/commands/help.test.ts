@@ -131,3 +131,10 @@ describe('help', () => {
     expect(await runAs('rabbitmq-queues', {}, 'help', 'add_user')).toMatchObject({exitCode: 64, stdout: ''})
   })
 })
+
+it.each(['move_messages', 'requeue_messages', 'apply', 'convert_queues'])(
+  'the help of %s requires the shovel plugin',
+  async (command) => {
+    expect((await runAs('rmqctl', {}, 'help', command)).stdout).toMatch(/Requires [^.]*rabbitmq_shovel/)
+  },
+)
