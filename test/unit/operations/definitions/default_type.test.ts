@@ -74,6 +74,10 @@ describe('quorum as the default type, without a listed client,', () => {
   it.each<[string, () => unknown]>([
     ['another unbound exchange', () => broker.addExchange('events', 'direct')],
     ['a delay exchange of another type', () => broker.addExchange('celery_delayed_0', 'topic')],
+    [
+      'a delay exchange with a permanent queue',
+      () => [broker.addExchange('delays', 'direct'), broker.bind('delays', 'q')],
+    ],
     ['a permanent delay queue', () => broker.addQueue('wait', [], delay)],
   ])('is only a notice despite %s', async (_, arrange) => {
     arrange()

@@ -391,6 +391,17 @@ describe('with an interrupted run', () => {
     expect([exitCode, broker.writes]).toEqual([0, []])
   })
 
+  it('a conversion that changes the default type does not skip a queue because a client has connected since', async () => {
+    storeJournal({...createJournal(), defaultType: 'quorum'})
+    broker.addQueue('orders', [], {...classic, 'x-max-priority': 5})
+    broker.on(/^GET .*\/connections$/, () => [200, [{name: 'c', vhost: '/', user: 'shop'}]])
+    expect(await run('convert_queues', '--disconnect', '--dry-run')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringMatching(/± queue +orders/),
+      stderr: expect.stringContaining('the plan needs --ignore-clients'),
+    })
+  })
+
   it('apply does not touch the run if --only leaves its objects out', async () => {
     interrupt()
     await run('apply', '--only', 'policies', writeDefinitionsFile('queues: [{name: orders}]'))
