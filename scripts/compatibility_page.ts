@@ -61,7 +61,7 @@ const configurations: Record<string, {title: string; works: string; refused: str
   killed: {title: 'One of three nodes was killed', ...downRow},
   drained: {
     title: 'One of three nodes is drained',
-    works: 'All other commands. `doctor` and `check_upgrade` report the node and fail.',
+    works: 'All other commands. `doctor` warns about the node, and `check_upgrade` fails.',
     refused: '`rolling_restart`',
   },
   mixed: {

@@ -44,6 +44,11 @@ async function fillQueue(context: ScenarioContext, queue: string, count: number)
   await connection.close()
 }
 
+async function keepPublishing(context: ScenarioContext, queue: string): Promise<void> {
+  const channel = await (await context.connect('notifier')).createChannel()
+  context.repeat(2, () => channel.sendToQueue(queue, body))
+}
+
 export const failureScenarios: readonly FailureScenario[] = [
   {
     rule: 'stuck-consumer',
@@ -60,7 +65,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'growing-queue',
-    severity: 'error',
+    severity: 'warning',
     object: 'thumbnails',
     client: 'image-resizer',
     async setUp(context) {
@@ -86,7 +91,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'unroutable-dead-letters',
-    severity: 'error',
+    severity: 'warning',
     object: 'failed',
     async setUp(context) {
       const options = {durable: true, arguments: {'x-dead-letter-exchange': 'failed'}}
@@ -100,6 +105,9 @@ export const failureScenarios: readonly FailureScenario[] = [
     async setUp(context) {
       await context.put('exchanges', 'graveyard', {type: 'fanout', ...durableOptions})
       await context.put('queues', 'mails', {durable: true, arguments: {'x-dead-letter-exchange': 'graveyard'}})
+      const channel = await (await context.connect('mailer')).createChannel()
+      await channel.consume('mails', (message) => message && channel.reject(message, false))
+      await keepPublishing(context, 'mails')
     },
   },
   {
@@ -109,11 +117,12 @@ export const failureScenarios: readonly FailureScenario[] = [
     async setUp(context) {
       await context.put('queues', 'sms', {durable: true, arguments: {'x-max-length': 100}})
       await fillQueue(context, 'sms', 150)
+      await keepPublishing(context, 'sms')
     },
   },
   {
     rule: 'no-consumer',
-    severity: 'error',
+    severity: 'warning',
     object: 'billing.failed',
     async setUp(context) {
       await context.put('queues', 'billing.failed', durableOptions)
@@ -122,13 +131,35 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'no-consumer',
-    severity: 'error',
+    severity: 'warning',
     object: 'exports',
     async setUp(context) {
       await context.put('queues', 'exports.failed', durableOptions)
       const args = {'x-message-ttl': 86_400_000, ...deadLetterTo('exports.failed')}
       await context.put('queues', 'exports', {durable: true, arguments: args})
       await fillQueue(context, 'exports', 500)
+    },
+  },
+  {
+    rule: 'no-consumer',
+    severity: 'error',
+    object: 'webhooks',
+    async setUp(context) {
+      await context.put('queues', 'webhooks', durableOptions)
+      await keepPublishing(context, 'webhooks')
+      const channel = await (await context.connect('webhook-sender')).createChannel()
+      const {consumerTag} = await channel.consume('webhooks', (message) => message && channel.ack(message))
+      context.schedule(3, () => channel.cancel(consumerTag))
+    },
+  },
+  {
+    rule: 'expiring-queue',
+    severity: 'error',
+    object: 'mails.delay',
+    async setUp(context) {
+      const args = {'x-message-ttl': 3_600_000, 'x-expires': 3_610_000, ...deadLetterTo('mails')}
+      await context.put('queues', 'mails.delay', {durable: true, arguments: {...quorumOptions.arguments, ...args}})
+      await keepPublishing(context, 'mails.delay')
     },
   },
   {
@@ -160,7 +191,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'queue-full',
-    severity: 'error',
+    severity: 'warning',
     object: 'logs',
     async setUp(context) {
       await context.put('queues', 'logs', {durable: true, arguments: {'x-max-length-bytes': 1050}})
@@ -169,7 +200,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'unroutable-dead-letters',
-    severity: 'error',
+    severity: 'warning',
     object: 'undeliverable',
     async setUp(context) {
       await context.put('exchanges', 'undeliverable', {type: 'direct', ...durableOptions})
@@ -182,7 +213,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'unroutable-dead-letters',
-    severity: 'error',
+    severity: 'warning',
     object: 'postponed',
     async setUp(context) {
       const args = {'x-message-ttl': 60_000, 'x-dead-letter-exchange': ''}
@@ -191,7 +222,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'channel-limit',
-    severity: 'error',
+    severity: 'warning',
     client: 'thread-pool',
     async setUp(context) {
       const connection = await context.connect('thread-pool', '?channelMax=8')

@@ -48,7 +48,7 @@ interface Check extends CheckResult {
 export default class Doctor extends ConfigCommand<typeof Doctor> {
   static override summary = 'Diagnose connectivity and cluster problems'
   static override description =
-    'Check the configuration file and each endpoint: DNS, TCP, TLS certificates, HTTP, version, clock skew, encoded slashes, user, tags and permissions. Then check the cluster for alarms, network partitions, nodes and links that are down, stuck consumers, redelivery loops, reached limits, backlogs and unroutable messages. Each finding is an error or a warning, with the affected applications and a suggested command'
+    'Check the configuration file and each endpoint: DNS, TCP, TLS certificates, HTTP, version, clock skew, encoded slashes, user, tags and permissions. Then check the cluster for alarms, network partitions, nodes and links that are down, stuck consumers, redelivery loops, reached limits, backlogs and unroutable messages. A finding is an error if something is being lost, or is stuck or down, now; otherwise it is a warning. It names the affected applications and suggests a command'
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',
@@ -178,10 +178,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   #describe(findings: readonly Finding[], checks: readonly CheckResult[]): string[] {
     const has = (status: CheckResult['status']) => checks.some((check) => check.status === status)
     if (findings.length === 0) return has('failed') ? [] : [`No ${has('warning') ? 'other ' : ''}problems found.`]
-    return formatFindingsBySeverity(findings, {
-      ...createFindingStyle(this.io.stdout, this.flags.verbose),
-      showsRule: true,
-    })
+    const style = {...createFindingStyle(this.io.stdout, this.flags.verbose), showsRule: true}
+    return [
+      ...formatFindingsBySeverity(findings, style),
+      'To leave out an expected finding, add --ignore RULE[:REGEXP].',
+    ]
   }
 }
 

@@ -9,7 +9,12 @@ export interface DeadLetterRoute {
   routingKey: string | undefined
   /** The queues that possibly or certainly get dead letters. */
   queues: string[]
-  /** Whether dead letters reach any queue. */
+  /**
+   * If no known routing key reaches a queue: the queues that the additional keys of a `CC` header could reach. A
+   * dead-letter routing key removes that header.
+   */
+  ccQueues: string[]
+  /** Whether dead letters without a `CC` header reach any queue. */
   arrival: Certainty
   /** The messages that bindings let into the queue and whose dead letters are not certain to arrive. */
   uncertainRoutes: {messages: Messages; arrival: Certainty}[]
@@ -35,11 +40,14 @@ export function findDeadLetterRoute(
   const own = follow({routingKey: routingKey ?? name})
   const all = [own, ...bound]
   const queues = new Set(all.flatMap(({messages}) => [...routing.findReachableQueues(exchange, messages)]))
+  const arrival = all.every((each) => each.arrival === own.arrival) ? own.arrival : 'possibly'
+  const dependsOnCc = arrival === 'never' && routingKey === undefined
   return {
     exchange,
     routingKey,
     queues: [...queues].filter(exists),
-    arrival: all.every(({arrival}) => arrival === own.arrival) ? own.arrival : 'possibly',
+    ccQueues: dependsOnCc ? [...routing.findReachableQueues(exchange)] : [],
+    arrival,
     uncertainRoutes: bound.filter(({arrival}) => arrival !== 'certainly'),
   }
 }

@@ -167,8 +167,8 @@ Consumers
   worker (user billing, c)  50 unacknowledged, prefetch 50, tag tag
 
 Problems
-  Errors:
-  data-loss  exchange "failed" in vhost "orders" does not exist, so dead-lettered messages from queue "invoices" are lost
+  Warnings:
+  data-loss  exchange "failed" in vhost "orders" does not exist, so dead-lettered messages from queue "invoices" would be lost
   backlog    queue "invoices" in vhost "orders" has 1,235 messages and is growing: 2.0 published and 1.0 consumed per second
                worker (user billing, c)
 `,

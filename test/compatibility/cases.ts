@@ -491,8 +491,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   doctor: [
     {
       when: ({user}) => user !== 'monitoring',
-      // Without statistics, a queue without consumers goes unnoticed, and the finding about that is a warning.
-      exitCode: ({state}) => (state.statisticsSetting ? 0 : 69),
+      exitCode: ({state}) => (state.incident === 'stopped' || state.incident === 'killed' ? 69 : 0),
       shows: (context) =>
         new RegExp(
           describeIncident(context) || `"orders"${context.state.isStock ? '' : ' in vhost "shop"'} has 10 messages`,

@@ -61,11 +61,11 @@ it.each([
   expect(await check(line)).toMatch(expected)
 })
 
-it('doctor is CRITICAL for messages without a consumer', async () => {
+it('doctor is WARNING for messages without a consumer', async () => {
   await expect
     .poll(() => sendRequest(broker, 'GET', `/queues/${vhost}/jobs`))
     .toMatchObject({messages: 3, consumers: 0})
-  expect(await check(`doctor -p ${vhost}`)).toMatch(/CRITICAL - 1 error, .*"jobs".* errors=1 /)
+  expect(await check(`doctor -p ${vhost}`)).toMatch(/WARNING - 0 errors, .*"jobs".* errors=0 /)
 })
 
 it.each(['ping', 'doctor', 'check_queue jobs', 'diagnostics check_alarms'])(

@@ -15,11 +15,12 @@ import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {emptySnapshot, unstagedFindings} from '../helpers/unstaged_findings.js'
+import * as frameworks from './framework_topologies.js'
 import {runUntil} from './interruptions.js'
 import {assertInstalled, python} from './python_worker.js'
 
 // The tests mostly wait for statistics.
-vi.setConfig({maxConcurrency: 20})
+vi.setConfig({maxConcurrency: 30})
 
 // This blocks the process, so it must not run next to the requests of a test.
 for (const library of ['celery', 'pika']) assertInstalled(library)
@@ -58,7 +59,63 @@ function startPython({onTestFinished}: TestContext, pattern: string, vhost: stri
   return child
 }
 
+/** Runs an application that sends two tasks a second. */
+async function startApplication(context: TestContext, vhost: string, topology: frameworks.Topology) {
+  await createVhost(broker, vhost)
+  const channel = await (await connect(context, vhost)).createChannel()
+  const sendTask = await topology(channel)
+  await channel.consume('work', (message) => message && channel.ack(message))
+  let sending = Promise.resolve<unknown>(undefined)
+  const timer = setInterval(() => {
+    sending = sending.then(sendTask)
+  }, 500)
+  context.onTestFinished(async () => {
+    clearInterval(timer)
+    await sending
+  })
+}
+
 describe.concurrent('doctor', () => {
+  it.for<[string, frameworks.Topology, string[]]>([
+    ['Celery', frameworks.celery, []],
+    ['NServiceBus', frameworks.nServiceBus, []],
+    ['Symfony', frameworks.symfony('classic', 5000), []],
+    ['rascal', frameworks.rascal, ['unroutable-dead-letters']],
+    ['MassTransit', frameworks.massTransit, ['no-consumer']],
+    ['Spring', frameworks.springCloudStream, ['no-consumer']],
+  ])('finds no error in the topology of %s', async ([vhost, topology, warnings], context) => {
+    await startApplication(context, vhost, topology)
+    // Some rules need the samples of more than a minute.
+    await waitForCounter(`/queues/${vhost}/work`, 'ack', 160)
+    const findings = warnings.map((rule) => ({rule, severity: 'warning'}))
+    context.expect(await runDoctor(broker, vhost)).toMatchObject({exitCode: 0, findings})
+  })
+
+  it('finds a quorum delay queue, which then expires with a message although it was declared again', async (context) => {
+    const {expect} = context
+    await createVhost(broker, 'expiry')
+    const channel = await (await connect(context, 'expiry')).createChannel()
+    const sendTask = await frameworks.symfony('quorum', 60_000)(channel)
+    const countDelivered = async () => (await channel.checkQueue('work')).messageCount
+    await sendTask()
+    await waitForCounter('/queues/expiry/delay', 'publish', 1)
+    expect(await waitForFinding(broker, 'expiring-queue', 'expiry')).toMatchObject({severity: 'error'})
+    await vi.waitUntil(countDelivered, {...pollOptions, interval: 200})
+    await sendTask()
+    await vi.waitUntil(async () => (await callApi(broker, 'GET', '/queues/expiry/delay')).status === 404, pollOptions)
+    expect(await countDelivered()).toBe(1)
+  })
+
+  it('reports the retries of rascal as lost if they lack the CC header', async (context) => {
+    await startApplication(context, 'no-cc', async (channel) => {
+      await frameworks.rascal(channel)
+      return () => channel.publish('delay', 'delay.3s', Buffer.alloc(0))
+    })
+    await waitForCounter('/queues/no-cc/delay', 'publish', 40)
+    const findings = [{rule: 'unroutable-dead-letters', severity: 'error'}]
+    context.expect(await runDoctor(broker, 'no-cc')).toMatchObject({exitCode: 69, findings})
+  })
+
   it('finds each failure scenario and nothing else, and its commands work', async ({expect, onTestFinished}) => {
     const vhost = 'troubled ä/b "c"'
     onTestFinished(await setUpFailureScenarios(broker, vhost))
@@ -82,7 +139,9 @@ describe.concurrent('doctor', () => {
 
     const describeQueue = async (name: string) =>
       (await runRmqctl(broker, ['describe_queue', '-p', vhost, name], asRmqctl)).stdout
-    expect(await describeQueue('shipments')).toMatch(/^ {2}dead letters +unroutable via exchange undeliverable$/m)
+    expect(await describeQueue('shipments')).toMatch(
+      /^ {2}dead letters +unroutable via exchange undeliverable, unless a CC/m,
+    )
     expect(await describeQueue('reminders')).toMatch(/0 unacknowledged, 20 unconfirmed dead letters$/m)
     expect(await describeQueue('imports')).toContain('keeps requeueing')
     expect(await describeQueue('logs')).toContain('has reached its limit')
@@ -217,7 +276,10 @@ describe.concurrent('doctor', () => {
     await fillQueue(broker, 'peeked', 'jobs', 10)
     await send('POST', '/queues/peeked/jobs/get', {count: 50, ackmode: 'ack_requeue_true', encoding: 'auto'})
     await waitForCounter('/queues/peeked/jobs', 'get', 1)
-    expect(await runDoctor(broker, 'peeked')).toMatchObject({exitCode: 69, findings: [{rule: 'no-consumer'}]})
+    expect(await runDoctor(broker, 'peeked')).toMatchObject({
+      exitCode: 0,
+      findings: [{rule: 'no-consumer', message: 'has 10 messages and no consumer'}],
+    })
   })
 
   it('accepts the heartbeats and the countdown tasks of Celery', {timeout: 600_000}, async (context) => {
@@ -259,7 +321,8 @@ describe.concurrent('doctor', () => {
     expect(await runDoctor(broker, 'retries')).toMatchObject(healthy)
 
     await channel.cancel(consumerTag)
-    await fillQueue(broker, 'retries', 'work', 50)
+    const timer = setInterval(() => channel.sendToQueue('work', Buffer.alloc(0)), 500)
+    context.onTestFinished(() => clearInterval(timer))
     const work = {rule: 'no-consumer', severity: 'error', objects: [{kind: 'queue', vhost: 'retries', name: 'work'}]}
     await vi.waitFor(
       async () => expect((await runDoctor(broker, 'retries')).findings[0]).toMatchObject(work),
@@ -287,13 +350,13 @@ describe.concurrent('doctor', () => {
       '/vhosts/limited/connections',
       ([connection]) => connection?.channels === 1,
     )
-    expect(await runDoctor(broker, 'limited')).toMatchObject({exitCode: 0})
+    expect(await runDoctor(broker, 'limited')).toMatchObject(healthy)
 
     const last = await open('limited')
     await declare('limited', 'second')
     const findings = await vi.waitFor(async () => {
       const {exitCode, findings} = await runDoctor(broker, 'limited')
-      expect(exitCode).toBe(69)
+      expect(exitCode).toBe(0)
       expect(
         findings.map(({rule, objects, message}) => `${rule} ${objects[0]?.kind} ${/max-\w+/.exec(message)}`),
       ).toEqual([

@@ -31,7 +31,7 @@ export const scaleCases: Record<string, Case[]> = {
   describe_queue: [{args: 'ordres', exitCode: 65}],
   'diagnostics:check_port_listener': [{args: '1', exitCode: 69}],
   diff: [{args: '{file} -p {vhost}', file: tenLines}],
-  doctor: [{args: '-p shop', exitCode: 69}],
+  doctor: [{args: '-p shop'}],
   dump: [{label: 'cluster', isGlobal: true}],
   export_definitions: [{label: 'cluster', args: '-', isGlobal: true}],
   get_messages: [{args: 'suorce', exitCode: 65}],

@@ -22,8 +22,9 @@ beforeAll(async () => {
   for (const vhost of tenants) {
     await createVhost(broker, vhost, ['guest', 'worker', 'monitor'])
     await put(`/queues/${vhost}/busy`, {durable: true, arguments: {'x-dead-letter-exchange': 'missing'}})
-    await put(`/queues/${vhost}/full`, {durable: true, arguments: {'x-max-length': 3}})
-    await fillQueue(broker, vhost, 'full', 3)
+    // With a higher limit, the severity would change once the publishes are no longer recent.
+    await put(`/queues/${vhost}/full`, {durable: true, arguments: {'x-max-length': 1}})
+    await fillQueue(broker, vhost, 'full', 1)
     await consume(broker, vhost, 'busy')
   }
   await put('/permissions/shop/auditor', {configure: '', write: '', read: ''})

@@ -80,7 +80,9 @@ const route = {exchange: 'failed', queues: ['dead'], arrival: 'certainly'}
 
 describe('with few queues', () => {
   it('recognises a dead-letter queue', async () => {
-    expect((await describeQueue('dead')).report.findings).toMatchObject([{rule: 'no-consumer', severity: 'warning'}])
+    expect((await describeQueue('dead')).report.findings).toMatchObject([
+      {rule: 'no-consumer', message: expect.stringContaining('; it is a dead-letter queue')},
+    ])
   })
 
   it('follows dead letters for a user with only the management tag', async () => {
@@ -106,7 +108,7 @@ describe('with more than 1,000 queues', () => {
 
   it('reports that it has not searched for the source of dead letters', async () => {
     const {findings} = (await describeQueue('dead')).report
-    expect(findings).toMatchObject([{severity: 'error', message: expect.stringContaining('run doctor to check')}])
+    expect(findings).toMatchObject([{severity: 'warning', message: expect.stringContaining('run doctor to check')}])
   })
 
   it('follows dead letters with the same requests and responses, however many queues there are', async () => {

@@ -167,6 +167,7 @@ describe('doctor', () => {
       'no-consumer',
       'ineffective-policy',
       'queue-full',
+      'expiring-queue',
     ]
     const connectionRules = ['channel-limit', 'channel-leak', 'connection-leak', 'stuck-consumer', 'unroutable']
     const parameterCheck = 'shovels that have not started'
@@ -206,7 +207,7 @@ describe('doctor', () => {
       let alarm: PrintedFinding | undefined
       await waitForBroker('block publishers', async () => {
         alarm = (await doctor(unhealthy)).findings.find(({rule}) => rule === 'alarm')
-        return Number(alarm?.clients.length) >= 3
+        return Number(alarm?.clients.length) >= 4
       })
       expect(alarm).toMatchObject({
         objects: [{kind: 'node', name: broker.node}],
@@ -214,7 +215,12 @@ describe('doctor', () => {
           /^has a memory alarm \(.* used, .* allowed\), so publishers are blocked on all nodes$/,
         ),
       })
-      expect(alarm?.clients.map(({name}) => name).toSorted()).toEqual(['csv-importer', 'uploads', 'web-shop'])
+      expect(alarm?.clients.map(({name}) => name).toSorted()).toEqual([
+        'csv-importer',
+        'notifier',
+        'uploads',
+        'web-shop',
+      ])
       if (alarm) await runSuggestion(broker, alarm)
     } finally {
       await end()

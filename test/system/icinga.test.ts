@@ -61,10 +61,10 @@ describe('the Icinga 2 objects of the monitoring guide', () => {
     await expect.poll(() => ['value', 'warn', 'crit'].map(readMetric)).toEqual([101, 100, 1000])
   })
 
-  it('report a long queue without consumers as CRITICAL', async () => {
+  it('report a long queue as CRITICAL, and its lack of consumers as WARNING', async () => {
     await fillQueue(broker, 'orders', 'invoices', 900)
     expect(await awaitState('invoices', 'CRITICAL')).toContain('more than 1000')
-    expect(await awaitState('health', 'CRITICAL')).toContain('"invoices"')
+    expect(await awaitState('health', 'WARNING')).toContain('"invoices"')
   })
 
   it('report a wrong password as UNKNOWN, without showing it', async () => {

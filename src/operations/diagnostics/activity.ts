@@ -8,17 +8,22 @@ import {ClusterView} from './cluster_view.js'
 
 /**
  * Adds the histories that the health rules need to a snapshot: those of stalled channels, of queues that have messages
- * or unroutable dead letters, and of their dead-letter queues. Such a queue is removed if it has been deleted since it was
- * listed, because it would seem to have lost its consumers and bindings.
+ * or may lose them, and of their dead-letter queues. Such a queue is removed if it has been deleted since it was listed,
+ * because it would seem to have lost its consumers and bindings.
  *
  * @param queueName restricts the queues to this one and its dead-letter queues
  */
 export async function addHistories(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
   if (snapshot.lacksStatistics) return snapshot
   const cluster = new ClusterView(snapshot)
-  const isSuspect = (queue: QueueSnapshot) => queue.messages || cluster.deadLetterRoute(queue)?.arrival === 'never'
+  const isSuspect = (queue: QueueSnapshot) =>
+    queue.messages ||
+    cluster.deadLetterRoute(queue)?.arrival === 'never' ||
+    expiresToItself(cluster, queue) ||
+    (isAgeing(cluster, queue) && cluster.retention(queue).isDelayQueue)
   const reached = new Set(snapshot.queues.filter(({name}) => (queueName ?? name) === name).filter(isSuspect))
-  for (const queue of reached) for (const next of cluster.findDeadLetterQueues(queue)) reached.add(next)
+  for (const queue of reached)
+    for (const next of [...cluster.findDeadLetterQueues(queue), ...cluster.findCcQueues(queue)]) reached.add(next)
   const selected = new Set([...reached].filter((queue) => queue.type !== 'stream' && isAvailable(queue)))
   const [queues, channels] = await Promise.all([
     addQueueHistories(client, snapshot.queues, selected),
@@ -40,6 +45,17 @@ export function listRecentIncreases(details: MetricDetails | undefined): number[
 export const sumRecentIncreases = (details: MetricDetails | undefined): number =>
   listRecentIncreases(details).reduce((sum, increase) => sum + increase, 0)
 
+/** Whether a client has published to a queue in `recentSeconds`. The broker does not count dead letters that arrive. */
+export const isReceiving = ({message_stats: stats}: QueueSnapshot): boolean =>
+  sumRecentIncreases(stats?.publish_details) > 0
+
+/** Whether increases from `listRecentIncreases` are more than one burst, which can straddle two intervals. */
+export const isSustained = (increases: readonly number[]): boolean =>
+  increases.filter((increase) => increase > 0).length >= 3
+
+/** With a longer TTL, a queue is as likely to be a work queue that discards old messages as a delay queue. */
+export const maxUsualDelayMs = 3_600_000
+
 /** Whether a consumer has ever got a message from a queue, as far as its statistics reach back. */
 export const hasHadConsumer = ({message_stats: stats}: QueueSnapshot): boolean =>
   Boolean(stats?.deliver || stats?.deliver_no_ack)
@@ -59,4 +75,17 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
   return (
     takesMessages || (pollers.length > 0 && (queue.messages_ready === 0 || queue.messages_ready !== queue.messages))
   )
+}
+
+/** Whether a quorum queue has `expires`, and no worker that renews it. A declaration renews only a classic queue. */
+export const isAgeing = (cluster: ClusterView, queue: QueueSnapshot): boolean =>
+  queue.type === 'quorum' &&
+  queue.consumers === 0 &&
+  Number.isFinite(cluster.retention(queue).limit('expires')) &&
+  !isConsumed(cluster, queue)
+
+/** Whether a queue is the only target of its expired messages. The broker drops them, since they were not rejected. */
+export function expiresToItself(cluster: ClusterView, queue: QueueSnapshot): boolean {
+  const targets = cluster.deadLetterRoute(queue)?.queues
+  return targets?.length === 1 && targets[0] === queue.name && cluster.retention(queue).isDelayQueue
 }

@@ -108,6 +108,12 @@ export class ClusterView {
     return this.deadLetterRoute(queue)?.queues.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
   }
 
+  /** Returns the queues that only a `CC` header can lead the expired messages of a delay queue to. */
+  findCcQueues(queue: QueueSnapshot): QueueSnapshot[] {
+    const names = this.retention(queue).isDelayQueue ? this.deadLetterRoute(queue)?.ccQueues : undefined
+    return names?.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
+  }
+
   /** Selects the items of a virtual host from a list of the snapshot, in constant time after the first call. */
   inVhost<T extends {vhost: string}>(items: readonly T[], vhost: string): T[] {
     return (getOrCompute(this.#groups, items, () => groupBy(items, (item) => item.vhost)).get(vhost) ?? []) as T[]
@@ -172,3 +178,6 @@ type HealthRule = DiagnosticRule<ClusterView>
 export function healthRule(name: string, category: HealthRule['category'], find: HealthRule['find']): HealthRule {
   return {name, category, find}
 }
+
+/** Like `healthRule`, for a rule that only warns although its category is one of errors. */
+export const warningRule: typeof healthRule = (name, category, find) => ({name, category, severity: 'warning', find})

@@ -26,17 +26,20 @@ export const vhostSubject = (name: string): FindingSubject => ({kind: 'vhost', n
 export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names: string[]): FindingSubject[] =>
   names.length > 0 ? names.map((name) => ({kind, vhost, name})) : [vhostSubject(vhost)]
 
-/** Only an error fails a command. A warning is a risk, or a symptom that an intended usage pattern also has. */
+/**
+ * Only an error fails a command. For `doctor`, it means that something is being lost, or is stuck or down, now. Parked
+ * messages, risks, and symptoms that an intended usage pattern also has are warnings.
+ */
 export type Severity = 'error' | 'warning'
 
-/** The default severity of each category, for `doctor` and then for `check_upgrade`. */
+/** The default severity of each category, for `doctor` and then for `check_upgrade`. A rule needs evidence to raise it. */
 const severities = {
   blocked: 'error',
   down: 'error',
-  'data-loss': 'error',
+  'data-loss': 'warning',
   stuck: 'error',
-  limit: 'error',
-  backlog: 'error',
+  limit: 'warning',
+  backlog: 'warning',
   leak: 'warning',
   unused: 'warning',
   replication: 'warning',
@@ -80,6 +83,8 @@ export const queueFinding = ({vhost, name}: {vhost: string; name: string}, messa
 export interface DiagnosticRule<Input> {
   name: string
   category: FindingCategory
+  /** Replaces the default severity of the category. */
+  severity?: Severity
   find(input: Input): RuleFinding[]
 }
 
@@ -113,12 +118,12 @@ export const runRules = <Input>(
   input: Input,
   ignores?: IgnoreTest,
 ): Finding[] =>
-  rules.flatMap(({name: rule, category, find}) =>
+  rules.flatMap(({name: rule, category, severity = severities[category], find}) =>
     find(input)
       .flatMap((finding) => (ignores ? splitFinding(finding, (name) => ignores(rule, name)) : finding))
       .map(({restrictTo: _, ...finding}) => ({
         category,
-        severity: severities[category],
+        severity,
         rule,
         clients: [],
         ...finding,

@@ -73,6 +73,7 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
     await addBindings(exchange)
     const route = findDeadLetterRoute({name: queue.name, retention}, new ClusterView(snapshot).state(vhost).routing)
     await addQueues(route?.queues ?? [])
+    if (retention.isDelayQueue) await addQueues(route?.ccQueues ?? [])
   }
 
   /** Adds the bindings of an exchange, and of the exchanges that it leads to. */
@@ -109,10 +110,9 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   snapshot = await addHistories(client, snapshot, subject.name)
   await addClients()
   await assertNotDeleted(client, vhost, hidden)
-  // A backlog is only a warning in a dead-letter queue, and any other queue may make it one.
+  // A backlog is expected in a dead-letter queue, and any other queue may make it one.
   const findings = noConsumerRule.find(new ClusterView(snapshot, snapshot.queues.slice(0, 1)))
-  if (findings.some(({severity}) => severity === 'error') && !(await overview.hasManyQueues(client)))
-    throw new NeedsFullSnapshot()
+  if (findings.length > 0 && !(await overview.hasManyQueues(client))) throw new NeedsFullSnapshot()
   return {...snapshot, hidden: [...new Set(hidden)].sort()}
 }
 

@@ -115,11 +115,11 @@ const formatArguments = (queueArguments: JsonObject) =>
     .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join(' ')
 
-function formatDeadLettering({exchange, routingKey: key, queues, arrival}: DeadLetterRoute): string {
+function formatDeadLettering({exchange, routingKey: key, queues, ccQueues, arrival}: DeadLetterRoute): string {
   const exchangeText = exchange === '' ? 'the default exchange' : `exchange ${exchange}`
   const keyText = key === undefined ? '' : ` with routing key ${key}`
   const route = `via ${exchangeText}${keyText}`
-  if (arrival === 'never') return `unroutable ${route}`
+  if (arrival === 'never') return `unroutable ${route}${ccQueues.length > 0 ? ', unless a CC header routes them' : ''}`
   if (arrival === 'certainly') return `to ${queues.join(', ')} ${route}`
   return `possibly to ${queues.join(', ') || 'a queue'} ${route}; those that match no binding are unroutable`
 }

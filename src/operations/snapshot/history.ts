@@ -26,7 +26,7 @@ export type QueueSnapshot = Queue & {
   messages_details?: MetricDetails
   message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver'> &
     PollCounters &
-    Partial<Record<'deliver' | 'deliver_no_ack' | 'ack', number>>
+    Partial<Record<'deliver' | 'deliver_no_ack' | 'ack' | 'publish', number>>
   /** Ten minutes of samples. See `addLongHistories`. */
   longHistory?: RateStats<'deliver_get' | 'ack'> | undefined
   /** The dead letters that a quorum queue with the `at-least-once` strategy holds until they are confirmed. */
@@ -101,8 +101,10 @@ const queueHistoryQuery = {
   ...lastMinuteQuery,
   columns: [
     ...['vhost', 'name', 'messages_ready', 'message_bytes_ready', 'messages_dlx', 'messages_details.samples'],
-    ...['deliver', 'deliver_no_ack', 'ack', 'publish_details.avg_rate'].map((name) => `message_stats.${name}`),
-    ...['deliver_get', 'ack', 'redeliver'].map((name) => `message_stats.${name}_details.samples`),
+    ...['deliver', 'deliver_no_ack', 'ack', 'publish', 'publish_details.avg_rate'].map(
+      (name) => `message_stats.${name}`,
+    ),
+    ...['publish', 'deliver_get', 'ack', 'redeliver'].map((name) => `message_stats.${name}_details.samples`),
     ...pollFields,
   ].join(),
 }
@@ -149,7 +151,8 @@ export function addLongHistories(client: HttpClient, queues: readonly QueueSnaps
   return Promise.all(queues.map((queue) => (selected.has(queue) ? addHistory(queue) : queue)))
 }
 
-const isConstant = (details: MetricDetails | undefined) =>
+/** Whether a metric has samples, and all are equal. */
+export const isConstant = (details: MetricDetails | undefined) =>
   new Set(details?.samples?.map(({sample}) => sample)).size === 1
 
 async function fetchQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]) {

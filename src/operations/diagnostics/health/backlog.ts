@@ -1,7 +1,14 @@
 import type {MetricDetails} from '../../../client/api/statistics.js'
 import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
-import type {QueueSnapshot} from '../../snapshot/history.js'
-import {hasBeenDrainedByPolling, hasHadConsumer, isConsumed} from '../activity.js'
+import {isConstant, type QueueSnapshot} from '../../snapshot/history.js'
+import {
+  hasBeenDrainedByPolling,
+  hasHadConsumer,
+  isConsumed,
+  isSustained,
+  listRecentIncreases,
+  maxUsualDelayMs,
+} from '../activity.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
 import {queueFinding, type Severity} from '../finding.js'
 import {mayBeCelery} from './clients.js'
@@ -26,6 +33,11 @@ export function computeGrowthRate(queue: Pick<QueueSnapshot, 'messages_details'>
 function computeSlope([newest, ...older]: MetricDetails['samples'] = []): number | undefined {
   const oldest = older.at(-1)
   return newest && oldest && ((newest.sample - oldest.sample) * 1000) / (newest.timestamp - oldest.timestamp)
+}
+
+function isGrowingSteadily(queue: QueueSnapshot): boolean {
+  const lengths = lengthSamples(queue).map(({sample}) => sample)
+  return lengths.length > 1 && lengths.slice(1).every((older, index) => older < Number(lengths[index]))
 }
 
 /** Consumers that need longer than this to clear the backlog are too slow. */
@@ -62,17 +74,13 @@ const mayHoldOnPurpose = (cluster: ClusterView, queue: QueueSnapshot) =>
 
 /**
  * Temporary growth is normal. Reports a queue only if it grew in every sample and its backlog exceeds
- * `maxBacklogSeconds`.
+ * `maxBacklogSeconds`. It is an error only if nothing is consumed.
  */
 export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster) =>
   cluster.queues.flatMap((queue) => {
-    const samples = lengthSamples(queue)
-    const [newest] = samples
+    const [newest] = lengthSamples(queue)
     const growth = computeGrowthRate(queue)
-    const isGrowingSteadily = samples.every(
-      ({sample}, index) => index === 0 || sample < Number(samples[index - 1]?.sample),
-    )
-    if (!newest || growth === undefined || !isGrowingSteadily || !isConsumed(cluster, queue)) return []
+    if (!newest || growth === undefined || !isGrowingSteadily(queue) || !isConsumed(cluster, queue)) return []
     const consumeRate = measureConsumeRate(cluster, queue, growth)
     if (consumeRate === undefined || (consumeRate === 0 && mayHoldOnPurpose(cluster, queue))) return []
     if (newest.sample / Math.max(consumeRate, minMeasurableRate) < maxBacklogSeconds) return []
@@ -80,6 +88,7 @@ export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster)
     const rates = `${formatPerSecond(consumeRate + growth)} published and ${formatPerSecond(consumeRate)} consumed per second`
     return {
       ...queueFinding(queue, `has ${formatQuantity(newest.sample, 'message')} and is growing: ${rates}`),
+      severity: consumeRate === 0 ? 'error' : 'warning',
       clients: cluster.findWorkers(queue),
     }
   }),
@@ -122,15 +131,13 @@ export const noConsumerRule = healthRule('no-consumer', 'backlog', (cluster) => 
     })
 })
 
-/** With a longer TTL, a queue is as likely to be a work queue that discards old messages as a delay queue. */
-const maxUsualDelayMs = 3_600_000
-
 /** Judges a queue that has messages and no consumer. Returns `undefined` for a delay queue. */
 function judgeBacklog(
   cluster: ClusterView,
   queue: QueueSnapshot,
   getsDeadLetters: boolean,
 ): {severity: Severity; note?: string} | undefined {
+  if (isDelayLevel(cluster, queue)) return undefined
   const ttl = cluster.retention(queue).limit('message-ttl')
   const expiry = Number.isFinite(ttl) && `they expire after ${formatDuration(ttl)}`
   const successor = hasHadConsumer(queue) ? undefined : findConsumedSuccessor(cluster, queue)
@@ -144,12 +151,36 @@ function judgeBacklog(
     return {severity: 'warning', note: 'a worker has polled it with basic.get, but not recently'}
   if (getsDeadLetters) return {severity: 'warning', note: 'it is a dead-letter queue'}
   const hint = cluster.snapshot.isPartial && 'run doctor to check whether it is a dead-letter queue'
-  return {severity: 'error', note: [expiry, hint].filter(Boolean).join('; ')}
+  const stuck = hasLostItsConsumers(queue) && 'its consumers have gone, and messages keep arriving'
+  return {severity: stuck ? 'error' : 'warning', note: [stuck, expiry, hint].filter(Boolean).join('; ')}
+}
+
+/**
+ * Whether work keeps arriving in a queue that last delivered to a consumer over a minute ago. A former consumer alone is
+ * no evidence, since it may have been a shovel that moved parked messages.
+ */
+function hasLostItsConsumers(queue: QueueSnapshot): boolean {
+  const {message_stats: stats} = queue
+  const getsWork = isSustained(listRecentIncreases(stats?.publish_details)) || isGrowingSteadily(queue)
+  return getsWork && hasHadConsumer(queue) && isConstant(stats?.deliver_get_details)
+}
+
+/** Whether a queue is part of a chain that composes a long delay from ever shorter ones. */
+function isDelayLevel(cluster: ClusterView, queue: QueueSnapshot): boolean {
+  const onlyDelays = (each: QueueSnapshot) =>
+    cluster.retention(each).isDelayQueue &&
+    each.consumers === 0 &&
+    !hasHadConsumer(each) &&
+    !hasBeenDrainedByPolling(each)
+  const getTtl = (each: QueueSnapshot) => cluster.retention(each).limit('message-ttl')
+  const isNextLevel = (next: QueueSnapshot) =>
+    onlyDelays(next) && getTtl(next) < getTtl(queue) && !cluster.findDeadLetterQueues(next).includes(queue)
+  return onlyDelays(queue) && cluster.findDeadLetterQueues(queue).some(isNextLevel)
 }
 
 /** Returns a consumed queue that the messages of a queue reach when they expire, directly or through delay queues. */
 function findConsumedSuccessor(cluster: ClusterView, queue: QueueSnapshot): QueueSnapshot | undefined {
-  const reached = new Set(cluster.findDeadLetterQueues(queue))
+  const reached = new Set([...cluster.findDeadLetterQueues(queue), ...cluster.findCcQueues(queue)])
   for (const next of reached) {
     if (isConsumed(cluster, next)) return next
     if (cluster.retention(next).isDelayQueue) for (const later of cluster.findDeadLetterQueues(next)) reached.add(later)

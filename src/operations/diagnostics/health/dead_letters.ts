@@ -2,10 +2,20 @@ import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatCount, formatQuantity} from '../../../lib/numbers.js'
 import type {Messages} from '../../../model/binding_match.js'
 import type {DeadLetterRoute} from '../../../model/dead_letters.js'
+import {countPolls} from '../../../model/polling.js'
 import {describeState, isAvailable} from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
-import {type ClusterView, healthRule} from '../cluster_view.js'
-import {type FindingSubject, findingsByVhost, queueCommandArgs, queueFinding} from '../finding.js'
+import {
+  expiresToItself,
+  hasHadConsumer,
+  isConsumed,
+  isReceiving,
+  isSustained,
+  listRecentIncreases,
+  maxUsualDelayMs,
+} from '../activity.js'
+import {type ClusterView, healthRule, warningRule} from '../cluster_view.js'
+import {type FindingSubject, findingsByVhost, queueCommandArgs, queueFinding, type Severity} from '../finding.js'
 import {findReachedLimit} from './limits.js'
 
 /** Why dead letters reach no queue. */
@@ -13,8 +23,8 @@ interface DeadEnd {
   object: FindingSubject
   /** A clause that follows the object. */
   problem: string
-  /** Whether it affects every dead letter, or only those with routing keys that may not be in use. */
-  isCertain: boolean
+  /** Which dead letters it affects. The routing keys of `some` may not be in use. */
+  affects: 'all' | 'all-without-cc' | 'some'
 }
 
 /**
@@ -25,20 +35,79 @@ export const deadLettersRule = healthRule('unroutable-dead-letters', 'data-loss'
   const deadEnds = cluster.queues.flatMap((queue) => {
     // Those that a queue still holds are not lost. See `stuckDeadLettersRule`.
     const deadEnd = queue.messages_dlx ? undefined : findDeadEnd(cluster, queue)
-    return deadEnd ? [{deadEnd, queue}] : []
+    const verdict = deadEnd && judgeDeadEnd(cluster, queue, deadEnd)
+    return verdict ? [{deadEnd, verdict, queue}] : []
   })
-  return groupValues(deadEnds, ({deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
-    const [{deadEnd, queue}] = group
+  return groupValues(deadEnds, ({deadEnd, verdict}) => JSON.stringify([deadEnd, verdict])).map((group) => {
+    const [{deadEnd, verdict, queue}] = group
     const [firstName = '', ...otherNames] = group.map(({queue: {name}}) => name).sort()
     const othersSuffix = otherNames.length > 0 ? ` and ${formatCount(otherNames.length)} more` : ''
     return {
-      severity: deadEnd.isCertain ? 'error' : 'warning',
+      severity: verdict.severity,
       objects: [deadEnd.object],
-      message: `${deadEnd.problem}, so dead-lettered messages from queue ${JSON.stringify(firstName)}${othersSuffix} ${deadEnd.isCertain ? 'are' : 'may be'} lost`,
+      message: `${deadEnd.problem}, so dead-lettered messages from queue ${JSON.stringify(firstName)}${othersSuffix} ${verdict.outcome}`,
       command: queueCommandArgs('describe_queue', {vhost: queue.vhost, name: firstName}),
     }
   })
 })
+
+/** A broken route is an error only while dead letters take it. `outcome` is a predicate about them. */
+function judgeDeadEnd(
+  cluster: ClusterView,
+  queue: QueueSnapshot,
+  {affects}: DeadEnd,
+): {severity: Severity; outcome: string} | undefined {
+  const verb = affects === 'some' ? 'may' : 'would'
+  const exception = affects === 'all-without-cc' ? ', unless a CC header routes them' : ''
+  if (cluster.retention(queue).deadLettersAtLeastOnce) {
+    const isUnused = queue.messages === 0 && queue.consumers === 0 && countPolls(queue) === 0
+    return isUnused ? undefined : {severity: 'warning', outcome: `${verb} be stuck${exception}`}
+  }
+  const isBroken = affects === 'all' || (affects === 'all-without-cc' && hasCcRoutedNothing(cluster, queue))
+  // A rejected message survives a cycle.
+  const hasDeadLetters =
+    hasExpiringMessages(cluster, queue) || (isRejecting(cluster, queue) && !expiresToItself(cluster, queue))
+  if (isBroken && hasDeadLetters) return {severity: 'error', outcome: 'are lost'}
+  return {severity: 'warning', outcome: `${verb} be lost${exception}`}
+}
+
+/** Whether a queue has messages with a short TTL, and no worker that would take them in time. */
+const hasExpiringMessages = (cluster: ClusterView, queue: QueueSnapshot) =>
+  cluster.retention(queue).limit('message-ttl') <= maxUsualDelayMs &&
+  (Boolean(queue.messages_ready) || isReceiving(queue)) &&
+  queue.consumers === 0 &&
+  !isConsumed(cluster, queue)
+
+/** The broker does not count rejections. They are the deliveries that are not acknowledged, requeued or still held. */
+function isRejecting(cluster: ClusterView, queue: QueueSnapshot): boolean {
+  const {message_stats: stats} = queue
+  if (!queue.consumers || stats?.deliver_no_ack || stats?.get_no_ack) return false
+  const acknowledged = listRecentIncreases(stats?.ack_details)
+  const redelivered = listRecentIncreases(stats?.redeliver_details)
+  const unsettled = listRecentIncreases(stats?.deliver_get_details).map(
+    (delivered, index) => delivered - Number(acknowledged[index]) - Number(redelivered[index]),
+  )
+  // The counters are older than the number of unacknowledged messages, so the consumers may have held more.
+  const prefetchLimit = cluster.findConsumers(queue).reduce((sum, consumer) => sum + consumer.prefetch_count, 0)
+  const maxHeld = Math.max(prefetchLimit, Number(queue.messages_unacknowledged))
+  return isSustained(unsettled) && unsettled.reduce((sum, count) => sum + count, 0) > maxHeld
+}
+
+/** Whether messages have left a delay queue, although no queue behind its dead-letter exchange has ever had one. */
+function hasCcRoutedNothing(cluster: ClusterView, queue: QueueSnapshot): boolean {
+  const targets = cluster.findCcQueues(queue)
+  const hasHadNoMessage = (target: QueueSnapshot) =>
+    target.messages === 0 &&
+    target.message_bytes_ready === 0 &&
+    !hasHadConsumer(target) &&
+    countPolls(target) === 0 &&
+    !cluster.retention(target).isDelayQueue
+  return (
+    Number(queue.message_stats?.publish) > Number(queue.messages) &&
+    targets.length > 0 &&
+    targets.every(hasHadNoMessage)
+  )
+}
 
 /**
  * With the `at-least-once` strategy, a quorum queue holds its dead letters until every target has confirmed them, and
@@ -49,9 +118,10 @@ export const deadLettersRule = healthRule('unroutable-dead-letters', 'data-loss'
 export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (cluster) =>
   cluster.queues.flatMap((queue) => {
     if (!queue.messages_dlx) return []
-    const obstacle = findObstacle(cluster, queue)
     // A busy queue always has some in flight.
-    if (!obstacle && Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= queue.messages_dlx) return []
+    const mayBeInFlight = Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= queue.messages_dlx
+    const obstacle = findObstacle(cluster, queue, mayBeInFlight)
+    if (!obstacle && mayBeInFlight) return []
     const held = `holds ${formatQuantity(queue.messages_dlx, 'dead letter')}`
     const message = obstacle
       ? `${held} that it cannot deliver: ${obstacle}`
@@ -61,21 +131,22 @@ export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (c
 )
 
 /** `stuckDeadLettersRule` reports the queues that already hold dead letters. */
-export const deadLetterTargetDownRule = healthRule('dead-letter-target-down', 'down', (cluster) => {
+export const deadLetterTargetDownRule = warningRule('dead-letter-target-down', 'down', (cluster) => {
   const sources = cluster.queues.filter((queue) => isAvailable(queue) && !queue.messages_dlx)
   const findDownTarget = (queue: QueueSnapshot) =>
     cluster.findDeadLetterQueues(queue).find((next) => !isAvailable(next))
   return [...groupBy(sources, findDownTarget)].flatMap(([target, queues]) => {
     if (!target) return []
     const message = `cannot dead-letter to queue ${JSON.stringify(target.name)}, which ${describeState(target)}: dead letters may be lost unless the strategy is at-least-once`
-    return findingsByVhost('queue', queues, () => ({severity: 'warning', message, command: ['cluster_status']}))
+    return findingsByVhost('queue', queues, () => ({message, command: ['cluster_status']}))
   })
 })
 
 /** Returns, as a sentence, what keeps the dead letters of a queue from being confirmed. */
-function findObstacle(cluster: ClusterView, queue: QueueSnapshot): string | undefined {
+function findObstacle(cluster: ClusterView, queue: QueueSnapshot, mayBeInFlight: boolean): string | undefined {
   const deadEnd = findDeadEnd(cluster, queue)
-  if (deadEnd) return `${deadEnd.object.kind} ${JSON.stringify(deadEnd.object.name)} ${deadEnd.problem}`
+  if (deadEnd && (deadEnd.affects === 'all' || !mayBeInFlight))
+    return `${deadEnd.object.kind} ${JSON.stringify(deadEnd.object.name)} ${deadEnd.problem}`
   for (const target of cluster.findDeadLetterQueues(queue)) {
     const subject = `queue ${JSON.stringify(target.name)}`
     if (!isAvailable(target)) return `${subject} ${describeState(target)}`
@@ -90,13 +161,13 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
   if (!route) return undefined
   const {vhost} = queue
   const object = {kind: 'exchange', vhost, name: route.exchange} as const
-  if (route.arrival === 'never') return {...explainNoArrival(cluster, queue, route), isCertain: true}
-  // The broker drops a message that returns to a queue without having been rejected in between.
-  if (route.queues.length === 1 && route.queues[0] === queue.name && cluster.retention(queue).isDelayQueue)
+  if (route.arrival === 'never')
+    return {...explainNoArrival(cluster, queue, route), affects: route.ccQueues.length > 0 ? 'all-without-cc' : 'all'}
+  if (expiresToItself(cluster, queue))
     return {
       object: {kind: 'queue', vhost, name: queue.name},
       problem: 'dead-letters expired messages to itself, which is a cycle',
-      isCertain: route.arrival === 'certainly',
+      affects: route.arrival === 'certainly' ? 'all' : 'some',
     }
   // Other exchange types filter on purpose, but a direct exchange needs a binding for every key.
   const isDirect = cluster.state(vhost).routing.findExchange(object.name)?.type === 'direct'
@@ -106,7 +177,7 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
     uncertainRoute.arrival === 'never'
       ? `sends ${describeKeys(uncertainRoute.messages)} to no queue`
       : 'matches only some routing keys'
-  return {object, problem, isCertain: false}
+  return {object, problem, affects: 'some'}
 }
 
 function explainNoArrival(cluster: ClusterView, {vhost, name}: QueueSnapshot, route: DeadLetterRoute) {

@@ -3,6 +3,7 @@ import type {DiagnosticRule} from '../finding.js'
 import * as backlog from './backlog.js'
 import * as clients from './clients.js'
 import * as deadLetters from './dead_letters.js'
+import * as expiry from './expiry.js'
 import * as limits from './limits.js'
 import * as links from './links.js'
 import * as nodes from './nodes.js'
@@ -19,6 +20,7 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   queues.queueDownRule,
   queues.unresponsiveQueueRule,
   routing.unroutableRule,
+  expiry.expiringQueueRule,
   deadLetters.deadLettersRule,
   deadLetters.stuckDeadLettersRule,
   deadLetters.deadLetterTargetDownRule,
@@ -51,6 +53,7 @@ export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
   queues.unresponsiveQueueRule,
   clients.stuckConsumerRule,
   queues.redeliveryLoopRule,
+  expiry.expiringQueueRule,
   deadLetters.deadLettersRule,
   deadLetters.stuckDeadLettersRule,
   deadLetters.deadLetterTargetDownRule,

@@ -2,12 +2,9 @@ import {formatQuantity, formatSize} from '../../../lib/numbers.js'
 import {countOf, isKnownToReach, sumOf} from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import type {LimitUsage} from '../../snapshot/snapshot.js'
-import {isConsumed} from '../activity.js'
+import {isConsumed, isReceiving} from '../activity.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
-import {queueFinding, type Severity, vhostSubject} from '../finding.js'
-
-/** A limit of 0 or 1 is meant to be reached: it blocks a user, or keeps only the last value or a single instance. */
-const severityOfLimit = (limit: number): Severity => (limit > 1 ? 'error' : 'warning')
+import {queueFinding, vhostSubject} from '../finding.js'
 
 /**
  * Returns the length limit that a queue has reached, if any. A queue stays below `max-length-bytes`, and is full when
@@ -30,6 +27,7 @@ export function findReachedLimit(
   return nextBytes !== 'unknown' && nextBytes > maxBytes ? {limit: maxBytes, text: formatSize(maxBytes)} : undefined
 }
 
+/** It is an error only while new messages are rejected, or displace others that reach no queue. */
 export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   cluster.queues.flatMap((queue) => {
     const reached = findReachedLimit(cluster, queue)
@@ -40,15 +38,17 @@ export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
       ? `${arrival === 'never' ? 'drops' : 'dead-letters'} its oldest message for each new one`
       : 'rejects publishes'
     const consumerText = queue.consumers === 0 && !isConsumed(cluster, queue) ? ' without a consumer' : ''
+    // A limit of 0 or 1 is meant to be reached: the queue keeps only the last value.
+    const isLosing = reached.limit > 1 && isReceiving(queue) && (!dropsOldest || arrival === 'never')
     return {
       ...queueFinding(queue, `has reached its limit of ${reached.text}${consumerText}, and ${overflowText}`),
-      severity: severityOfLimit(reached.limit),
+      severity: isLosing ? 'error' : 'warning',
       clients: cluster.findWorkers(queue),
     }
   }),
 )
 
-/** The limits of virtual hosts and users. */
+/** The limits of virtual hosts and users. The API does not tell whether a client has been refused. */
 export const limitReachedRule = healthRule('limit-reached', 'limit', (cluster) =>
   (cluster.snapshot.limits ?? [])
     .filter(({used, limit}) => used >= limit)
@@ -56,7 +56,6 @@ export const limitReachedRule = healthRule('limit-reached', 'limit', (cluster) =
       const {owner, resource, limit} = usage
       const connections = cluster.snapshot.connections.filter((connection) => connection[owner.kind] === owner.name)
       return {
-        severity: severityOfLimit(limit),
         objects: [owner],
         message: `has reached its limit of ${formatQuantity(limit, resource)} (max-${resource}s), so new ones are refused`,
         clients: resource === 'queue' ? [] : cluster.findApplications(connections.map(({name}) => name)),

@@ -18,6 +18,7 @@ export const shovelDownRule = healthRule('shovel-down', 'down', ({snapshot}) =>
     .map(({vhost, name, state, reason}) => ({
       objects: [{kind: 'shovel', ...(vhost !== undefined && {vhost}), name}],
       message: describeState(state, reason),
+      severity: state === 'unknown' ? 'warning' : 'error',
       // The status of a shovel does not show its URIs until it has connected.
       command: vhost === undefined ? ['shovel_status'] : ['list_parameters', '-p', vhost, '--where', `name=${name}`],
     })),

@@ -2,7 +2,7 @@ import type {Alarm} from '../../../client/api/health.js'
 import {lacksStatistics, type MonitoredNode} from '../../../client/api/nodes/index.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatSize} from '../../../lib/numbers.js'
-import {healthRule} from '../cluster_view.js'
+import {healthRule, warningRule} from '../cluster_view.js'
 import type {RuleFinding} from '../finding.js'
 import {isBlocked} from './clients.js'
 
@@ -38,7 +38,8 @@ export const nodeDownRule = healthRule('node-down', 'down', ({snapshot}) =>
     .map(({name}) => ({objects: [{kind: 'node', name}], message: 'is down', command: ['cluster_status']})),
 )
 
-export const maintenanceRule = healthRule('maintenance', 'down', ({snapshot}) =>
+/** Draining is deliberate, and `queue-down` reports what it interrupts. */
+export const maintenanceRule = warningRule('maintenance', 'down', ({snapshot}) =>
   snapshot.nodes
     .filter(({running, being_drained: isDrained}) => running && isDrained)
     .map(({name}) => ({

@@ -6,6 +6,7 @@ import type {QueueSnapshot} from '../../snapshot/history.js'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
+  isSustained,
   listRecentIncreases,
   recentSeconds,
   sumRecentIncreases,
@@ -65,9 +66,6 @@ export const unsynchronisedMirrorRule = healthRule('unsynchronised-mirror', 'rep
   })),
 )
 
-/** A consumer that reconnects causes one burst of redeliveries. A loop causes them in several intervals. */
-const minRedeliveryIntervals = 3
-
 /**
  * Reports a queue that keeps delivering the same messages: its redeliveries go on, and are several times as many as its
  * first deliveries and its acknowledgements. The broker has no counters for single messages.
@@ -78,8 +76,9 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
     const redelivered = sumRecentIncreases(stats?.redeliver_details)
     const acknowledged = sumRecentIncreases(stats?.ack_details)
     const firstDelivered = sumRecentIncreases(stats?.deliver_get_details) - redelivered
-    const intervals = listRecentIncreases(stats?.redeliver_details).filter((increase) => increase > 0).length
-    if (intervals < minRedeliveryIntervals || redelivered <= 2 * Math.max(firstDelivered, acknowledged)) return []
+    // A consumer that reconnects causes one burst of redeliveries.
+    if (!isSustained(listRecentIncreases(stats?.redeliver_details))) return []
+    if (redelivered <= 2 * Math.max(firstDelivered, acknowledged)) return []
     const counts = `${formatQuantity(redelivered, 'redelivery', 'redeliveries')} and ${formatQuantity(acknowledged, 'acknowledgement')}`
     return {
       ...queueFinding(

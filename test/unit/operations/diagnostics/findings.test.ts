@@ -7,6 +7,7 @@ import {isIgnoredFinding, mergeFindings, runRules} from '../../../../src/operati
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
 import {federationLinkDownRule} from '../../../../src/operations/diagnostics/health/links.js'
 import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
+import {interruptionRules} from '../../../../src/operations/recreate/interrupted.js'
 import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
 import type {Snapshot} from '../../../../src/operations/snapshot/snapshot.js'
 import {emptySnapshot} from '../../../helpers/unstaged_findings.js'
@@ -244,8 +245,8 @@ describe('the rules of doctor', () => {
     ['a short TTL and a consumed target', 60_000, {}, 1, undefined],
     ['a long TTL and a consumed target', day, {}, 1, 'warning'],
     ['no TTL and a consumed target', undefined, {}, 1, 'warning'],
-    ['a long TTL and an abandoned target', day, {}, 0, 'error'],
-    ['a short TTL and a former consumer', 60_000, {message_stats: {deliver: 3}}, 1, 'error'],
+    ['a long TTL and an abandoned target', day, {}, 0, 'warning'],
+    ['a short TTL and a former consumer', 60_000, {message_stats: {deliver: 3}}, 1, 'warning'],
   ])('classify a backlog with %s', (_, ttl, extra, consumers, severity) => {
     const args = {...deadLetterTo('next'), ...(ttl && {'x-message-ttl': ttl})}
     const queues = [queue('a', {messages: 500, arguments: args, ...extra}), queue('next', {consumers})]
@@ -260,7 +261,7 @@ describe('the rules of doctor', () => {
       {severity: 'warning', objects: [{name: 'dead'}], message: expect.stringContaining('dead-letter queue')},
     ])
     const findings = find({queues: [{...delay('a', 'work'), messages: 0}, queue('work', {messages: 1})]})
-    expect(findings).toMatchObject([{severity: 'error', objects: [{name: 'work'}]}])
+    expect(findings).toMatchObject([{message: 'has 1 message and no consumer', objects: [{name: 'work'}]}])
   })
 
   it.each<[string, number[], number[], number[], boolean]>([
@@ -285,7 +286,13 @@ describe('the rules of doctor', () => {
     ['is a stream', {type: 'stream', arguments: {'x-max-length-bytes': 1000}}, undefined],
     ['keeps the last value', {messages_ready: 1, arguments: {'x-max-length': 1}}, 'warning'],
   ])('classify the limit of a queue that %s', (_, extra, severity) => {
-    const content = {messages: 10, messages_ready: 10, message_bytes_ready: 1000, averageMessageBytes: 100}
+    const content = {
+      messages: 10,
+      messages_ready: 10,
+      message_bytes_ready: 1000,
+      averageMessageBytes: 100,
+      message_stats: {publish_details: samples(20, 10)},
+    }
     const findings = find({queues: [queue('a', {...content, consumers: 1, ...extra})]})
     expect(findings).toMatchObject(severity ? [{rule: 'queue-full', severity}] : [])
   })
@@ -330,31 +337,32 @@ describe('the rules of doctor', () => {
     const binding = {source: 'dlx', vhost: '/', destination: 'a', destination_type: 'queue', routing_key: 'a.dead'}
     const bindings = [binding] as Snapshot['bindings']
     expect(describeFindings({queues, bindings, exchanges: [exchange('dlx', 'direct')]})).toEqual([
-      'exchange "dlx" sends routing key "b.dead" to no queue, so dead-lettered messages from queue "b" are lost',
-      'exchange "dlx" sends routing key "c" to no queue, so dead-lettered messages from queue "c" are lost',
+      'exchange "dlx" sends routing key "b.dead" to no queue, so dead-lettered messages from queue "b" would be lost',
+      'exchange "dlx" sends routing key "c" to no queue, so dead-lettered messages from queue "c" would be lost, unless a CC header routes them',
     ])
     expect(describeFindings({queues, bindings, exchanges: [exchange('dlx', 'fanout')]})).toEqual([])
     expect(describeFindings({queues, exchanges: [exchange('dlx', 'direct', {policy: 'alternate'})]})).toEqual([])
   })
 
   it.each([
-    ['direct', 'order', 'direct', 'other', 'error', 'sends routing key "order" to no queue'],
-    ['direct', 'order', 'direct', 'jobs', 'warning', 'sends routing key "order" to no queue'],
-    ['topic', 'order.*', 'topic', 'invoice.#', 'error', 'sends routing keys "order.*" to no queue'],
-    ['fanout', '', 'direct', 'jobs', 'warning', 'matches only some routing keys'],
+    ['direct', 'order', 'direct', 'other', 'would be lost', 'sends routing key "order" to no queue'],
+    ['direct', 'order', 'direct', 'jobs', 'may be lost', 'sends routing key "order" to no queue'],
+    ['topic', 'order.*', 'topic', 'invoice.#', 'would be lost', 'sends routing keys "order.*" to no queue'],
+    ['fanout', '', 'direct', 'jobs', 'may be lost', 'matches only some routing keys'],
     ['direct', 'order', 'direct', 'order'],
     ['topic', 'order.*', 'topic', 'order.#'],
     ['direct', 'order', 'x-delayed-message', 'other'],
   ])(
     'classify a queue bound to %s "%s" whose dead letters go to %s "%s"',
     (type, key, deadType, deadKey, ...expected) => {
-      const [severity, problem] = expected as string[]
+      const [outcome, problem] = expected as string[]
       const findings = find({
         queues: [queue('jobs', {arguments: {'x-dead-letter-exchange': 'dlx'}}), queue('dead')],
         exchanges: [exchange('in', type), exchange('dlx', deadType)],
         bindings: [bind('in', 'jobs', key), bind('dlx', 'dead', deadKey)],
       })
-      expect(findings).toMatchObject(problem ? [{severity, message: expect.stringContaining(problem)}] : [])
+      expect(findings).toMatchObject(problem ? [{severity: 'warning', message: expect.stringContaining(problem)}] : [])
+      if (outcome) expect(findings[0]?.message).toContain(outcome)
     },
   )
 
@@ -387,6 +395,155 @@ describe('the rules of doctor', () => {
     ])
     const partly = {...losing, publish_details: {avg_rate: 7}}
     expect(describeFindings({channels: channels.map((each) => ({...each, message_stats: partly}))})).toEqual([])
+  })
+})
+
+describe('the severity of a finding', () => {
+  const rising = samples(60, 50, 40, 30, 20, 10, 0)
+  const flat = samples(5, 5, 5, 5, 5, 5, 5)
+  const waiting = {messages: 5, messages_ready: 5}
+  const receiving = {...waiting, message_stats: {publish: 60, publish_details: rising}}
+  const work = queue('work', {consumers: 1, message_bytes_ready: 0})
+  const atLeastOnce = {'x-dead-letter-strategy': 'at-least-once', 'x-overflow': 'reject-publish'}
+  const ttl = {'x-message-ttl': 5000}
+  const day = 86_400_000
+
+  type Case = [title: string, fields: Partial<QueueSnapshot>, args: QueueSnapshot['arguments'], severity: string]
+
+  /** Returns the severity that a rule gives to the queue `a`, or `none`. */
+  function judge(rule: string, fields: Case[1], args: Case[2], others = [work]) {
+    const findings = find({
+      queues: [queue('a', {...fields, arguments: args}), ...others],
+      exchanges: [exchange('retry', 'topic')],
+      bindings: [bind('retry', 'work', 'work.#')],
+      consumers: [{queue: {vhost: '/', name: 'a'}, prefetch_count: 10, channel_details: {}}] as Snapshot['consumers'],
+    })
+    for (const {severity, message} of findings) if (severity === 'warning') expect(message).not.toContain('are lost')
+    return findings.find((finding) => finding.rule === rule)?.severity ?? 'none'
+  }
+
+  it('is an error by default only for the rules that detect something stuck or down', () => {
+    const rules = [...healthRules, ...Object.values(interruptionRules)]
+    const stubs = rules.map((rule) => ({...rule, find: () => [{objects: [], message: ''}]}))
+    const errors = runRules(stubs, undefined).filter(({severity}) => severity === 'error')
+    expect(errors.map(({rule}) => rule)).toEqual([
+      'alarm',
+      'node-down',
+      'network-partition',
+      'queue-down',
+      'unresponsive-queue',
+      'stuck-dead-letters',
+      'stuck-consumer',
+      'redelivery-loop',
+      'shovel-down',
+      'federation-link-down',
+      'interrupted-replacement',
+      'messages-in-temporary-queue',
+      'interrupted-deletion',
+    ])
+  })
+
+  it.each([
+    ['terminated', 'error'],
+    ['unknown', 'warning'],
+  ])('for a shovel in the state %s is %s', (state, severity) => {
+    expect(find({shovels: [{name: 's', state}] as Snapshot['shovels']})).toMatchObject([{severity}])
+  })
+
+  const abandoned = {deliver: 5, deliver_get_details: flat, publish_details: rising}
+  const viaCc = {...ttl, 'x-dead-letter-exchange': 'retry'}
+  it.each<Case>([
+    ['one message', {messages: 1}, {}, 'warning'],
+    ['ever more parked messages', {message_stats: {...abandoned, deliver: 0}}, {}, 'warning'],
+    ['new work after its consumer has gone', {message_stats: abandoned}, {}, 'error'],
+    [
+      'growth after its consumer has gone',
+      {message_stats: {...abandoned, publish_details: flat}, messages_details: rising},
+      {},
+      'error',
+    ],
+    ['a consumer that is restarting', {message_stats: {...abandoned, deliver_get_details: rising}}, {}, 'warning'],
+    ['one burst after a move', {message_stats: {...abandoned, publish_details: samples(9, 9, 7, 5)}}, {}, 'warning'],
+    ['retries that a CC header can route', {}, viaCc, 'none'],
+  ])('for no consumer and %s', (_, fields, args, severity) => {
+    expect(judge('no-consumer', {...waiting, ...fields}, args)).toBe(severity)
+  })
+
+  it.each([
+    ['a shorter delay', 5000, 'work', 'none'],
+    ['a longer delay', 2 * day, 'work', 'warning'],
+    ['its own retry queue', 5000, 'a', 'warning'],
+  ])('for a long TTL that leads to %s', (_, nextTtl, target, severity) => {
+    const next = queue('next', {arguments: {'x-message-ttl': nextTtl, ...deadLetterTo(target)}})
+    expect(judge('no-consumer', waiting, {'x-message-ttl': day, ...deadLetterTo('next')}, [next, work])).toBe(severity)
+  })
+
+  it.each<Case>([
+    ['gets no messages', waiting, {}, 'warning'],
+    ['drops messages', receiving, {}, 'error'],
+    ['dead-letters its overflow', receiving, deadLetterTo('work'), 'warning'],
+    ['rejects publishes', receiving, {...deadLetterTo('work'), 'x-overflow': 'reject-publish'}, 'error'],
+  ])('for a full queue that %s', (_, fields, args, severity) => {
+    expect(judge('queue-full', fields, {'x-max-length': 5, ...args})).toBe(severity)
+  })
+
+  const consuming = (stats: object, held = 0) => ({
+    consumers: 1,
+    messages_unacknowledged: held,
+    message_stats: {deliver_get_details: rising, ack_details: flat, redeliver_details: flat, ...stats},
+  })
+  it.each<Case>([
+    ['no messages', {}, ttl, 'warning'],
+    ['expiring messages', waiting, ttl, 'error'],
+    ['messages that expire at once', {message_stats: receiving.message_stats}, ttl, 'error'],
+    ['messages that expire tomorrow', waiting, {'x-message-ttl': day}, 'warning'],
+    ['acknowledged messages', {...waiting, ...consuming({ack_details: rising})}, ttl, 'warning'],
+    ['rejected messages', consuming({}), {}, 'error'],
+    ['requeued messages', consuming({redeliver_details: rising}), {}, 'warning'],
+    ['unacknowledged messages', consuming({}, 60), {}, 'warning'],
+    ['a batch within the prefetch limit', consuming({deliver_get_details: samples(9, 6, 3, 0)}), {}, 'warning'],
+    ['automatic acknowledgements', consuming({deliver_no_ack: 60}), {}, 'warning'],
+    ['messages that expire in a cycle', waiting, {...ttl, ...deadLetterTo('a')}, 'error'],
+    ['messages that are rejected in a cycle', consuming({}), {...ttl, ...deadLetterTo('a')}, 'warning'],
+    ['an unused at-least-once queue', {type: 'quorum'}, {...ttl, ...atLeastOnce}, 'none'],
+    ['a used at-least-once queue', {type: 'quorum', ...waiting}, {...ttl, ...atLeastOnce}, 'warning'],
+  ])('for a broken dead-letter route and %s', (_, fields, args, severity) => {
+    expect(judge('unroutable-dead-letters', fields, {...deadLetterTo('missing'), ...args})).toBe(severity)
+  })
+
+  it('for a route that needs a CC header is an error only if no expired message can have arrived', () => {
+    const rule = 'unroutable-dead-letters'
+    const busy = [{...work, message_stats: {deliver: 1}}]
+    expect(judge(rule, receiving, viaCc)).toBe('error')
+    expect(judge(rule, receiving, {...viaCc, 'x-dead-letter-routing-key': 'typo'}, busy)).toBe('error')
+    expect(judge(rule, receiving, viaCc, busy)).toBe('warning')
+    expect(judge(rule, {...receiving, messages: 60}, viaCc)).toBe('warning')
+    expect(judge(rule, receiving, viaCc, [queue('work', {lacksHistory: true})])).toBe('warning')
+  })
+
+  it.each<Case>([
+    ['may be in flight with a CC header', {messages_dlx: 2}, viaCc, 'none'],
+    ['pile up without a CC header', {messages_dlx: 50}, viaCc, 'error'],
+    ['have no target', {messages_dlx: 2}, deadLetterTo('missing'), 'error'],
+  ])('for unconfirmed dead letters that %s', (_, fields, args, severity) => {
+    const busy = {type: 'quorum', message_stats: {publish_details: {avg_rate: 10}}}
+    expect(judge('stuck-dead-letters', {...busy, ...fields}, {...args, ...atLeastOnce})).toBe(severity)
+  })
+
+  const delay = {...ttl, ...deadLetterTo('work')}
+  it.each<Case>([
+    ['delays messages', waiting, delay, 'error'],
+    ['has just delayed messages', {message_stats: receiving.message_stats}, delay, 'error'],
+    ['is an unused delay queue', {}, delay, 'warning'],
+    ['outlives its delay by far', waiting, {...delay, 'x-expires': day}, 'warning'],
+    ['has had a consumer', {...waiting, message_stats: {deliver: 1}}, delay, 'warning'],
+    ['waits for a consumer', waiting, {}, 'warning'],
+    ['is empty', {}, {}, 'none'],
+    ['is classic', {...waiting, type: 'classic'}, delay, 'none'],
+    ['has a consumer', {...waiting, consumers: 1}, delay, 'none'],
+    ['is polled', {...waiting, message_stats: {get: 60, ack_details: rising}}, delay, 'none'],
+  ])('for a queue with expires that %s', (_, fields, args, severity) => {
+    expect(judge('expiring-queue', {type: 'quorum', ...fields}, {'x-expires': 15_000, ...args})).toBe(severity)
   })
 })
 
@@ -447,7 +604,7 @@ describe('a queue whose consumer shares a channel with a healthy one', () => {
     [
       'is too slow for dead letters',
       {jobs: {...growing, message_stats: counters(rising(1), rising(1))}},
-      'growing-queue error',
+      'growing-queue warning',
     ],
   ])('is reported if the consumer %s', (_, scenario, expected) => {
     expect(findRules(scenario)).toEqual([expected])

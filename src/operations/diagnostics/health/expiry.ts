@@ -1,0 +1,33 @@
+import {formatDuration} from '../../../lib/numbers.js'
+import {countPolls} from '../../../model/polling.js'
+import {hasHadConsumer, isAgeing, isReceiving} from '../activity.js'
+import {healthRule} from '../cluster_view.js'
+import {queueFinding} from '../finding.js'
+
+/**
+ * A delay queue forwards only the messages that arrive in its first `expires - message-ttl` milliseconds. The API does not
+ * report the age of a queue, so one that is in use counts as losing messages if that period is this short.
+ */
+const shortSafePeriodMs = 60_000
+
+/**
+ * A queue that expires does not dead-letter its messages. A delay queue never gets the consumer that would renew it, so
+ * it is reported even while it is empty.
+ *
+ * @see https://www.rabbitmq.com/docs/ttl#queue-ttl
+ */
+export const expiringQueueRule = healthRule('expiring-queue', 'data-loss', (cluster) =>
+  cluster.queues.flatMap((queue) => {
+    if (!isAgeing(cluster, queue)) return []
+    const retention = cluster.retention(queue)
+    const [expiresMs, ttlMs] = [retention.limit('expires'), retention.limit('message-ttl')]
+    const isDelayQueue =
+      retention.isDelayQueue && ttlMs <= expiresMs && !hasHadConsumer(queue) && countPolls(queue) === 0
+    if (!queue.messages && !isDelayQueue) return []
+    const isInUse = Boolean(queue.messages) || isReceiving(queue)
+    const isLosing = isDelayQueue && isInUse && expiresMs - ttlMs <= shortSafePeriodMs
+    const advice = isDelayQueue ? 'Make it a classic queue' : 'Start a consumer'
+    const message = `will be deleted after ${formatDuration(expiresMs)} without a consumer, with any messages that it holds then: declaring a quorum queue again does not renew its expiry. ${advice}, or remove expires`
+    return {...queueFinding(queue, message), severity: isLosing ? 'error' : 'warning'}
+  }),
+)
