@@ -8,6 +8,7 @@ import {onBroker, reporters} from './vitest.config.js'
 /** The suites, with the versions that each runs on. */
 const suites: Record<string, readonly BrokerVersion[]> = {
   safety: matrixVersions,
+  applications: ['3.13.7', '4.2.5', '4.3'],
   cluster: matrixVersions,
   integration: matrixVersions,
   parity: [...matrixVersions, '3.12.13', '4.1.3'],
@@ -128,8 +129,10 @@ const project = (suite: string, version: BrokerVersion) => ({
     name: `${version} ${suite}`,
     include: [`test/${suite}/**/*.test.ts`],
     exclude: excludedOn(version),
-    // Stale counts are the hazard that the safety tests are about.
-    provide: {version, hasDefaultIntervals: suite === 'safety'},
+    // Applications mostly wait for their delays.
+    ...(suite === 'applications' && {maxConcurrency: 9}),
+    // Stale counts are the hazard that the safety tests are about, and applications meet them in production.
+    provide: {version, hasDefaultIntervals: ['safety', 'applications'].includes(suite)},
   },
 })
 

@@ -2,11 +2,12 @@
  * Installs what `npm run test:matrix` and `npm run bench` need. This is the only script that changes the machine: it installs
  * Debian packages, as root. The brokers go to the user's cache.
  *
- * Usage: npm run test:setup [-- VERSION …] (default: all versions of the matrix, and Wine)
+ * Usage: npm run test:setup [-- VERSION …] (default: all versions of the matrix, the application frameworks and Wine)
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
 import {testedVersions} from '../src/model/capabilities.js'
 
+import {installCelery} from '../test/applications/frameworks.js'
 import {findCodename} from '../test/helpers/broker/apt.js'
 import {createDebianChroot} from '../test/helpers/broker/chroot.js'
 import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.js'
@@ -39,6 +40,14 @@ const programs = [
 ]
 const clients = ['ldap-utils', 'openssh-client', 'python3-celery', 'python3-kombu', 'python3-pika']
 const commonPackages = [...Object.keys(services), ...programs, ...clients]
+const symfonyPackages = [
+  'php-amqp',
+  'php-cli',
+  'php-symfony-amqp-messenger',
+  'php-symfony-event-dispatcher',
+  'php-symfony-messenger',
+  'php-symfony-service-contracts',
+]
 /** The preloader reserves the addresses that Wine needs, which Linux may otherwise assign at random. */
 const winePackages = ['binutils', 'wine', 'wine64', 'wine64-preloader']
 
@@ -98,6 +107,8 @@ try {
   installPackages(commonPackages)
   for (const version of requestedVersions.length > 0 ? requestedVersions : testedVersions) installBroker(version)
   if (requestedVersions.length === 0) {
+    installPackages(symfonyPackages)
+    installCelery()
     installPackages(winePackages)
     installWindowsNodejs()
   }
