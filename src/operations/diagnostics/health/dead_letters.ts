@@ -118,8 +118,7 @@ function hasCcRoutedNothing(cluster: ClusterView, queue: QueueSnapshot): boolean
 export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (cluster) =>
   cluster.queues.flatMap((queue) => {
     if (!queue.messages_dlx) return []
-    // A busy queue always has some in flight.
-    const mayBeInFlight = Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= queue.messages_dlx
+    const mayBeInFlight = mayHaveInFlight(queue, queue.messages_dlx)
     const obstacle = findObstacle(cluster, queue, mayBeInFlight)
     if (!obstacle && mayBeInFlight) return []
     const held = `holds ${formatQuantity(queue.messages_dlx, 'dead letter')}`
@@ -129,6 +128,19 @@ export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (c
     return {...queueFinding(queue, message), severity: obstacle ? 'error' : 'warning'}
   }),
 )
+
+/** The default of `dead_letter_worker_consumer_prefetch`. */
+const maxInFlight = 32
+
+/**
+ * A busy queue always has some dead letters in flight. One that gets only dead letters itself has no publish rate, so a
+ * few are accepted while more messages follow, or if it was shorter within the last minute.
+ */
+function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
+  if (Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= count) return true
+  const wasShorter = queue.messages_details?.samples?.some(({sample}) => sample < count)
+  return count <= maxInFlight && Boolean(queue.messages_ready || wasShorter)
+}
 
 /** `stuckDeadLettersRule` reports the queues that already hold dead letters. */
 export const deadLetterTargetDownRule = warningRule('dead-letter-target-down', 'down', (cluster) => {

@@ -524,6 +524,10 @@ describe('the severity of a finding', () => {
   it.each<Case>([
     ['may be in flight with a CC header', {messages_dlx: 2}, viaCc, 'none'],
     ['pile up without a CC header', {messages_dlx: 50}, viaCc, 'error'],
+    ['are followed by more messages', {...waiting, messages_dlx: 20}, deadLetterTo('work'), 'none'],
+    ['have just arrived', {messages_dlx: 20, messages_details: samples(20, 0)}, deadLetterTo('work'), 'none'],
+    ['stay', {messages_dlx: 20, messages_details: samples(20, 20)}, deadLetterTo('work'), 'warning'],
+    ['are too many to be in flight', {...waiting, messages_dlx: 50}, deadLetterTo('work'), 'warning'],
     ['have no target', {messages_dlx: 2}, deadLetterTo('missing'), 'error'],
   ])('for unconfirmed dead letters that %s', (_, fields, args, severity) => {
     const busy = {type: 'quorum', message_stats: {publish_details: {avg_rate: 10}}}
