@@ -51,6 +51,9 @@ const emptyQueue =
 
 const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
 
+/** They stay in the old queue, whose messages keep the migration from finishing. */
+const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-strategy' && fields.length === 0
+
 /** The risks that need no `--allow-data-loss`. docs/reference/known-limitations.md lists them. */
 const exemptions: Record<Operation, readonly Exemption[]> = {
   move: [longTimeLimit],
@@ -74,7 +77,7 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
   ],
   convert: [longTimeLimit, hasCause('delivery-limit')],
   // The old queue is not deleted.
-  migrate: [longTimeLimit, deadLetteredPoison, hasCause('deletion')],
+  migrate: [longTimeLimit, deadLetteredPoison, hasCause('deletion'), heldDeadLetters],
 }
 
 /** Whether an operation may take a risk without `--allow-data-loss`. */

@@ -2,6 +2,7 @@ import {describe, expect, it} from 'vitest'
 import type {JsonObject} from '../../../src/lib/json.js'
 import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
 import {findChangeRisks} from '../../../src/model/risks/changes.js'
+import {findRefusal} from '../../../src/model/risks/exemptions.js'
 import {findExchangeRisks} from '../../../src/model/risks/routes.js'
 import {VhostState} from '../../../src/model/vhost_state.js'
 
@@ -86,6 +87,11 @@ describe('the losses that the model tests have shown on a broker', () => {
     const replace = (state: VhostState) =>
       findChangeRisks(state, state.withChanges({declaredQueues: [toQueue('a', 'quorum')]}), 'a')
     expect(replace(createState(holdFor('missing'), 'quorum'))).toMatchObject([{cause: 'dead-letter-strategy'}])
+    const risks = replace(createState(holdFor('missing'), 'quorum'))
+    expect([findRefusal('replace', risks), findRefusal('migrate', risks)]).toEqual([expect.any(String), undefined])
+    expect(findRefusal('migrate', findPolicyRisks(holdFor('b'), {a: deadLetterTo('b')}, 'quorum'))).toContain(
+      'at-most-once',
+    )
     expect(replace(createState(holdFor('b'), 'quorum'))).toEqual([])
     const rerouted = findPolicyRisks({...holdFor('missing'), b: {'message-ttl': 30}}, holdFor('b'), 'quorum')
     expect(rerouted).toMatchObject([{cause: 'dead-letter-route', delayMs: 30}])
