@@ -102,8 +102,19 @@ describe.concurrent('Celery with classic queues', () => {
     const application = await Application.start(context, celeryClassic)
     await application.stopWorker()
     await application.send()
+    if (rejectsGlobalQos) await expectRefusal(application, /global QoS/, celeryClassic.queue)
     await convertAll(application, '--ignore-clients')
     application.settings.config = quorumConfig
+    await application.startWorker()
+    await application.expectAllTasksToFinish()
+  })
+
+  it('finishes its tasks with the same configuration after a conversion while its worker is stopped', async (context) => {
+    const application = await Application.start(context, celeryClassic)
+    await application.stopWorker()
+    await application.send()
+    const {stderr} = await application.tryRmqctl('convert_queues', '--disconnect')
+    expect(/"celery" stays classic.*global QoS/.test(stderr)).toBe(rejectsGlobalQos)
     await application.startWorker()
     await application.expectAllTasksToFinish()
   })

@@ -19,6 +19,8 @@ export interface QueueActivity {
   pollingClients: ClientApplication[]
   /** The exchanges that route to it by a hash of the message. */
   hashExchanges: string[]
+  /** Whether it has the bindings of a Celery task queue, whose workers use global QoS unless they expect quorum queues. */
+  isCeleryQueue?: boolean
 }
 
 /** How a broker treats a declaration of an existing queue, before and after the change, and who may send one. */
@@ -76,6 +78,21 @@ export function compareConsumers(
     changes.push({feature: 'polling', impact: isPolled ? 'clients' : 'notice', message})
   }
   return changes
+}
+
+/** Like `compareConsumers`, for workers that have been stopped, as is usual before a conversion. */
+export function compareStoppedConsumers(
+  before: QueueState,
+  {queue, rules}: QueueState,
+  activity: QueueActivity,
+): BehaviourChange[] {
+  const losesGlobalQos =
+    before.queue.type === 'classic' &&
+    queue.type !== 'classic' &&
+    !supports(rules.version, 'globalPrefetchOnQuorumQueues')
+  if (!losesGlobalQos || !activity.isCeleryQueue || activity.clients.length > 0) return []
+  const message = `Celery seems to use it, and needs global QoS unless it is configured for quorum queues; ${queue.type} queues reject that before RabbitMQ 4.3`
+  return [{feature: 'global-qos', impact: 'clients', message}]
 }
 
 /**

@@ -5,7 +5,13 @@ import {supports} from '../capabilities.js'
 import {retentionLimits} from '../retention.js'
 import {riskCauses} from '../risks/risk.js'
 import type {BehaviourChange} from './change.js'
-import {compareConsumers, compareDeclarations, type DeclarationRules, type QueueActivity} from './clients.js'
+import {
+  compareConsumers,
+  compareDeclarations,
+  compareStoppedConsumers,
+  type DeclarationRules,
+  type QueueActivity,
+} from './clients.js'
 import {type EffectiveSettings, listChangedSettings, listPossibleSettings, type QueueState} from './settings.js'
 
 /**
@@ -24,6 +30,7 @@ export const compareBehaviour = (
   ...compareTypes(before, after),
   ...compareConsumers(before, after, activity),
   ...compareDeclarations(before.queue, after.queue, activity, declarations),
+  ...compareStoppedConsumers(before, after, activity),
   ...listMoveEffects(before, activity),
 ]
 

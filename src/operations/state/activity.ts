@@ -44,6 +44,7 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
   const connectionsByName = new Map(connections.map((connection) => [connection.name, connection]))
   const globalQosConnections = new Set(clients.listWithGlobalPrefetch(rules.version, connections, liveChannels))
   const hashBindingsByQueue = groupBy(hashBindings, ({destination}) => destination)
+  const celeryQueues = findCeleryQueues(state)
 
   const toActivity = (queue: QueueRecord) => {
     const listApplications = (isSelected: (receiver: clients.QueueClient) => boolean) => {
@@ -64,11 +65,24 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
       ),
       exclusiveClients: listApplications(({consumer}) => consumer?.exclusive === true),
       pollingClients: listApplications(({consumer}) => !consumer),
+      isCeleryQueue: celeryQueues.has(queue.name),
       hashExchanges: [...new Set(hashBindingsByQueue.get(queue.name)?.map(({source}) => source))],
     }
   }
   const activities = new Map(state.queues.map((queue) => [queue.name, toActivity(queue)]))
   return {activities, declarations: {...declarationSettings, vhostClients: listDeclaringClients(connections)}}
+}
+
+/** The exchanges of Celery's default queue, events and remote control. They outlast its workers. */
+const celeryExchanges = ['celery', 'celeryev', 'celery.pidbox']
+
+/** Celery binds a task queue to the exchange `celery`, or to an exchange and a routing key with the name of the queue. */
+function findCeleryQueues({routing, topology}: VhostState): Set<string> {
+  if (!celeryExchanges.some((name) => routing.findExchange(name))) return new Set()
+  const taskBindings = topology.bindings.filter(
+    ({source, destination, routing_key: key}) => source === 'celery' || (source === destination && key === destination),
+  )
+  return new Set(taskBindings.map(({destination}) => destination))
 }
 
 /** Fetches only the `declarations` of `fetchClientFacts`. It needs no statistics. */
