@@ -1,7 +1,10 @@
 import {ignoreNotFound} from '../../client/broker_errors.js'
-import {NothingChanged, ToolError} from '../../lib/errors.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {ignoreError, NothingChanged, ToolError} from '../../lib/errors.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import {describeMessages} from '../../model/queue_counts.js'
+import {chooseLastingExchange, describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {preflight} from '../../operations/preflight.js'
 import {type AbortedItem, abortRuns} from '../../operations/recreate/abort.js'
 import {
@@ -54,6 +57,7 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
   }
   const [error] = [...errors, ...refusals]
   if (error && items.length + unblockedUsers.length === 0) throw error
+  command.printer.printNotes(describeLastingExchanges(await listLastingExchanges(client, items)))
   const lines = items.flatMap(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
   await command.printer.printResult({
@@ -69,6 +73,15 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
       `${pluralize(unfinishedCount, 'object')} could not be rolled back, for the reasons above. No messages were lost: fix the cause, then run ${command.id} --abort again.`,
       'partial',
     )
+}
+
+/** Lists the exchanges through which messages have returned to their queues. */
+async function listLastingExchanges(client: HttpClient, items: readonly AbortedItem[]): Promise<string[]> {
+  const queues = items.filter(({kind, result}) => kind === 'queue' && result !== 'unfinished')
+  const chosen = await mapConcurrently(queues, (queue) =>
+    chooseLastingExchange(client, queue).catch(ignoreError(ToolError)),
+  )
+  return chosen.flatMap((exchange) => (exchange?.exists ? exchange.name : []))
 }
 
 async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, flags}: AbortOptions) {

@@ -73,7 +73,7 @@ export async function find(client: HttpClient, vhost: string, name: string): Pro
   return exchange
 }
 
-/** Like `find`, with one request, for a virtual host that the caller has already read. */
+/** Like `find`, for a virtual host that the caller has already read: only `GET /api/exchanges/{vhost}/{name}`. */
 export function findInKnownVhost(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
   return ignoreNotFound(client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'}))
 }
