@@ -442,6 +442,11 @@ describe('the routing key of a moved message', () => {
     expect(broker.queues.get('b')?.messages).toMatchObject([{routingKey}])
   })
 
+  it('causes a warning if only the messages show that dead letters have no route for it', async () => {
+    bindDeadLetters('a')
+    expect((await run('move_messages', 'a', 'b')).stderr).toContain("no route for the routing key 'paid'")
+  })
+
   it('must fit into 255 bytes', async () => {
     expect(await run('move_messages', 'a', 'b', '--routing-key', 'ä'.repeat(128))).toMatchObject({exitCode: 64})
   })
@@ -463,6 +468,7 @@ describe('the routing key of a moved message', () => {
   it.each<[string, () => unknown, string[]]>([
     ['the new key is routed', () => bindDeadLetters('b'), ['--routing-key', 'b']],
     ['the kept key is routed', () => [bindDeadLetters('paid'), broker.bind('events', 'a', 'paid')], []],
+    ['the key is routed, although no binding of the source has it', () => bindDeadLetters('paid'), []],
     ['the source is the dead-letter queue', () => bindDeadLetters('b', 'a'), []],
     ['keys do not matter', () => [broker.addExchange('dlx', 'fanout'), bindDeadLetters('')], []],
     [

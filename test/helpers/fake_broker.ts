@@ -341,10 +341,10 @@ export class FakeBroker {
     const queue = this.queues.get(name)
     if (!queue) return [404, notFound]
     const result = queue.messages.slice(0, Number(count)).map(
-      ({payload, headers}, index): Omit<ReceivedMessage, 'queue'> => ({
+      ({payload, headers, routingKey = name}, index): Omit<ReceivedMessage, 'queue'> => ({
         ...{
           exchange: '',
-          routing_key: name,
+          routing_key: routingKey,
           properties: headers ? {headers: headers as JsonObject} : [],
           redelivered: false,
         },

@@ -98,7 +98,11 @@ export const toRiskKey = ({kind, vhost, name, cause}: Partial<Record<keyof Risk,
 
 /** Describes a risk as a clause, such as `'orders' keeps at most 10 messages and would drop 5 of 15`. */
 export function describeRisk(risk: Risk): string {
-  const consequence = risk.displaced?.length ? `, and its dead letters may overflow '${risk.displaced[0]}'` : ''
+  const uncertainty =
+    risk.isDeadLettered && risk.cause === 'message-ttl' ? ', unless its dead-letter route keeps them' : ''
+  const consequence = risk.displaced?.length
+    ? `, and its dead letters may overflow '${risk.displaced[0]}'`
+    : uncertainty
   return `${risk.kind === 'exchange' ? 'exchange ' : ''}'${risk.name}' ${risk.detail ?? `may lose messages: ${describeCause(risk)}`}${consequence}`
 }
 

@@ -10,19 +10,20 @@ import {shellQuote} from '../../../lib/shell_quote.js'
 import {type Messages, toBoundMessages} from '../../../model/binding_match.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
+import {peekAll} from './peek_all.js'
 
 /**
- * Warns if a destination dead-letters by routing key, and has no route for the keys of the moved messages. Changes nothing.
+ * Warns if a destination dead-letters by routing key, and has no route for the keys of the moved messages.
  *
  * @param state has the destination
- * @param routingKey replaces the keys, which are otherwise inferred from the bindings and the name of the source
+ * @param routingKey replaces the keys, which are otherwise read from the messages or inferred from the source
  * @see https://www.rabbitmq.com/docs/dlx#routing
  */
 export async function warnOfUnroutableDeadLetters(
   client: HttpClient,
   state: VhostState,
   destination: string,
-  {source, routingKey}: {source: ResourceRef; routingKey?: string | undefined},
+  {source, total, routingKey}: {source: ResourceRef & {type: string}; total: number; routingKey?: string | undefined},
 ): Promise<void> {
   const {vhost} = state.facts
   const {deadLetterExchange: exchange, deadLetterKey} = state.retention(destination)
@@ -39,7 +40,11 @@ export async function warnOfUnroutableDeadLetters(
     return (await queues.exists(client, vhost, messages.routingKey ?? '').catch(ignoreError(InvalidName))) === true
   }
   const isKeyedByName = exchange !== '' && (await isRouted({routingKey: destination}))
-  const candidates = routingKey === undefined ? await listSourceMessages(client, source, isKeyedByName) : [{routingKey}]
+  const keys =
+    routingKey === undefined ? (await peekAll(client, source, total))?.map((each) => each.routing_key) : [routingKey]
+  const candidates = keys
+    ? [...new Set(keys)].map((key) => ({routingKey: key}))
+    : await listSourceMessages(client, source, isKeyedByName)
   for (const messages of candidates) {
     if (await isRouted(messages)) continue
     const problem =

@@ -1,11 +1,10 @@
-import * as messages from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ignoreError} from '../../../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {isTemporary} from '../../temporary.js'
+import {peekAll} from './peek_all.js'
 import type {MoveSource} from './source_destination.js'
 
 /** The queues that dead letters may come from. */
@@ -50,13 +49,9 @@ export function findDeadLetterOrigins(state: VhostState, source: string, omitted
   }
 }
 
-/** The broker holds all messages of a peek in memory, as it does those that a shovel prefetches. */
-const maxPeekedMessages = 1000
-
 /**
- * Peeks at the messages to requeue, and returns the origins that none of them names. The route to an origin takes about
- * ten requests, and a policy can make an origin of every queue. Returns none if there are few origins or many messages,
- * and for a quorum queue: a peek would reorder its messages and count toward their delivery limit.
+ * Peeks at the messages to requeue, and returns the origins that none of them names. Each origin needs a staging queue,
+ * and a policy can make an origin of every queue. Returns none if there are few origins, or if `peekAll` cannot tell.
  */
 export async function findUnnamedOrigins(
   client: HttpClient,
@@ -64,12 +59,8 @@ export async function findUnnamedOrigins(
   {queues, byFirstDeathQueue}: DeadLetterOrigins,
   count: number,
 ): Promise<string[]> {
-  if (source.type !== 'classic' || queues.length <= maxNamedObjects || count === 0 || count > maxPeekedMessages)
-    return []
-  const peeked = await messages
-    .get(client, source, {count, ackMode: 'keep', truncate: 0})
-    .catch(ignoreError(messages.UnreadableMessages))
-  if (!peeked || peeked.length < count) return []
+  const peeked = queues.length > maxNamedObjects && (await peekAll(client, source, count))
+  if (!peeked) return []
   const named = new Set(
     peeked.flatMap((message) => {
       const {'x-last-death-queue': last, 'x-first-death-queue': first} = getProperties(message).headers ?? {}
