@@ -122,9 +122,9 @@ export class Round {
     return (await Promise.all((await this.#listClusters()).map(findLeftovers))).flat()
   }
 
-  /** Runs a command on a healthy cluster, where it must succeed. */
+  /** Runs a command on a healthy cluster, where it must succeed. An earlier round may have crashed a shovel supervisor. */
   async run(step: Step, label = 'a run without a fault'): Promise<Outcome> {
-    return this.#assertDone(step, await this.#spawn(step.args).exited, label)
+    return this.#assertDone(step, await this.#runCuringShovels(step), label)
   }
 
   async #assertDone(step: Step, outcome: Outcome, label: string): Promise<Outcome> {
@@ -145,7 +145,7 @@ export class Round {
     if (claim === 'unchanged')
       for (const check of [checkSnapshot, step.checkUnchanged]) if (check) await this.#check(`${label} changed`, check)
     if (claim === 'done' && step.startsOver) return outcome
-    const second = await this.#assertDone(step, await this.#rerun(step), 'the second run')
+    const second = await this.#assertDone(step, await this.#runCuringShovels(step), 'the second run')
     this.report.exitCodes.push(second.exitCode)
     return second
   }
@@ -210,7 +210,7 @@ export class Round {
    * On 4.2.5, a long outage of one node can crash the shovel supervisors of the others. rmqctl must then leave the
    * application in service and name the cure, after which the command must succeed.
    */
-  async #rerun({args}: Step): Promise<Outcome> {
+  async #runCuringShovels({args}: Step): Promise<Outcome> {
     const outcome = await this.#spawn(args).exited
     if (outcome.exitCode === 0 || !outcome.output.includes('disable and enable the shovel plugins')) return outcome
     this.report.exitCodes.push(outcome.exitCode)

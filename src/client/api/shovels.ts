@@ -5,6 +5,7 @@ import {ignoreNotFound, PluginDisabled, ShovelNotFound} from '../broker_errors.j
 import {withoutValues} from '../exit_reason.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
+import * as bulk from './definitions/bulk.js'
 import {listNamedVhosts} from './lookup.js'
 import * as permissions from './permissions/index.js'
 import * as session from './session/index.js'
@@ -197,6 +198,19 @@ const lacksVhostAccess = (error: unknown) =>
 /** A long outage of one node can crash the supervisors of the others too, and they are not restarted (seen on 4.2.5). */
 const crashedSupervisorAdvice =
   'a shovel supervisor has crashed: restart the nodes one at a time, or disable and enable the shovel plugins on each.'
+
+/**
+ * Creates or replaces dynamic shovels, given as runtime parameters: `POST /api/definitions` (administrators only).
+ *
+ * @throws ToolError (69) if the broker rejects one or cannot start it
+ */
+export async function importAll(client: HttpClient, shovels: readonly JsonObject[]): Promise<void> {
+  await bulk.create(client, 'parameters', shovels).catch((error) => {
+    throw HttpError.is(error, 400)
+      ? new ToolError(explainRejection(error.reason), 'unavailable', {cause: error})
+      : error
+  })
+}
 
 function explainRejection(reason: string): string {
   if (reason.includes('component shovel not found'))

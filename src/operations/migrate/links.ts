@@ -4,13 +4,15 @@ import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as parameters from '../../client/api/parameters.js'
+import {exists as queueExists} from '../../client/api/queues/index.js'
 import * as shovels from '../../client/api/shovels.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
-import {lastingExchangeProperties} from '../../model/lasting_exchanges.js'
+import {type ExchangeTopology, lastingExchangeProperties} from '../../model/lasting_exchanges.js'
 import {keyOf} from '../../model/topology.js'
 import {planDeliveries, toLastingBinding} from '../messages/lasting_exchange.js'
 import {removeShovel} from '../messages/move/shovel.js'
@@ -47,8 +49,8 @@ export async function createLinks(
   access: ShovelAccess,
 ): Promise<string[]> {
   const exchangeOf = {
-    old: await fetchLastingNames(clusters.old, vhost, [...queues, ...links]),
-    new: await fetchLastingNames(clusters.new, vhost, [...queues, ...links]),
+    old: chooseLastingNames(await fetchTopology(clusters.old, vhost), [...queues, ...links]),
+    new: chooseLastingNames(await fetchTopology(clusters.new, vhost), [...queues, ...links]),
   }
   await awaitAll((['old', 'new'] as const).map((side) => prepareVhost(clusters[side], vhost, queues, exchangeOf[side])))
   const isStarted = await fetchStartedPredicate(clusters.new)
@@ -65,20 +67,16 @@ export async function createLinks(
     if (!isCurrent || !isStarted(link) || link.value['dest-exchange'] !== exchange)
       changedShovels.push(toShovel(link, link.active, exchange, isCurrent ? link.oldUri : uri, isGradual(link)))
   }
-  if (changedShovels.length > 0) await bulk.create(clusters.new, 'parameters', changedShovels)
+  if (changedShovels.length > 0) await shovels.importAll(clusters.new, changedShovels)
   return queues.map(exchangeOf.new)
 }
 
 type ExchangeLookup = (queue: ResourceRef) => string
 
 /** Chooses the lasting exchanges of queues on one cluster. @throws ToolError (65) if a queue can have none */
-async function fetchLastingNames(
-  client: HttpClient,
-  vhost: string,
-  queues: readonly ResourceRef[],
-): Promise<ExchangeLookup> {
+function chooseLastingNames(topology: ExchangeTopology, queues: readonly ResourceRef[]): ExchangeLookup {
   const names = queues.map(({name}) => name)
-  const deliveries = planDeliveries(await fetchTopology(client, vhost), names)
+  const deliveries = planDeliveries(topology, names)
   const exchangesByQueue = new Map(deliveries.map(({queue, exchange}) => [queue, exchange]))
   return ({name}) => exchangesByQueue.get(name) as string
 }
@@ -162,6 +160,7 @@ async function fetchShovelStatuses(client: HttpClient): Promise<(link: Migration
  *
  * @param isGradual whether the shovels consume at a low priority, taking only what the consumers on the old cluster
  *   leave
+ * @throws ToolError (2) if a queue is not bound to its lasting exchange on that cluster
  */
 export async function switchLinks(
   clusters: ClusterClients,
@@ -170,9 +169,20 @@ export async function switchLinks(
   active: ClusterSide,
   isGradual: boolean,
 ): Promise<void> {
-  const exchangeOf = await fetchLastingNames(clusters[active], vhost, links)
+  const topology = await fetchTopology(clusters[active], vhost)
+  const exchangeOf = chooseLastingNames(topology, links)
+  // Before 3.13, the broker hides the bindings of a queue that is down.
+  const boundExchanges = new Set(topology.bindings.map(({source}) => source))
+  const isUnbound = (link: MigrationLink) =>
+    !boundExchanges.has(exchangeOf(link)) && !topology.queuesWithUnknownBindings?.includes(link.name)
+  for (const unbound of links.filter(isUnbound))
+    if (await queueExists(clusters[active], vhost, unbound.name))
+      throw new ToolError(
+        `nothing was switched: on the ${active} cluster, '${unbound.name}' is not bound to '${exchangeOf(unbound)}'. Run migrate start again.`,
+        'differs',
+      )
   const switchedShovels = links.map((link) => toShovel(link, active, exchangeOf(link), link.oldUri, isGradual))
-  await bulk.create(clusters.new, 'parameters', switchedShovels)
+  await shovels.importAll(clusters.new, switchedShovels)
 }
 
 /** A link whose shovel is not running. */

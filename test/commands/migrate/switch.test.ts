@@ -1,7 +1,25 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
+import {lastingExchangeProperties} from '../../../src/model/lasting_exchanges.js'
 
-import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
+import {
+  createMigrationShovel,
+  mockClusters as mockUnlinkedClusters,
+  recordWrites,
+  runMigrate,
+} from '../../helpers/migration.js'
+
+/** Mocks two clusters on which the queue `a` is bound to its lasting exchange. */
+function mockClusters({blue, green}: Parameters<typeof mockUnlinkedClusters>[0]): void {
+  const binding = {source: 'a.rmqctl', destination: 'a', destination_type: 'queue', routing_key: '', arguments: {}}
+  const exchange = {name: 'a.rmqctl', ...lastingExchangeProperties}
+  const marker = {...exchange, name: 'rmqctl-migrate-marker'}
+  for (const responses of [blue, green]) {
+    responses['/api/bindings/%2F'] ??= [binding]
+    responses['/api/exchanges/%2F'] ??= [exchange, marker]
+  }
+  mockUnlinkedClusters({blue, green})
+}
 
 describe('migrate switch', () => {
   it('reverses the shovel of a queue in one request', async () => {
@@ -24,6 +42,31 @@ describe('migrate switch', () => {
       stdout: "Switching queues ...\nSwitched 'a' to the new cluster.\n",
     })
     request.done()
+  })
+
+  it('switches nothing while a queue lacks its lasting exchange', async () => {
+    const queue = {vhost: '/', name: 'a', type: 'classic', arguments: {}, messages: 0}
+    mockUnlinkedClusters({
+      blue: {},
+      green: {'/api/parameters': [createMigrationShovel('a', 'old')], '/api/queues/%2F': [queue]},
+    })
+    const writes = recordWrites()
+    expect(await runMigrate('switch', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining("not bound to 'a.rmqctl'"),
+    })
+    expect(writes.has('green POST /definitions')).toBe(false)
+  })
+
+  it('explains a crashed shovel supervisor', async () => {
+    mockClusters({blue: {}, green: {'/api/parameters': [createMigrationShovel('a', 'old')]}})
+    nock('http://green:15672')
+      .post('/api/definitions')
+      .reply(400, {error: 'bad_request', reason: '{noproc,{gen_server,call}}'}, {vary: 'origin'})
+    expect(await runMigrate('switch', 'a')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('supervisor has crashed'),
+    })
   })
 
   it('switches nothing while the other cluster would drop messages', async () => {
