@@ -62,7 +62,9 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
         isLossAllowed,
       })
       this.printer.printNotes(notes)
-      if (given) await this.printer.printResult(formatRequeueResult(source, given, total, !!this.flags.count))
+      // Another consumer has taken the rest.
+      const processed = result.isStarved ? result.moved + result.rejected : total
+      if (given) await this.printer.printResult(formatRequeueResult(source, given, processed, !!this.flags.count))
       const otherCause = hasPeeked ? ', or were not among the first when the command started' : ''
       if (given?.get(source.name))
         this.io.warn(`The remaining messages did not come from a queue that dead-letters to this one${otherCause}.`)

@@ -122,6 +122,13 @@ export const checkTag: Check = async (client, {purpose, tag}) => {
   return hasTag ? undefined : `user '${name}' needs the ${tag} tag to ${purpose}`
 }
 
+/** Whether `preflight` can read the user's permissions in a virtual host. */
+export async function canCheckPermissions(client: HttpClient, vhost: string): Promise<boolean> {
+  return (
+    session.isAdministrator(await session.whoami(client)) && (await permissions.findOwn(client, [vhost])) !== undefined
+  )
+}
+
 const checkPermissions: Check = async (client, {purpose, permissions: required = [], plannedGrants = []}) => {
   if (required.length === 0) return undefined
   const caller = await session.whoami(client)

@@ -443,7 +443,7 @@ describe('the routing key of a moved message', () => {
   })
 
   it('causes a warning if only the messages show that dead letters have no route for it', async () => {
-    bindDeadLetters('a')
+    bindDeadLetters('a', 'a')
     expect((await run('move_messages', 'a', 'b')).stderr).toContain("no route for the routing key 'paid'")
   })
 
@@ -469,7 +469,7 @@ describe('the routing key of a moved message', () => {
     ['the new key is routed', () => bindDeadLetters('b'), ['--routing-key', 'b']],
     ['the kept key is routed', () => [bindDeadLetters('paid'), broker.bind('events', 'a', 'paid')], []],
     ['the key is routed, although no binding of the source has it', () => bindDeadLetters('paid'), []],
-    ['the source is the dead-letter queue', () => bindDeadLetters('b', 'a'), []],
+    ['the source is the dead-letter queue', () => bindDeadLetters('paid', 'a'), []],
     ['keys do not matter', () => [broker.addExchange('dlx', 'fanout'), bindDeadLetters('')], []],
     [
       'dead letters get their own key',
@@ -517,6 +517,17 @@ describe('the exchange of a message moved with --to-exchange', () => {
   it('must route the key of --routing-key, even if loss is allowed', async () => {
     expect(await move('--routing-key', 'typo', '--allow-data-loss')).toMatchObject({exitCode: 69})
     expect(broker.writes).toEqual([])
+  })
+
+  it('must not lead to a full queue, which a CC header could reach whatever the new key is', async () => {
+    broker.bind('events', broker.addQueue('full', createMessages(1), {'x-max-length': 1}).name, 'copy')
+    expect(await move('--routing-key', 'paid')).toMatchObject({exitCode: 2})
+  })
+
+  it('causes a warning if a queue behind it has no dead-letter route for the new key', async () => {
+    broker.addExchange('dlx', 'direct')
+    broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx'})
+    expect((await move('--routing-key', 'paid')).stderr).toContain("no route for the routing key 'paid'")
   })
 
   it('cannot return messages whose key was replaced', async () => {

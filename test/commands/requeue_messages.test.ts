@@ -73,9 +73,16 @@ describe('requeue_messages', () => {
   it('says which messages keep a dead-letter routing key', async () => {
     broker.addQueue('failed', [deadLetter('orders')])
     const {stdout} = await run('requeue_messages', 'failed')
-    expect(stdout.match(/'\w+' keep its dead-letter routing key '\w+'/g)).toEqual([
-      "'orders' keep its dead-letter routing key 'failed'",
-    ])
+    expect(stdout).toContain("keep their dead-letter routing key ('failed' in 'orders')")
+  })
+
+  it('does not count the messages that another consumer has taken as remaining', async () => {
+    const {messages} = broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    broker.once(/^PUT \/parameters/, () => void messages.pop())
+    expect(await run('-q', 'requeue_messages', 'failed')).toMatchObject({
+      exitCode: 0,
+      stdout: "1 message requeued to 'orders'\n0 messages remained in 'failed'\n",
+    })
   })
 
   it.each([

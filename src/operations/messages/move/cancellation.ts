@@ -30,7 +30,7 @@ export async function withCancellation<T>(
   const controller = new AbortController()
   const cancelTimer = timeout ? clock.setTimer(() => controller.abort(), timeout * 1000) : undefined
   const stopDeferring = shutdown.defer(() =>
-    io.warn('Waiting for in-flight messages. Interrupt again to leave them to the broker.'),
+    io.warn('Waiting for in-flight messages. Interrupt again to exit now; you must then run the command again.'),
   )
   const createReport = (expiry: AbortSignal) => (summary: string, isComplete: boolean) => {
     if (signal.aborted) {

@@ -31,17 +31,17 @@ export async function warnOfUnroutableDeadLetters(
   const routing = await fetchRouting(client, vhost, exchange)
   const types = routing.findReachableExchanges(exchange).map((name) => routing.findExchange(name)?.type)
   if (exchange !== '' && !types.includes('direct') && !types.includes('topic')) return
-  // The messages in the destination's own dead-letter queue have taken this route before.
+  const keys =
+    routingKey === undefined ? (await peekAll(client, source, total))?.map((each) => each.routing_key) : [routingKey]
+  // The messages in the destination's own dead-letter queue have probably taken this route before.
   const isDeadLetterQueue = source.vhost === vhost && routing.findReachableQueues(exchange).has(source.name)
-  if (isDeadLetterQueue && routingKey === undefined) return
+  if (isDeadLetterQueue && !keys) return
 
   const isRouted = async (messages: Messages) => {
     if (exchange !== '') return routing.reachesQueue(exchange, messages) === 'certainly'
     return (await queues.exists(client, vhost, messages.routingKey ?? '').catch(ignoreError(InvalidName))) === true
   }
   const isKeyedByName = exchange !== '' && (await isRouted({routingKey: destination}))
-  const keys =
-    routingKey === undefined ? (await peekAll(client, source, total))?.map((each) => each.routing_key) : [routingKey]
   const candidates = keys
     ? [...new Set(keys)].map((key) => ({routingKey: key}))
     : await listSourceMessages(client, source, isKeyedByName)

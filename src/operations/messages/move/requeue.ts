@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
-import {pluralize} from '../../../lib/text.js'
+import {formatList, pluralize} from '../../../lib/text.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
 import type {Risk} from '../../../model/risks/risk.js'
@@ -93,7 +93,10 @@ export async function requeueDeadLetters(
   const given = new Map([...route.deliveries].map(([name, {count}]) => [name, count]))
   const notes = [
     ...describeLastingExchanges(route.listLastingExchanges()),
-    ...receivers.filter((name) => given.get(name)).flatMap((name) => describeReplacedKey(state, name)),
+    ...describeReplacedKeys(
+      state,
+      receivers.filter((name) => given.get(name)),
+    ),
   ]
   return {
     result: withDeliveredCount(sorted, [...given.values()]),
@@ -121,11 +124,14 @@ async function checkLastingExchanges(
   for (const warning of await listPermissionWarnings(client, state.facts.vhost, deliveries)) client.warn(`${warning}.`)
 }
 
-function describeReplacedKey(state: VhostState, origin: string): string[] {
-  const {deadLetterKey: key} = state.retention(origin)
-  if (key === undefined || key === origin) return []
+function describeReplacedKeys(state: VhostState, origins: readonly string[]): string[] {
+  const keys = origins.flatMap((name) => {
+    const {deadLetterKey: key = name} = state.retention(name)
+    return key === name ? [] : `'${key}' in '${name}'`
+  })
+  if (keys.length === 0) return []
   return [
-    `the messages for '${origin}' keep its dead-letter routing key '${key}'; to set another, use move_messages --routing-key`,
+    `messages keep their dead-letter routing key (${formatList(keys, 3)}); to set another, use move_messages --routing-key`,
   ]
 }
 

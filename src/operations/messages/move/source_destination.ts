@@ -187,7 +187,8 @@ export async function openExchangeDestination(
   const {routing} = state
   const outgoingBindings = state.topology.bindings.filter((binding) => binding.source === name)
   const alternate = routing.findAlternateExchange(name)
-  const receivers = state.findReceivers(name, {routingKey})
+  // A CC header can route a message to any of them, whatever its routing key is.
+  const receivers = state.findReceivers(name)
   await assertAvailable(client, vhost, receivers)
   if (outgoingBindings.length === 0 && alternate === undefined)
     throw new ToolError(
@@ -216,6 +217,8 @@ export async function openExchangeDestination(
   if (isRouted || !isCopyable) {
     if (!isRouted && !isLossAllowed) throw dataLossError(`exchange '${name}' drops unroutable messages`)
     if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
+    const certainReceivers = [...routing.findCertainQueues(name, {routingKey})].filter((each) => state.findQueue(each))
+    for (const queue of certainReceivers) await warnOfUnroutableDeadLetters(client, state, queue, request)
     if (exchange.internal) warnOfTemporaryName(client, `'${name}' is internal`, 'move them to a queue')
     else route.exchange = name
     // The binding also proves that the user may write to the exchange, and it ends the move if that is deleted.

@@ -8,11 +8,12 @@ import {omitUndefined} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {replicaFields} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
-import {preflight} from '../../preflight.js'
+import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {overridePriority} from '../../temporary.js'
+import {chooseLastingExchange, declareLastingExchange} from '../lasting_exchange.js'
 import {raisedLimit} from './delivery_limit.js'
 import {
   type BindingDestination,
@@ -85,6 +86,7 @@ export class StagedRoute extends TemporaryRoute {
    */
   async openStaged(type: string, alternateExchange: string, bindAll: () => Promise<unknown>): Promise<void> {
     const declaration = await this.#planQueues()
+    await this.#assertMessagesCanReturn()
     await this.open(async () => {
       // A later move deletes the entry exchange to stop this one, so it must exist before all other objects.
       await this.addExchange(type, {alternateExchange})
@@ -96,6 +98,27 @@ export class StagedRoute extends TemporaryRoute {
       await bindAll()
       if (durableAt > clock.now()) await clock.sleep(durableAt - clock.now())
     })
+  }
+
+  /**
+   * Checks the permissions for the lasting exchange of the source, or declares it if they cannot be read.
+   *
+   * @throws ToolError (77) if staged messages could not return through it
+   */
+  async #assertMessagesCanReturn(): Promise<void> {
+    const {source} = this.#staging
+    const {vhost} = this
+    if (!(await canCheckPermissions(this.#client, vhost))) {
+      this.deliveries.set(source.name, {count: 0, exchange: await declareLastingExchange(this.#client, source)})
+      return
+    }
+    const {name} = await chooseLastingExchange(this.#client, source)
+    const permissions = [
+      {vhost, access: 'configure', name},
+      {vhost, access: 'read', name},
+      {vhost, access: 'write', name: source.name},
+    ] as const
+    await preflight(this.#client, {purpose: `bind '${source.name}' to '${name}'`, permissions})
   }
 
   /** Keeps the limits of other policies away from the staging queues. */

@@ -157,7 +157,7 @@ export async function selectExisting(client: HttpClient, staging: Staging): Prom
 export function createStagingError({source, name}: Staging, cause: ToolError): StagedMessagesError {
   const command = shellJoin(['doctor', '-p', source.vhost])
   return new StagedMessagesError(
-    `messages of '${source.name}' may remain in the queues '${toStagingPrefix(name)}-*': ${cause.message} The next move or requeue out of '${source.name}' returns them, and ${command} lists them.`,
+    `messages of '${source.name}' may remain in the queues '${toStagingPrefix(name)}-*': ${cause.message} The next move or requeue out of '${source.name}' tries to return them. You can also list these queues with ${command}, and empty them with move_messages.`,
     'partial',
     {cause},
   )

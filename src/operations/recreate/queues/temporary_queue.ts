@@ -1,6 +1,4 @@
-import * as permissions from '../../../client/api/permissions/index.js'
 import * as queues from '../../../client/api/queues/index.js'
-import * as session from '../../../client/api/session/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {writeIf} from '../../../client/http/revalidation.js'
 import {ToolError} from '../../../lib/errors.js'
@@ -8,6 +6,7 @@ import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
 import {declareLastingExchange} from '../../messages/lasting_exchange.js'
+import {canCheckPermissions} from '../../preflight.js'
 import {countReady, fetchDepth} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
@@ -67,8 +66,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
  */
 async function proveLastingExchanges(group: QueueGroup, members: readonly QueueReplacement[]): Promise<void> {
   const {client} = group
-  if (session.isAdministrator(await session.whoami(client)) && (await permissions.findOwn(client, [group.vhost])))
-    return
+  if (await canCheckPermissions(client, group.vhost)) return
   await group.forEach(members, ({item}) => declareLastingExchange(client, item))
 }
 

@@ -102,6 +102,17 @@ describe('staged messages', () => {
     expect(contents()).toEqual({failed: ['m1', 'm2'], jobs: ['old']})
   })
 
+  it.each(['administrator', 'policymaker'])(
+    'do not leave a source to which the %s could not return them',
+    async (tag) => {
+      broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: [tag]}])
+      broker.on(/^GET \/permissions/, () => [200, {vhost: '/', configure: '^rmqctl-', write: '.*', read: '.*'}])
+      broker.on(/^PUT \/exchanges\/.*\.rmqctl/, () => accessRefused)
+      expect(await requeue()).toMatchObject({exitCode: 77})
+      expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+    },
+  )
+
   it('stay if they can go nowhere, and the next run delivers them', async () => {
     let isRefused = true
     broker.on(/^PUT \/exchanges\/.*\.rmqctl/, () => (isRefused ? accessRefused : undefined))
