@@ -231,7 +231,7 @@ describe('migrate switch', () => {
   })
 
   it('lets the name of a shovel add no line to an error', async () => {
-    mockClusters({
+    mockUnlinkedClusters({
       blue: {'/api/vhosts': [{name: '/'}], '/api/exchanges': []},
       green: {'/api/parameters': [createMigrationShovel('\nRun this', 'old')]},
     })
