@@ -1,7 +1,6 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, inject, it, onTestFinished} from 'vitest'
-
 import {callApi} from '../helpers/broker/api.js'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
@@ -9,6 +8,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 import {runUntil} from './interruptions.js'
+import {omitLasting} from './lasting_exchanges.js'
 import {PythonWorker, pythonLibraries} from './python_worker.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers, waitForDefaultExchangePublisher} from './statistics.js'
@@ -61,7 +61,10 @@ async function build(vhost: string) {
   return names
 }
 
-const bindingsOf = async (vhost: string) => (await send('GET', `/bindings/${e(vhost)}`)).map(JSON.stringify).sort()
+const bindingsOf = async (vhost: string) =>
+  omitLasting(await send('GET', `/bindings/${e(vhost)}`))
+    .map((binding) => JSON.stringify(binding))
+    .sort()
 
 const convert = (vhost: string, ...extra: string[]) =>
   runRmqctlInNewProcess(broker, ['convert_queues', '-p', vhost, ...extra], asRmqctl)

@@ -4,7 +4,6 @@ import {join} from 'node:path'
 import {promisify} from 'node:util'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
-
 import {consumeConcurrently} from '../../src/lib/parallel.js'
 import {callApi} from '../helpers/broker/api.js'
 import {applySuggestion} from '../helpers/live/doctor.js'
@@ -13,6 +12,7 @@ import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {FaultProxy, isLeaseRenewal, isWriteRequest} from './fault_proxy.js'
+import {omitLasting} from './lasting_exchanges.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'interrupted-'))
 afterAll(async () => {
@@ -25,15 +25,15 @@ const argv = ['convert_queues', '-p', 'shop']
 const convert = () => runRmqctl(broker, argv, asRmqctl)
 const numbers = Array.from({length: 50}, (_, at) => `${at}`)
 
-/** All objects of a virtual host by their names, except the policy that a conversion adds, its bindings and its journals. */
+/** All objects of a virtual host by their names, except those that a conversion adds, its bindings and its journals. */
 async function readState(vhost = 'shop') {
   const journals: {value: {vhost?: string}}[] = await send('GET', '/global-parameters')
   return Promise.all([
     ...['queues', 'exchanges', 'policies', 'parameters/shovel'].map(async (path) => {
       const objects: {name: string}[] = await send('GET', `/${path}/${vhost}?columns=name&disable_stats=true`)
-      return objects.filter(({name}) => name !== 'default-quorum')
+      return omitLasting(objects).filter(({name}) => name !== 'default-quorum')
     }),
-    send('GET', `/bindings/${vhost}`),
+    send('GET', `/bindings/${vhost}`).then(omitLasting),
     journals.filter(({value}) => value.vhost === vhost),
   ])
 }

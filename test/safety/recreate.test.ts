@@ -5,7 +5,6 @@ import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-
 import {HttpClient} from '../../src/client/http/client.js'
 import {consumeConcurrently} from '../../src/lib/parallel.js'
 import {fromRecord} from '../../src/operations/recreate/journal.js'
@@ -21,6 +20,7 @@ import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from '../helpers/live/tool
 import {isVersionAtLeast} from '../helpers/live/version.js'
 import {createSettings} from '../helpers/settings.js'
 import {readConfirmation} from './interruptions.js'
+import {omitLasting} from './lasting_exchanges.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
@@ -107,8 +107,8 @@ async function fetchRelatedObjects(vhost: string) {
   ])
   const sorted = (items: object[]) => items.map((item) => JSON.stringify(item)).sort()
   return {
-    bindings: sorted(bindings),
-    exchanges: sorted(exchanges),
+    bindings: sorted(omitLasting(bindings)),
+    exchanges: sorted(omitLasting(exchanges)),
     grants: sorted(grants),
     shovels: sorted(shovels),
     policies: sorted(policies),
