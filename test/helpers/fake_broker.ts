@@ -387,7 +387,8 @@ export class FakeBroker {
     const matchingBindings = this.bindings.filter(
       (each) => each.source === exchange && matchesBinding(type, each, key, message),
     )
-    const alternate = (args as Fields)['alternate-exchange']
+    const [policy] = listMatching([...this.policies.values()] as unknown as NamedPolicy[], {exchange}, this.version)
+    const alternate = (args as Fields)['alternate-exchange'] ?? policy?.definition['alternate-exchange']
     if (matchingBindings.length === 0 && alternate) return this.#route(String(alternate), key, message)
     return matchingBindings.flatMap(({destination, destination_type}) =>
       destination_type === 'queue' ? [destination] : this.#route(destination, key, message),

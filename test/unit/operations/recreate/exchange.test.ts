@@ -125,6 +125,7 @@ describe('a topic binding on Mnesia', () => {
     ['copied', copyBindings],
     ['moved', moveBindings],
   ])('is %s with an import, which an interruption cannot break', async (_, transfer) => {
+    broker.addQueue('other')
     broker.addExchange('events', 'topic')
     await transfer(connectToMock(), createItem(), 'other')
     expect(broker.writes[0]).toBe('POST /definitions')
