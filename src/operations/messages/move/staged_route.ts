@@ -1,7 +1,7 @@
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {repeatAfterDelay} from '../../../client/http/revalidation.js'
+import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {omitUndefined} from '../../../lib/json.js'
@@ -229,7 +229,11 @@ export class StagedRoute extends TemporaryRoute {
 
   async #deliver(transfer: Transfer, signal: AbortSignal) {
     const check = async () => this.#options.isLossAllowed || assertKept(this.#client, this.#staging, transfer)
-    const guard = repeatAfterDelay(this.#client, check, this.#createdAt)
+    // The other destinations were checked before the chunk. New messages may have taken the room that it left in the source.
+    const isReturn = transfer.to === this.#staging.source.name
+    const guard = isReturn
+      ? await runCheck(this.#client, check)
+      : repeatAfterDelay(this.#client, check, this.#createdAt)
     const result = await transferStaged(this.#client, this.#staging, transfer, {guard, signal})
     const count = (this.deliveries.get(transfer.to)?.count ?? 0) + transfer.count - result.remaining
     this.deliveries.set(transfer.to, {count, exchange: result.exchange})

@@ -123,6 +123,16 @@ describe('staged messages', () => {
     expect([contents(), broker.leftovers]).toEqual([{failed: [], jobs: ['m1', 'm2']}, []])
   })
 
+  it.each([
+    {arrivals: [], exitCode: 0, failed: ['m1', 'm2'], staged: []},
+    {arrivals: [{payload: 'new'}], exitCode: 3, failed: ['new'], staged: ['m1', 'm2']},
+  ])('push no new dead letter out of a limited source: $arrivals', async ({arrivals, exitCode, failed, staged}) => {
+    const {messages} = broker.addQueue('failed', createMessages(2), {'x-max-length': 2})
+    broker.once(/^GET \/parameters\/shovel\/rmqctl/, () => void messages.push(...arrivals))
+    expect(await requeue()).toMatchObject({exitCode})
+    expect([contents().failed, listStaged()]).toEqual([failed, staged])
+  })
+
   it('are not deleted if they appear after the last count', async () => {
     broker.once(/^DELETE \/exchanges/, (_, [name]) => void broker.addQueue(`${name}-staging-0`, [{payload: 'late'}]))
     expect(await requeue()).toMatchObject({exitCode: 3})
