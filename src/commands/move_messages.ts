@@ -5,17 +5,18 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
+import {runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {moveMessages, moveRequirements} from '../operations/messages/move/move.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {withRouteCleanup} from '../operations/messages/move/route.js'
 import {
   fetchMoveSource,
+  type MoveSource,
   openExchangeDestination,
   openQueueDestination,
 } from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
-import {fetchMovableCount} from '../operations/state/counts.js'
+import {fetchMovableCount, type ResourceRef} from '../operations/state/counts.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
@@ -77,26 +78,30 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   }
 
   protected override async perform() {
-    const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed} = this.flags
-    const {'to-exchange': toExchange, 'to-vhost': toVhost = vhost, 'routing-key': routingKey} = this.flags
+    const {vhost, 'to-vhost': toVhost = vhost, 'to-exchange': toExchange} = this.flags
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost && !toExchange)
       throw new UsageError('the source and the destination are the same queue')
-    const source = await fetchMoveSource(this.client, {vhost, name}, isLossAllowed)
-    const earlierFailure = await finishEarlierMoves(this.client, source, toVhost)
+    const source = await fetchMoveSource(this.client, {vhost, name}, this.flags['allow-data-loss'])
+    return runAfterEarlierMoves(this.client, source, toVhost, async (earlierFailure) => {
+      const summary = await this.#move(source, {vhost: toVhost, name: to})
+      if (earlierFailure) throw new ToolError(`${summary}, but ${earlierFailure.message}`, 'partial')
+      return summary
+    })
+  }
+
+  async #move(source: MoveSource, destinationRef: ResourceRef) {
+    const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, 'routing-key': routingKey} = this.flags
     const total = Math.min(await fetchMovableCount(this.client, source), count)
-    if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
-    const destinationRef = {vhost: toVhost, name: to}
+    if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
-      const open = toExchange ? openExchangeDestination : openQueueDestination
+      const open = this.flags['to-exchange'] ? openExchangeDestination : openQueueDestination
       const destination = await open(client, destinationRef, {source, total, routingKey, isLossAllowed})
       const result = await withRouteCleanup(destination.route, () =>
         moveMessages(client, this.io, {source, ...destination, total, routingKey, signal: cancellation.signal}),
       )
       this.printer.printNotes(describeLastingExchanges(destination.listLastingExchanges()))
-      const summary = await summarizeMove(client, {result, source, total, cancellation, destination})
-      if (earlierFailure) throw new ToolError(`${summary}, but ${earlierFailure.message}`, 'partial')
-      return summary
+      return summarizeMove(client, {result, source, total, cancellation, destination})
     })
   }
 }

@@ -3,10 +3,15 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {finishEarlierMoves} from '../operations/messages/move/earlier_moves.js'
-import {formatRequeueResult, requeueDeadLetters, requeueRequirements} from '../operations/messages/move/requeue.js'
+import {runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
+import {
+  countRemaining,
+  formatRequeueResult,
+  requeueDeadLetters,
+  requeueRequirements,
+} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
-import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
+import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import {fetchMovableCount} from '../operations/state/counts.js'
 
@@ -52,7 +57,14 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   protected override async work() {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
     const source = await fetchMoveSource(this.client, {vhost, name: this.args.queue}, isLossAllowed)
-    const earlierFailure = await finishEarlierMoves(this.client, source, source.vhost)
+    await runAfterEarlierMoves(this.client, source, vhost, async (earlierFailure) => {
+      await this.#requeue(source)
+      if (earlierFailure) throw earlierFailure
+    })
+  }
+
+  async #requeue(source: MoveSource) {
+    const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
     const total = await fetchMovableCount(this.client, source, this.flags.count)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
@@ -62,14 +74,14 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
         isLossAllowed,
       })
       this.printer.printNotes(notes)
-      // Another consumer has taken the rest.
-      const processed = result.isStarved ? result.moved + result.rejected : total
-      if (given) await this.printer.printResult(formatRequeueResult(source, given, processed, !!this.flags.count))
+      if (given) {
+        const stayed = await countRemaining(client, source, {result, given, total})
+        await this.printer.printResult(formatRequeueResult(source, given, stayed, !!this.flags.count))
+      }
       const otherCause = hasPeeked ? ', or were not among the first when the command started' : ''
       if (given?.get(source.name))
         this.io.warn(`The remaining messages did not come from a queue that dead-letters to this one${otherCause}.`)
       await summarizeMove(client, {result, source, total, cancellation})
     })
-    if (earlierFailure) throw earlierFailure
   }
 }

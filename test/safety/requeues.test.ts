@@ -26,6 +26,26 @@ describe.concurrent('requeue_messages', () => {
   })
 
   for (const type of ['classic', 'quorum'])
+    it(`takes turns with others that start at the same time on a ${type} queue`, async ({isolatedVhost}) => {
+      const {vhost, rmqctl, declare} = isolatedVhost
+      await declare('dead', '--type', type)
+      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+      await fillQueue(broker, vhost, 'dead', 10)
+      await fillQueue(broker, vhost, 'jobs', 200)
+      await rejectAll(broker, vhost, 'jobs', 200)
+      await waitForMessages(broker, vhost, 'dead', 210)
+      const outcomes = await Promise.all([1, 2, 3].map(() => rmqctl('requeue_messages', 'dead')))
+      expect(outcomes.filter(({exitCode}) => exitCode !== 0)).toEqual([])
+      const rest = "10 messages remained in 'dead'\n"
+      expect(outcomes.map(({stdout}) => stdout).sort()).toEqual([
+        rest,
+        rest,
+        `200 messages requeued to 'jobs'\n${rest}`,
+      ])
+      expect(await drainQueue(broker, vhost, 'jobs')).toEqual(numbers(200))
+    })
+
+  for (const type of ['classic', 'quorum'])
     it(`finds the origins of the messages in a ${type} queue among many that dead-letter to it`, async ({
       isolatedVhost,
     }) => {

@@ -1,9 +1,11 @@
+import {randomInt} from 'node:crypto'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as parameters from '../../../client/api/parameters.js'
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {isObject} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
@@ -11,38 +13,57 @@ import {poll} from '../../../lib/poll.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {isStagingQueue, movePrefix, toMoveNamePattern} from '../../temporary.js'
-import {MoveInProgressError} from './route.js'
+import {CompetingMoveError, MoveInProgressError} from './route.js'
 import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
 const quietPeriodMs = 6000
 
+const maxAttempts = 20
+
+/** Two moves that have both given way try again after different, random delays. */
+const maxBackoffMs = 500
+
+/**
+ * Runs a move after the other moves out of its source have ended. Starts it again if it finds that another has started at
+ * the same time, so `move` must count the messages itself.
+ *
+ * @param vhost of the destination, which has the temporary exchanges
+ * @param move gets the result of `finishEarlierMoves`
+ * @throws CompetingMoveError (75) if other moves keep starting
+ */
+export async function runAfterEarlierMoves<T>(
+  client: HttpClient,
+  source: ResourceRef,
+  vhost: string,
+  move: (earlierFailure: ToolError | undefined) => Promise<T>,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await move(await finishEarlierMoves(client, source, vhost))
+    } catch (error) {
+      if (!(error instanceof CompetingMoveError) || attempt === maxAttempts) throw error
+      await clock.sleep(randomInt(maxBackoffMs))
+    }
+  }
+}
+
 /**
  * Waits for earlier moves out of a queue, returns their staged messages to it, and deletes what they have left, for
  * example because rmqctl was killed. Their last shovel would otherwise take messages from this move, or wait for more
  * forever. A move that is alive but has paused stops before its next shovel; see `TemporaryRoute.assertOpen`.
  *
- * @param vhost of the destination, which has the temporary exchanges
  * @returns an error (3) if staged messages could not return. Throw it after the move, which may make room for them.
  * @throws ToolError as `waitForEarlierShovel` does
  */
-export async function finishEarlierMoves(
+async function finishEarlierMoves(
   client: HttpClient,
   source: ResourceRef,
   vhost: string,
 ): Promise<ToolError | undefined> {
-  const pattern = toMoveNamePattern(source)
   const vhosts = [...new Set([vhost, source.vhost])]
-  const [found, shovels] = await Promise.all([
-    mapConcurrently(vhosts, (each) => listLeftovers(client, each, (name) => pattern.test(name))),
-    listShovels(client, source),
-  ])
-  const objects = [...found.flatMap((each) => [...each.exchanges, ...each.queues, ...each.policies]), ...shovels]
-  const moveNames = new Set(objects.flatMap(({name}) => pattern.exec(name)?.[0] ?? []))
-  if (moveNames.size === 0) return undefined
-  await waitForShovels(client, source)
-
+  const moveNames = await waitForMoves(client, source, vhosts)
   let failure: ToolError | undefined
   for (const each of vhosts) {
     // Without its first exchange, a move starts no shovel, and nothing is routed into the rest.
@@ -70,22 +91,41 @@ async function listShovels(client: HttpClient, source: ResourceRef): Promise<par
   return (await parameters.listInVhost(client, source.vhost, 'shovel')).filter(({name}) => pattern.test(name))
 }
 
-async function waitForShovels(client: HttpClient, source: ResourceRef): Promise<void> {
-  const {vhost} = source
-  const awaitCurrent = async (resetTimeout: () => void) => {
-    for (const {name, value} of await listShovels(client, source)) {
-      const queue = String(isObject(value) && value['src-queue'])
-      const isDelivering = isStagingQueue(queue) && (await queues.exists(client, vhost, queue))
-      await waitForEarlierShovel(client, name, isDelivering ? {vhost, name: queue} : source).catch(async (error) => {
-        // A move that is alive deletes its staging queues right after their last shovel.
-        if (!isDelivering || (await queues.exists(client, vhost, queue))) throw error
-      })
-      resetTimeout()
-    }
+/** Finds the moves out of a queue that have objects on the broker, and their shovels. */
+async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readonly string[]) {
+  const pattern = toMoveNamePattern(source)
+  const [found, shovels] = await Promise.all([
+    mapConcurrently(vhosts, (each) => listLeftovers(client, each, (name) => pattern.test(name))),
+    listShovels(client, source),
+  ])
+  const objects = [...found.flatMap((each) => [...each.exchanges, ...each.queues, ...each.policies]), ...shovels]
+  return {names: [...new Set(objects.flatMap(({name}) => pattern.exec(name)?.[0] ?? []))], shovels}
+}
+
+/** Waits until the moves out of a queue have cleaned up or are quiet. @returns the names of the quiet ones */
+async function waitForMoves(client: HttpClient, source: ResourceRef, vhosts: readonly string[]): Promise<string[]> {
+  const seen = new Set<string>()
+  const observe = async (resetTimeout: () => void) => {
+    const {names, shovels} = await findMoves(client, source, vhosts)
+    for (const shovel of shovels) await waitForShovel(client, source, shovel)
+    if (shovels.length > 0 || names.some((name) => !seen.has(name))) resetTimeout()
+    for (const name of names) seen.add(name)
+    return names
   }
-  await client.waitFor(`an earlier move out of '${source.name}'`, () =>
-    poll(awaitCurrent, {until: () => false, intervalMs: 250, timeoutMs: quietPeriodMs}),
+  const describeWait = () => (seen.size > 0 ? `an earlier move out of '${source.name}'` : '')
+  return client.waitFor(describeWait, () =>
+    poll(observe, {until: (names) => names.length === 0, intervalMs: 250, timeoutMs: quietPeriodMs}),
   )
+}
+
+async function waitForShovel(client: HttpClient, source: ResourceRef, {name, value}: parameters.Parameter) {
+  const {vhost} = source
+  const queue = String(isObject(value) && value['src-queue'])
+  const isDelivering = isStagingQueue(queue) && (await queues.exists(client, vhost, queue))
+  await waitForEarlierShovel(client, name, isDelivering ? {vhost, name: queue} : source).catch(async (error) => {
+    // A move that is alive deletes its staging queues right after their last shovel.
+    if (!isDelivering || (await queues.exists(client, vhost, queue))) throw error
+  })
 }
 
 /** Deletes the objects of one move. @returns an error if its staging queues have to stay */

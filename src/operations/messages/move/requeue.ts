@@ -1,5 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {formatList, pluralize} from '../../../lib/text.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
@@ -8,7 +9,7 @@ import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Context} from '../../../output/context.js'
 import type {Requirements} from '../../preflight.js'
-import type {ResourceRef} from '../../state/counts.js'
+import {fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {describeLastingExchanges, listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
@@ -108,7 +109,7 @@ export async function requeueDeadLetters(
 
 /** A shovel also counts the messages that were rejected, and its count is an estimate if it was deleted. */
 function withDeliveredCount(sorted: MoveResult, counts: readonly number[]): MoveResult {
-  const moved = counts.reduce((sum, count) => sum + count, 0)
+  const moved = sum(counts)
   const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.wasRejected
   return {...sorted, moved, rejected: sorted.rejected + (isEstimate ? 0 : Math.max(0, sorted.moved - moved))}
 }
@@ -135,21 +136,43 @@ function describeReplacedKeys(state: VhostState, origins: readonly string[]): st
   ]
 }
 
+const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0)
+
+const listRequeued = (source: ResourceRef, countsByQueue: ReadonlyMap<string, number>) =>
+  [...countsByQueue].filter(([name, count]) => name !== source.name && count > 0)
+
+/**
+ * Counts how many of the `total` messages of a requeue have remained in its source. If another consumer has taken some,
+ * a later chunk may have sorted those that an earlier chunk returned, so the source's own count is the upper bound.
+ */
+export async function countRemaining(
+  client: HttpClient,
+  source: ResourceRef,
+  {result, given, total}: {result: MoveResult; given: ReadonlyMap<string, number>; total: number},
+): Promise<number> {
+  const processed = result.isStarved ? result.moved + result.rejected : total
+  const remaining = processed - sum(listRequeued(source, given).map(([, count]) => count))
+  if (remaining <= 0) return 0
+  const depth = await fetchFreshDepth(client, source, ({messages}) => messages >= remaining).catch(
+    ignoreError(ToolError),
+  )
+  return Math.min(remaining, depth?.messages ?? remaining)
+}
+
 /**
  * Formats how many messages each queue received, as text, as an object and as rows.
  *
- * @param total the number of messages to requeue. Those that no other queue received have remained in the source.
- * @param isLimited whether `--count` has set that number
+ * @param stayed the result of `countRemaining`
+ * @param isLimited whether `--count` has limited the number of messages
  */
 export function formatRequeueResult(
   source: ResourceRef,
   countsByQueue: ReadonlyMap<string, number>,
-  total: number,
+  stayed: number,
   isLimited: boolean,
 ) {
-  const requeuedCounts = [...countsByQueue].filter(([name, count]) => name !== source.name && count > 0)
-  const requeuedCount = requeuedCounts.reduce((sum, [, count]) => sum + count, 0)
-  const stayed = Math.max(0, total - requeuedCount)
+  const requeuedCounts = listRequeued(source, countsByQueue)
+  const total = stayed + sum(requeuedCounts.map(([, count]) => count))
   const stayedText = isLimited
     ? `${stayed} of the ${pluralize(total, 'message')} processed`
     : pluralize(stayed, 'message')

@@ -17,6 +17,7 @@ import {
   maxTemporaryAgeMs,
   movePrefix,
   overridePriority,
+  toMoveNamePattern,
 } from '../../temporary.js'
 import {declareLastingExchange} from '../lasting_exchange.js'
 
@@ -67,7 +68,7 @@ export class TemporaryRoute {
   /**
    * @param source the queue that the shovel consumes from
    * @param name of the route, if the caller cleans up after killed runs itself. Otherwise the name is generated, and
-   *   `open` deletes abandoned exchanges with such names.
+   *   the route deletes abandoned exchanges with such names.
    */
   constructor(
     client: HttpClient,
@@ -117,7 +118,6 @@ export class TemporaryRoute {
 
   /** Calls `declare` to build the route. Rolls back if that fails. */
   async open(declare: () => Promise<unknown>): Promise<void> {
-    if (this.#hasGeneratedName) await this.#deleteAbandonedExchanges()
     this.#sourceNodes = await fetchSourceNodes(this.#client, this.#source)
     try {
       await declare()
@@ -127,15 +127,24 @@ export class TemporaryRoute {
     }
   }
 
-  async #deleteAbandonedExchanges(): Promise<void> {
+  /**
+   * Looks for other moves out of the source, and deletes abandoned exchanges. Each move declares its first exchange before
+   * it looks, so at least one of two simultaneous moves sees the other.
+   *
+   * @throws CompetingMoveError if there is another move
+   */
+  async #claimSource(): Promise<void> {
     const existing = await exchanges.listNamesByPrefix(this.#client, this.vhost, movePrefix)
+    const pattern = toMoveNamePattern(this.#source)
+    if (existing.some((name) => name !== this.name && pattern.test(name))) throw new CompetingMoveError(this.#source)
     for (const name of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
   }
 
   /**
    * Declares an auto-delete exchange and returns its name.
    *
-   * @param suffix appended to the name of the route
+   * @param suffix appended to the name of the route. Omit it for the first exchange.
+   * @throws CompetingMoveError for the first exchange, if another move has the same source
    */
   async addExchange(
     type: string,
@@ -147,6 +156,7 @@ export class TemporaryRoute {
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
     await exchanges.declare(this.#client, this.vhost, name, properties)
+    if (this.#hasGeneratedName && suffix === undefined) await this.#claimSource()
     return name
   }
 
@@ -283,6 +293,13 @@ async function declareRejectingQueue(client: HttpClient, {vhost, name}: Resource
 
 /** The broker is unavailable, and will resume the move when it recovers. */
 export class MoveInProgressError extends ToolError {}
+
+/** Another move out of the same queue has started since this one looked. This one has moved nothing. */
+export class CompetingMoveError extends ToolError {
+  constructor(source: ResourceRef) {
+    super(`nothing was moved, because other moves out of '${source.name}' are running: try again later.`, 'temporary')
+  }
+}
 
 /** Messages may remain in the staging queues of a move. */
 export class StagedMessagesError extends ToolError {}

@@ -1,0 +1,94 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {generateMoveName} from '../../../../src/operations/temporary.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+const deadLetters = (count: number) =>
+  createMessages(count, {'x-last-death-queue': 'jobs', 'x-last-death-reason': 'rejected'})
+const firstWrite = /^PUT \/exchanges\/rmqctl-move/
+const shovelListing = /^GET \/parameters\/shovel$/
+
+function startOtherMove(source = 'failed'): string {
+  const name = generateMoveName({vhost: '/', name: source})
+  broker.addExchange(name, 'fanout')
+  return name
+}
+
+let broker: FakeBroker
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeBroker()
+  broker.addQueue('jobs', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
+  broker.addQueue('failed', deadLetters(3))
+  broker.addExchange('events', 'fanout')
+  broker.bind('events', 'jobs')
+})
+
+describe.each(['move_messages failed jobs', 'move_messages failed events --to-exchange', 'requeue_messages failed'])(
+  '%s',
+  (command) => {
+    const move = () => run('-q', ...command.split(' '))
+
+    it('gives way to a move that starts at the same time, and then counts again', async () => {
+      broker.once(firstWrite, () => {
+        const other = startOtherMove()
+        broker.once(shovelListing, () => {
+          broker.exchanges.delete(other)
+          broker.addQueue('failed', deadLetters(1))
+        })
+      })
+      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
+      expect([broker.getPayloads('jobs'), broker.leftovers]).toEqual([['m1'], []])
+    })
+
+    it('does not give way to a move out of another queue', async () => {
+      broker.on(firstWrite, () => void startOtherMove('jobs'))
+      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^3 messages /)})
+    })
+  },
+)
+
+describe('a move that waits for others', () => {
+  it('starts as soon as they have cleaned up', async () => {
+    const other = startOtherMove()
+    let polls = 0
+    broker.on(shovelListing, () => {
+      if (++polls === 3) broker.exchanges.delete(other)
+    })
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
+    expect(polls).toBeLessThan(6)
+  })
+
+  it('deletes nothing of a move that has only just started', async () => {
+    let other = startOtherMove()
+    let polls = 0
+    broker.on(shovelListing, () => {
+      if (++polls % 10 !== 0) return
+      broker.exchanges.delete(other)
+      if (polls < 50) other = startOtherMove()
+    })
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
+    expect(broker.writes[0]).toMatch(firstWrite)
+  })
+
+  it('exits with 75 if they keep starting', async () => {
+    broker.on(firstWrite, () => {
+      const other = startOtherMove()
+      broker.once(/^DELETE \/exchanges/, () => void broker.exchanges.delete(other))
+    })
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 75})
+    expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+  })
+})
+
+describe('a requeue beside another consumer', () => {
+  it('counts a remaining message once, even if it has sorted it twice', async () => {
+    const {messages} = broker.addQueue('failed', createMessages(1500))
+    broker.once(firstWrite, () => void messages.splice(1000))
+    expect((await run('-q', 'requeue_messages', 'failed')).stdout).toBe("1000 messages remained in 'failed'\n")
+  })
+})
