@@ -20,6 +20,12 @@ export async function getClusterName(client: HttpClient): Promise<string> {
   return (await client.get<{cluster_name: string}>('/overview', query, {cluster_name: 'string'})).cluster_name
 }
 
+/** Fetches the type that a virtual host without a default queue type inherits: `GET /api/overview` (4.0 and later). */
+export async function findDefaultQueueType(client: HttpClient): Promise<string | undefined> {
+  const query = {columns: 'rabbitmq_version,default_queue_type', ...noStatistics}
+  return (await client.get<{default_queue_type?: string}>('/overview', query)).default_queue_type
+}
+
 /** Listing this many queues takes a broker about as long as rmqctl takes to start. */
 const maxCheapQueueCount = 1000
 

@@ -45,6 +45,8 @@ interface MigrationTarget {
   users: ReadonlyMap<string, string>
   /** Default queue types by virtual host. */
   vhosts: ReadonlyMap<string, string | undefined>
+  /** The default queue type that a new virtual host inherits from the node's configuration. */
+  inheritedType: string
   exchangeTypes: ReadonlySet<string>
   /** Whether the cluster rejects transient non-exclusive queues. */
   rejectsTransientQueues: boolean
@@ -90,16 +92,18 @@ async function fetchTarget(
 ): Promise<MigrationTarget> {
   const {rabbitmq_version: version} = await overview.get(client)
   const oldUsers = listNames(oldItems, user).map((name) => ({name}))
-  const [types, users, vhosts, deprecated] = await Promise.all([
+  const [types, users, vhosts, deprecated, inheritedType = 'classic'] = await Promise.all([
     exchanges.listTypes(client),
     fetchItems(client, user, oldUsers),
     listNamedVhosts(client, listNames(oldItems, vhost), ['default_queue_type']),
     supports(version, 'deprecatedFeatureStates') ? features.listDeprecated(client, 'all') : [],
+    overview.findDefaultQueueType(client),
   ])
   return {
     version,
     users: new Map(users.map(({name, password_hash: hash}) => [String(name), String(hash)])),
     vhosts: new Map(vhosts.map(({name, default_queue_type: type}) => [name, type])),
+    inheritedType,
     exchangeTypes: new Set(types),
     rejectsTransientQueues: deprecated.some(
       ({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied',
@@ -206,6 +210,11 @@ function translateVhost(item: JsonObject, target: MigrationTarget): ItemTranslat
   const {name, description, tags} = item
   const type = resolveQueueType(target, name) ?? item.default_queue_type
   const isOnTarget = target.vhosts.has(String(name))
+  if (!type && !isOnTarget && target.inheritedType !== 'classic')
+    return {
+      item: {name, description, tags, default_queue_type: 'classic'} as JsonObject,
+      note: `keeps classic as its default queue type, although that of the new cluster is ${target.inheritedType}: to convert its queues, add --queue-type quorum`,
+    }
   return {item: {name, ...(!isOnTarget && {description, tags}), ...(type && {default_queue_type: type})} as JsonObject}
 }
 

@@ -144,6 +144,23 @@ describe('migrate plan', () => {
     expect(/Risk of breaking clients:\n.*exchange "delays".*\n +(.*)/.exec(stdout)?.[1]).toBe(subject)
   })
 
+  it.each([
+    ['quorum', [], true],
+    ['quorum', ['--queue-type', 'quorum'], false],
+    ['classic', [], false],
+  ])('keeps a new virtual host from inheriting the default queue type %s, with %j: %s', async (type, args, isKept) => {
+    const overview = {
+      cluster_name: 'green',
+      node: 'rabbit@green',
+      rabbitmq_version: '4.2.5',
+      exchange_types: [],
+      default_queue_type: type,
+    }
+    mockClusters({blue: {'/api/vhosts': [{name: '/'}]}, green: {'/api/vhosts': [], '/api/overview': overview}})
+    const {exitCode, stderr} = await runMigrate('plan', ...args)
+    expect([exitCode, stderr.includes('keeps classic as its default queue type')], stderr).toEqual([0, isKept])
+  })
+
   it('changes nothing that the new cluster has already', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, messages: 5, consumers: 0}
     const policy = {vhost: '/', name: 'limit', pattern: '.*', 'apply-to': 'queues', priority: 0}
