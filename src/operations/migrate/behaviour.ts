@@ -3,6 +3,7 @@ import {compareBehaviour} from '../../model/behaviour/compare.js'
 import {compareFutureQueues} from '../../model/behaviour/default_type.js'
 import {derivePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
+import {createLastingChooser} from '../../model/lasting_exchanges.js'
 import type {NamedPolicy} from '../../model/policy.js'
 import {findChangeRisks} from '../../model/risks/changes.js'
 import {isExempt} from '../../model/risks/exemptions.js'
@@ -12,6 +13,7 @@ import type {DefinitionItem} from '../definitions/kinds/kind.js'
 import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import type {MigratedQueue} from '../definitions/plan/comparison.js'
 import {predictState} from '../definitions/plan/risks.js'
+import type {Delivery} from '../messages/lasting_exchange.js'
 import {fetchClientFacts, fetchHasRelaxedChecks} from '../state/activity.js'
 import {loadWholeVhost, predictNewVhost} from '../state/load.js'
 import type {ClusterClients} from './sides.js'
@@ -21,6 +23,8 @@ export interface PreservedBehaviour {
   policies: NamedPolicy[]
   /** The queues that the new cluster does not have yet, by `keyOf`. */
   queues: Map<string, MigratedQueue>
+  /** The lasting exchange of each queue on the new cluster. */
+  deliveries: Delivery[]
 }
 
 /** The translated definitions of one virtual host. */
@@ -43,20 +47,24 @@ export async function preserveBehaviour(
 ): Promise<PreservedBehaviour> {
   const {name: vhost, items} = translated
   const existing = await (translated.exists ? loadWholeVhost : predictNewVhost)(clusters.new, vhost)
-  const newQueues = items
-    .flatMap(({kind, item}) => (kind === queue ? toQueueDefinition(item) : []))
-    .filter(({name}) => !existing.findQueue(name))
-  if (newQueues.length === 0) return {policies: [], queues: new Map()}
+  const copied = predictState(
+    existing,
+    items.map((each) => ({...each, action: 'create'})),
+  )
+  const allQueues = items.flatMap(({kind, item}) => (kind === queue ? toQueueDefinition(item) : []))
+  const chooseExchange = createLastingChooser(copied.topology)
+  const deliveries = allQueues.flatMap(({name}) => {
+    const exchange = chooseExchange(name)
+    return exchange === undefined ? [] : {queue: name, exchange}
+  })
+  const newQueues = allQueues.filter(({name}) => !existing.findQueue(name))
+  if (newQueues.length === 0) return {policies: [], queues: new Map(), deliveries}
   const loaded = await loadWholeVhost(clusters.old, vhost)
   const {activities, declarations: oldDeclarations} = await fetchClientFacts(clusters.old, loaded)
   const hasRelaxedChecks = await fetchHasRelaxedChecks(clusters.new)
   const before = loaded.withConsumers((name) => activities.get(name)?.clients)
   const transitions = newQueues.flatMap((after) =>
     before.findQueue(after.name) ? {before: before.queueState(after.name), after} : [],
-  )
-  const copied = predictState(
-    existing,
-    items.map((each) => ({...each, action: 'create'})),
   )
   const {rules} = copied.facts
   const target = {vhost, rules, existingQueues: existing.queues, includesFutureQueues: true}
@@ -76,5 +84,5 @@ export async function preserveBehaviour(
     const effects = {behaviour, expectedSettings: listPossibleSettings(to)}
     queues.set(keyOf({vhost, name}), {effects, risks, vhostBehaviour})
   }
-  return {policies, queues}
+  return {policies, queues, deliveries}
 }

@@ -12,7 +12,6 @@ import {resolveDefaultType} from '../../model/behaviour/clients.js'
 import {describePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
 import {supports} from '../../model/capabilities.js'
-import {listLastingNames} from '../../model/lasting_exchanges.js'
 import {isRejectedKey, type NamedPolicy} from '../../model/policy.js'
 import {listRejectedArguments} from '../../model/queue_arguments.js'
 import {toExport} from '../definitions/apply/undo.js'
@@ -32,7 +31,7 @@ import {toQueueDefinition} from '../definitions/kinds/queues.js'
 import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
 import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
-import {describeDeniedConsumers} from '../messages/lasting_exchange.js'
+import {type Delivery, describeDeniedConsumers} from '../messages/lasting_exchange.js'
 import {listAmqp10Notes} from '../state/amqp10.js'
 import {type PreservedBehaviour, preserveBehaviour, type TranslatedVhost} from './behaviour.js'
 import {listLimitations} from './limitations.js'
@@ -133,7 +132,11 @@ export async function translateDefinitions(
   })
   const translatedVhosts = groupByVhost(items, target)
   const preserved: PreservedBehaviour[] = []
-  for (const translated of translatedVhosts) preserved.push(await preserveBehaviour(clusters, translated))
+  for (const translated of translatedVhosts) {
+    const behaviour = await preserveBehaviour(clusters, translated)
+    preserved.push(behaviour)
+    notes.push(...listPermissionNotes(translated, behaviour.deliveries))
+  }
   const policies = preserved.flatMap((each) => each.policies)
   const policyItems = policies.map((item) => ({kind: policy, item}))
   return {
@@ -142,7 +145,6 @@ export async function translateDefinitions(
       ...notes,
       ...describePreservingPolicies(policies),
       ...listShovelNotes(translatedVhosts, target.version),
-      ...translatedVhosts.flatMap(listPermissionNotes),
       ...(await listLimitations(clusters, allItems)),
       ...(await listAmqp10Notes(clusters.old, selectedVhost, clusters.new)),
     ],
@@ -165,9 +167,8 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
 }
 
 /** Warns about the users who could not republish the messages that the shovels deliver. */
-function listPermissionNotes({items}: TranslatedVhost): string[] {
+function listPermissionNotes({items}: TranslatedVhost, deliveries: readonly Delivery[]): string[] {
   const grants = items.filter(({kind}) => kind === permission).map(({item}) => item as Grant)
-  const deliveries = listNames(items, queue).map((name) => ({queue: name, exchange: listLastingNames(name)[0]}))
   return describeDeniedConsumers(grants, deliveries)
 }
 

@@ -1,6 +1,9 @@
+import {fetchTopology} from '../../client/api/bindings/topology.js'
 import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {listLastingNames} from '../../model/lasting_exchanges.js'
+import {groupBy} from '../../lib/collections.js'
+import {mapConcurrently} from '../../lib/parallel.js'
+import {planDeliveries} from '../messages/lasting_exchange.js'
 import {preflight, type Requirements} from '../preflight.js'
 import {assertDistinctClusters, type OldCluster} from './clusters.js'
 import type {ClusterSide} from './sides.js'
@@ -51,8 +54,12 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
 export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
   await old.getCredentials()
   const allQueues = await queues.list(old.client, onlyVhost, ['vhost', 'name', 'messages'], {source: 'queue'})
-  const permissions = allQueues.map(
-    ({vhost, name}) => ({vhost, access: 'write', name: listLastingNames(name)[0]}) as const,
-  )
+  const queuesByVhost = groupBy(allQueues, ({vhost}) => vhost)
+  const permissionsByVhost = await mapConcurrently(queuesByVhost, async ([vhost, group]) => {
+    const names = group.map(({name}) => name)
+    const deliveries = planDeliveries(await fetchTopology(old.client, vhost), names)
+    return deliveries.map(({exchange}) => ({vhost, access: 'write', name: exchange}) as const)
+  })
+  const permissions = permissionsByVhost.flat()
   await preflight(old.client, {purpose: 'run shovels with --no-create-user', permissions}, old.name)
 }

@@ -162,6 +162,28 @@ describe('migrate start', () => {
     expect([...writes.keys()]).toEqual([])
   })
 
+  it.each([
+    ['celery.rmqctl', true],
+    ['events', false],
+  ])('checks permissions for the lasting exchange that it uses beside an exchange %s', async (name, isDenied) => {
+    const grant = {vhost: '/', user: 'guest', configure: '.*', read: '.*', write: '^celery(.rmqctl)?$'}
+    const blue = {
+      ...withQueues(celery),
+      '/api/exchanges/%2F': [{name, type: 'direct', durable: true, arguments: {}}],
+      '/api/users': [
+        {name: 'guest', tags: [], password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256', limits: {}},
+      ],
+      '/api/permissions': [grant],
+      '/api/permissions/%2F/guest': grant,
+      '/api/vhosts/%2F/permissions': [grant],
+    }
+    mockClusters({blue, green: blue})
+    const plan = await runMigrate('plan')
+    expect(/not write to 'celery\.\w{16}\.rmqctl'/.test(plan.stderr), plan.stderr).toBe(isDenied)
+    const start = await runMigrate('start', '--no-create-user', '--dry-run')
+    expect(start.exitCode, start.stderr).toBe(isDenied ? 77 : 0)
+  })
+
   it('keeps the connection limit of a user on the new cluster', async () => {
     const withLimit = (limit: number) => ({
       '/api/users': [
