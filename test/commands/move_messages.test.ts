@@ -447,6 +447,18 @@ describe('the routing key of a moved message', () => {
     expect((await run('move_messages', 'a', 'b')).stderr).toContain("no route for the routing key 'paid'")
   })
 
+  it.each([
+    ['the first of them', 'a', 'paid'],
+    ['the name of the source', 'paid', 'a'],
+  ])('is taken from %s if there are too many messages to read', async (_, routed, unrouted) => {
+    broker.addQueue(
+      'a',
+      createMessages(1001).map((message) => ({...message, routingKey: 'paid'})),
+    )
+    bindDeadLetters(routed)
+    expect((await run('move_messages', 'a', 'b')).stderr).toContain(`no route for the routing key '${unrouted}'`)
+  })
+
   it('must fit into 255 bytes', async () => {
     expect(await run('move_messages', 'a', 'b', '--routing-key', 'ä'.repeat(128))).toMatchObject({exitCode: 64})
   })
@@ -528,6 +540,19 @@ describe('the exchange of a message moved with --to-exchange', () => {
     broker.addExchange('dlx', 'direct')
     broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx'})
     expect((await move('--routing-key', 'paid')).stderr).toContain("no route for the routing key 'paid'")
+  })
+
+  it.each([
+    ['direct', ["of 'c' has no route for the routing key 'other'"]],
+    ['fanout', ['b', 'c'].map((name) => `of '${name}' has no route for the routing key 'other'`)],
+  ])('of type %s decides which queues need a dead-letter route for a key, after one peek', async (type, warnings) => {
+    broker.addExchange('events', type)
+    broker.addExchange('dlx', 'direct')
+    broker.bind('dlx', broker.addQueue('dead').name, 'paid')
+    for (const name of ['b', 'c']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
+    broker.bind('events', 'c', 'other')
+    expect((await move()).stderr.match(/of '.' has no route[^,]*/g)).toEqual(warnings)
+    expect(broker.writes.filter((request) => request === 'POST /queues/a/get')).toHaveLength(1)
   })
 
   it('cannot return messages whose key was replaced', async () => {

@@ -3,77 +3,118 @@ import {fetchRouting} from '../../../client/api/bindings/topology.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {groupBy} from '../../../lib/collections.js'
+import {getOrCompute, groupBy} from '../../../lib/collections.js'
 import {InvalidName, ignoreError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {type Messages, toBoundMessages} from '../../../model/binding_match.js'
+import type {Routing} from '../../../model/routing.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {peekAll} from './peek_all.js'
+import {maxPeekedMessages, peekAll} from './peek_all.js'
+
+interface KeyedMove {
+  source: ResourceRef & {type: string}
+  /** The number of messages to move. */
+  total: number
+  /** Replaces the keys, which are otherwise read from the messages or inferred from the source. */
+  routingKey?: string | undefined
+  /** The destination exchange, which decides which of the receivers gets a message. */
+  exchange?: string
+}
+
+/** The dead-letter route of a queue, if it depends on the routing key of each message. */
+interface KeyedRoute {
+  queue: string
+  exchange: string
+  /** The queues that it can lead to. */
+  targets: ReadonlySet<string>
+  isRouted: (messages: Messages) => Promise<boolean>
+  /** Whether it routes the name of the queue. The application then seems to publish through the default exchange. */
+  isKeyedByName: boolean
+}
 
 /**
- * Warns if a destination dead-letters by routing key, and has no route for the keys of the moved messages.
+ * Warns of each receiver that dead-letters by routing key, and has no route for the key of a message that it gets.
  *
- * @param state has the destination
- * @param routingKey replaces the keys, which are otherwise read from the messages or inferred from the source
+ * @param state has the receivers, and the routes of the destination exchange
  * @see https://www.rabbitmq.com/docs/dlx#routing
  */
 export async function warnOfUnroutableDeadLetters(
   client: HttpClient,
   state: VhostState,
-  destination: string,
-  {source, total, routingKey}: {source: ResourceRef & {type: string}; total: number; routingKey?: string | undefined},
+  receivers: readonly string[],
+  move: KeyedMove,
 ): Promise<void> {
-  const {vhost} = state.facts
-  const {deadLetterExchange: exchange, deadLetterKey} = state.retention(destination)
-  if (exchange === undefined || deadLetterKey !== undefined) return
-  const routing = await fetchRouting(client, vhost, exchange)
-  const types = routing.findReachableExchanges(exchange).map((name) => routing.findExchange(name)?.type)
-  if (exchange !== '' && !types.includes('direct') && !types.includes('topic')) return
-  const keys =
-    routingKey === undefined ? (await peekAll(client, source, total))?.map((each) => each.routing_key) : [routingKey]
-  // The messages in the destination's own dead-letter queue have probably taken this route before.
-  const isDeadLetterQueue = source.vhost === vhost && routing.findReachableQueues(exchange).has(source.name)
-  if (isDeadLetterQueue && !keys) return
-
-  const isRouted = async (messages: Messages) => {
-    if (exchange !== '') return routing.reachesQueue(exchange, messages) === 'certainly'
-    return (await queues.exists(client, vhost, messages.routingKey ?? '').catch(ignoreError(InvalidName))) === true
-  }
-  const isKeyedByName = exchange !== '' && (await isRouted({routingKey: destination}))
-  const candidates = keys
-    ? [...new Set(keys)].map((key) => ({routingKey: key}))
-    : await listSourceMessages(client, source, isKeyedByName)
-  for (const messages of candidates) {
-    if (await isRouted(messages)) continue
-    const problem =
-      messages.routingKey === undefined
-        ? 'may have no route for the routing keys of the moved messages'
-        : `has no route for the routing key '${messages.routingKey}'`
-    client.warn(
-      `the dead-letter exchange '${exchange}' of '${destination}' ${problem}, so such messages are lost if they are rejected or expire. To give them a key that it routes, use --routing-key${isKeyedByName ? ` ${shellQuote(destination)}` : ''}.`,
-    )
-    return
+  const routes = await fetchKeyedRoutes(client, state, receivers)
+  if (routes.length === 0) return
+  const {source, exchange} = move
+  const {known, bound} = await fetchSourceKeys(client, move)
+  for (const route of routes) {
+    // The messages in the receiver's own dead-letter queue have probably taken this route before.
+    const isDeadLetterQueue = source.vhost === state.facts.vhost && route.targets.has(source.name)
+    const direct = bound?.length === 0 || route.isKeyedByName ? [{routingKey: source.name}] : []
+    const inferred = bound && !isDeadLetterQueue ? [...bound, ...direct] : []
+    const isReceived = (messages: Messages) =>
+      exchange === undefined || state.routing.findCertainQueues(exchange, messages).has(route.queue)
+    for (const messages of [...known, ...inferred].filter(isReceived)) {
+      if (await route.isRouted(messages)) continue
+      client.warn(describeMissingRoute(route, messages))
+      break
+    }
   }
 }
 
-/**
- * Lists the messages that can reach a queue.
- *
- * @param isKeyedByName whether the application seems to use the default exchange even for queues that have bindings
- */
-async function listSourceMessages(
+function describeMissingRoute({queue, exchange, isKeyedByName}: KeyedRoute, {routingKey}: Messages): string {
+  const problem =
+    routingKey === undefined
+      ? 'may have no route for the routing keys of the moved messages'
+      : `has no route for the routing key '${routingKey}'`
+  return `the dead-letter exchange '${exchange}' of '${queue}' ${problem}, so such messages are lost if they are rejected or expire. To give them a key that it routes, use --routing-key${isKeyedByName ? ` ${shellQuote(queue)}` : ''}.`
+}
+
+async function fetchKeyedRoutes(
   client: HttpClient,
-  source: ResourceRef,
-  isKeyedByName: boolean,
-): Promise<Messages[]> {
+  state: VhostState,
+  names: readonly string[],
+): Promise<KeyedRoute[]> {
+  const {vhost} = state.facts
+  const routingByExchange = new Map<string, Promise<Routing>>()
+  const routes: KeyedRoute[] = []
+  for (const queue of names) {
+    const {deadLetterExchange: exchange, deadLetterKey} = state.retention(queue)
+    if (exchange === undefined || deadLetterKey !== undefined) continue
+    const routing = await getOrCompute(routingByExchange, exchange, () => fetchRouting(client, vhost, exchange))
+    const types = routing.findReachableExchanges(exchange).map((name) => routing.findExchange(name)?.type)
+    if (exchange !== '' && !types.includes('direct') && !types.includes('topic')) continue
+    const isRouted = async (messages: Messages) => {
+      if (exchange !== '') return routing.reachesQueue(exchange, messages) === 'certainly'
+      return (await queues.exists(client, vhost, messages.routingKey ?? '').catch(ignoreError(InvalidName))) === true
+    }
+    const isKeyedByName = exchange !== '' && (await isRouted({routingKey: queue}))
+    routes.push({queue, exchange, targets: routing.findReachableQueues(exchange), isRouted, isKeyedByName})
+  }
+  return routes
+}
+
+/** Returns the keys that the messages are known to have and, unless those are all, the keys of the source's bindings. */
+async function fetchSourceKeys(
+  client: HttpClient,
+  {source, total, routingKey}: KeyedMove,
+): Promise<{known: Messages[]; bound?: Messages[]}> {
+  if (routingKey !== undefined) return {known: [{routingKey}]}
+  const peeked = (await peekAll(client, source, Math.min(total, maxPeekedMessages))) ?? []
+  const known = [...new Set(peeked.map((message) => message.routing_key))].map((key) => ({routingKey: key}))
+  return peeked.length === total ? {known} : {known, bound: await listBoundMessages(client, source)}
+}
+
+/** Lists the messages that can reach a queue through its bindings. */
+async function listBoundMessages(client: HttpClient, source: ResourceRef): Promise<Messages[]> {
   const attached = await bindings.listAttached(client, {...source, kind: 'queue'})
   const byExchange = groupBy(attached, (binding) => binding.source)
   const bound = await mapConcurrently(byExchange, async ([name, group]) => {
     const exchange = await exchanges.find(client, source.vhost, name).catch(ignoreError(InvalidName))
     return group.map(({routing_key: key}) => toBoundMessages(exchange?.type, key))
   })
-  const direct = attached.length === 0 || isKeyedByName ? [{routingKey: source.name}] : []
-  return [...bound.flat(), ...direct]
+  return bound.flat()
 }

@@ -5,7 +5,7 @@ import {ignoreError} from '../../../lib/errors.js'
 import type {ResourceRef} from '../../state/counts.js'
 
 /** The broker holds all messages of a peek in memory, as it does those that a shovel prefetches. */
-const maxPeekedMessages = 1000
+export const maxPeekedMessages = 1000
 
 /**
  * Returns the messages that are about to be moved, without their payloads: `POST /api/queues/{vhost}/{name}/get`.

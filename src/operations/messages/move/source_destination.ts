@@ -111,7 +111,7 @@ export async function openQueueDestination(
   if (!isLossAllowed) assertNoLoss(await measureMoveRisks(client, state, [name], request))
   const destination = {name, queue: queueRef, ...describeReceivers(client, state, [name], request)}
   if (total === 0) return {...destination, route: new TemporaryRoute(client, source, vhost)}
-  await warnOfUnroutableDeadLetters(client, state, name, request)
+  await warnOfUnroutableDeadLetters(client, state, [name], request)
   await warnOfDeniedConsumers(client, queueRef)
   const route = await TemporaryRoute.toQueue(client, source, queueRef)
   return {...destination, route, listLastingExchanges: () => (isTemporary(name) ? [] : [route.exchange])}
@@ -214,11 +214,11 @@ export async function openExchangeDestination(
     vhost === source.vhost &&
     copyableExchangeTypes.includes(exchange.type) &&
     doDownstreamExchangesRouteAll
+  const warnOfDeadLetters = () => warnOfUnroutableDeadLetters(client, state, receivers, {...request, exchange: name})
   if (isRouted || !isCopyable) {
     if (!isRouted && !isLossAllowed) throw dataLossError(`exchange '${name}' drops unroutable messages`)
     if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
-    const certainReceivers = [...routing.findCertainQueues(name, {routingKey})].filter((each) => state.findQueue(each))
-    for (const queue of certainReceivers) await warnOfUnroutableDeadLetters(client, state, queue, request)
+    await warnOfDeadLetters()
     if (exchange.internal) warnOfTemporaryName(client, `'${name}' is internal`, 'move them to a queue')
     else route.exchange = name
     // The binding also proves that the user may write to the exchange, and it ends the move if that is deleted.
@@ -229,6 +229,7 @@ export async function openExchangeDestination(
     type === 'queue' ? [] : [...routing.findReachableQueues(target)],
   )
   if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, indirectReceivers)
+  await warnOfDeadLetters()
   warnOfTemporaryName(client, `'${name}' would drop unroutable messages`, 'move them to a queue, or set --routing-key')
   const copy = new StagedRoute(client, source, {destinations: [], total, isLossAllowed})
   await copy.openStaged(exchange.type, copy.restExchange, async () => {
