@@ -113,18 +113,23 @@ export class MessageRestorer {
     for (const queue of new Set(receivers.filter(Boolean))) await this.#assertQueueKeeps(queue, message)
   }
 
-  async #assertQueueKeeps(name: string, {payload, payload_encoding: encoding}: messages.Message): Promise<void> {
-    const findRisks = (state: VhostState, incoming: Incoming = unknownVolume) =>
-      state.findQueue(name) ? findArrivalRisks(state, name, incoming) : []
-    const load = async () =>
-      measureRisks(this.#client, await loadVhost(this.#client, this.#vhost, {queues: [name]}), findRisks)
-    const receiver = this.#receivers.get(name) ?? {state: (await load()).state, messages: 0, bytes: 0}
+  async #assertQueueKeeps(name: string, message: messages.Message): Promise<void> {
+    const {payload, payload_encoding: encoding} = message
+    // A message is dead-lettered with the keys in its CC and BCC headers too.
+    const routingKey = listKeys(message).length === 1 ? message.routing_key : undefined
+    const receiver = this.#receivers.get(name) ?? {state: await this.#loadReceiver(name), messages: 0, bytes: 0}
     this.#receivers.set(name, receiver)
     receiver.messages++
     receiver.bytes += Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')
     const elsewhere = sumVolumes([...this.#receivers.values()].filter((each) => each !== receiver))
-    const reason = findRefusal('move', findRisks(receiver.state, {...receiver, elsewhere}))
+    const reason = findRefusal('move', findRisks(receiver.state, name, {...receiver, elsewhere, routingKey}))
     if (reason) throw new ToolError(`${reason}. To publish anyway, add --allow-data-loss.`, 'differs')
+  }
+
+  async #loadReceiver(name: string): Promise<VhostState> {
+    const loaded = await loadVhost(this.#client, this.#vhost, {queues: [name]})
+    const state = expiresToAnyQueue(loaded, name) ? await loadVhost(this.#client, this.#vhost, {queues: 'all'}) : loaded
+    return (await measureRisks(this.#client, state, (each) => findRisks(each, name, unknownVolume))).state
   }
 
   /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */
@@ -179,6 +184,17 @@ export class MessageRestorer {
 function listKeys(message: messages.Message): string[] {
   const {CC = [], BCC = []} = getProperties(message).headers ?? {}
   return [message.routing_key, CC, BCC].flat().map(String)
+}
+
+const findRisks = (state: VhostState, name: string, incoming: Incoming) =>
+  state.findQueue(name) ? findArrivalRisks(state, name, incoming) : []
+
+/** Whether a delay queue dead-letters each message to the queue that its routing key names. */
+function expiresToAnyQueue(state: VhostState, name: string): boolean {
+  if (!state.findQueue(name)) return false
+  const retention = state.retention(name)
+  const isKeyed = retention.deadLetterExchange === '' && retention.deadLetterKey === undefined
+  return isKeyed && Number.isFinite(retention.limit('message-ttl'))
 }
 
 const originKey = (exchange: string, queue: string) => JSON.stringify([exchange, queue])

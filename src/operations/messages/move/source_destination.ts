@@ -6,8 +6,8 @@ import {ignoreNotFound, QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
-import {findRefusal} from '../../../model/risks/exemptions.js'
-import {describeRisk, type Risk} from '../../../model/risks/risk.js'
+import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
+import {describeRisk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
@@ -108,7 +108,7 @@ export async function openQueueDestination(
   await fetchAvailableQueue(client, queueRef)
   const state = await loadVhost(client, vhost, {queues: withKeyedQueue([name], request)})
   if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
-  if (!isLossAllowed) assertNoLoss(await measureMoveRisks(client, state, [name], request))
+  if (!isLossAllowed) await assertNoLoss(client, state, [name], request)
   const destination = {name, queue: queueRef, ...describeReceivers(client, state, [name], request)}
   if (total === 0) return {...destination, route: new TemporaryRoute(client, source, vhost)}
   await warnOfUnroutableDeadLetters(client, state, [name], request)
@@ -146,10 +146,14 @@ const describeReceivers = (
   listLastingExchanges: () => [],
 })
 
-/** @throws ToolError (2) if a move needs `--allow-data-loss` for one of the risks */
-function assertNoLoss(risks: readonly Risk[]): void {
-  const reason = findRefusal('move', risks)
-  if (reason !== undefined) throw dataLossError(reason)
+/** @throws ToolError (2) if a move to these queues needs `--allow-data-loss` */
+async function assertNoLoss(client: HttpClient, state: VhostState, names: readonly string[], request: MoveRequest) {
+  const risk = (await measureMoveRisks(client, state, names, request)).find((each) => !isExempt('move', each))
+  if (!risk) return
+  const {deadLetterExchange, deadLetterKey = request.routingKey} = state.retention(risk.name)
+  const dependsOnKeys = risk.cause === 'message-ttl' && deadLetterExchange !== undefined && deadLetterKey === undefined
+  const advice = dependsOnKeys ? '. To give them a key that its dead-letter exchange routes, use --routing-key' : ''
+  throw dataLossError(`${describeRisk(risk)}${advice}`)
 }
 
 /**
@@ -197,7 +201,7 @@ export async function openExchangeDestination(
     )
   if (routingKey !== undefined && routing.reachesQueue(name, {routingKey}) === 'never')
     throw new ToolError(`unroutable: no binding on '${name}' matches the routing key '${routingKey}'.`, 'unavailable')
-  if (!isLossAllowed) assertNoLoss(await measureMoveRisks(client, state, receivers, request))
+  if (!isLossAllowed) await assertNoLoss(client, state, receivers, request)
   const route = new TemporaryRoute(client, source, vhost)
   const destination = {name, route, ...describeReceivers(client, state, receivers, request)}
   if (total === 0) return destination

@@ -1,0 +1,51 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+describe.each(['dlx', ''])('a delay queue that dead-letters by key to the exchange %j', (exchange) => {
+  let broker: FakeBroker
+  beforeEach(() => {
+    useFakeClock()
+    broker = new FakeBroker()
+    broker.addExchange('dlx', 'direct')
+    broker.addQueue('delay', [], {'x-message-ttl': 5000, 'x-dead-letter-exchange': exchange})
+    broker.addQueue('jobs', createMessages(1))
+    broker.addQueue('mails')
+    broker.addQueue('full', createMessages(1), {'x-max-length': 1})
+    for (const name of ['jobs', 'mails', 'full']) broker.bind('dlx', name, name)
+  })
+
+  function restore(keys: readonly string[], headers = {}) {
+    const lines = keys.map((key) =>
+      JSON.stringify({queue: 'delay', exchange: 'gone', routing_key: key, payload: key, properties: {headers}}),
+    )
+    return run('publish_message', '--from', writeDefinitionsFile(lines.join('\n')))
+  }
+
+  it('gets restored messages whose keys lead to queues', async () => {
+    expect(await restore(['jobs', 'mails'])).toMatchObject({exitCode: 0})
+    expect(broker.getPayloads('delay')).toEqual(['jobs', 'mails'])
+  })
+
+  it.each([
+    ['typo', {}],
+    ['full', {}],
+    ['delay', {}],
+    ['jobs', {CC: ['full']}],
+  ])('gets no restored message with the key %s and the headers %j', async (key, headers) => {
+    expect(await restore([key], headers)).toMatchObject({exitCode: 2})
+    expect(broker.getPayloads('delay')).toEqual([])
+  })
+
+  it('gets moved messages with the option that the refusal names', async () => {
+    const move = (...options: string[]) => run('move_messages', 'jobs', 'delay', ...options)
+    expect(await move()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('use --routing-key')})
+    expect(await move('--routing-key', 'typo')).toMatchObject({exitCode: 2})
+    expect(await move('--routing-key', 'jobs')).toMatchObject({exitCode: 0})
+  })
+})
