@@ -60,6 +60,15 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it('declares no staging queues for the many queues that dead-letter elsewhere', async () => {
+    for (let index = 0; index < 50; index++)
+      broker.addQueue(`other-${index}`, [], {...toFailed, 'x-dead-letter-routing-key': 'elsewhere'})
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('other-7')], {'x-queue-type': 'quorum'})
+    expect((await run('requeue_messages', 'failed')).stdout).toContain("1 message remained in 'failed'")
+    expect(['orders', 'failed'].map(broker.getPayloads)).toEqual([['from orders'], ['from other-7']])
+    expect(broker.writes.filter((request) => request.startsWith('PUT /queues'))).toHaveLength(3)
+  })
+
   it('adds up the counts of several chunks', async () => {
     const origins = Array.from({length: 2500}, (_, index) => (index % 25 < 2 ? 'mails' : 'orders'))
     broker.addQueue('failed', origins.map(deadLetter))

@@ -50,22 +50,23 @@ export function findDeadLetterOrigins(state: VhostState, source: string, omitted
 }
 
 /**
- * Peeks at the messages to requeue, and returns the origins that none of them names. Each origin needs a staging queue,
- * and a policy can make an origin of every queue. Returns none if there are few origins, or if `peekAll` cannot tell.
+ * Returns the origins that get no route if there are many: each needs a staging queue, and a policy can make an origin of
+ * every queue. These are the origins that no message names or, if `peekAll` cannot tell, that dead-letter elsewhere.
  */
-export async function findUnnamedOrigins(
+export async function findUnlikelyOrigins(
   client: HttpClient,
   source: MoveSource,
-  {queues, byFirstDeathQueue}: DeadLetterOrigins,
+  {queues, directQueues, byFirstDeathQueue}: DeadLetterOrigins,
   count: number,
-): Promise<string[]> {
-  const peeked = queues.length > maxNamedObjects && (await peekAll(client, source, count))
-  if (!peeked) return []
+): Promise<{unlikely: string[]; hasPeeked: boolean}> {
+  if (queues.length <= maxNamedObjects) return {unlikely: [], hasPeeked: false}
+  const peeked = await peekAll(client, source, count)
+  if (!peeked) return {unlikely: queues.filter((name) => !directQueues.includes(name)), hasPeeked: false}
   const named = new Set(
     peeked.flatMap((message) => {
       const {'x-last-death-queue': last, 'x-first-death-queue': first} = getProperties(message).headers ?? {}
       return [last, byFirstDeathQueue.get(String(first))]
     }),
   )
-  return queues.filter((name) => !named.has(name))
+  return {unlikely: queues.filter((name) => !named.has(name)), hasPeeked: true}
 }

@@ -14,7 +14,7 @@ import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {describeLastingExchanges, listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
 import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
-import {findDeadLetterOrigins, findUnnamedOrigins} from './origins.js'
+import {findDeadLetterOrigins, findUnlikelyOrigins} from './origins.js'
 import {openRequeueRoute} from './requeue_topology.js'
 import {dataLossError, withRouteCleanup} from './route.js'
 import type {MoveSource} from './source_destination.js'
@@ -53,15 +53,16 @@ export async function requeueDeadLetters(
   {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'signal'> & {isLossAllowed: boolean},
 ): Promise<RequeueResult> {
   const state = await loadVhost(client, source.vhost, {queues: 'all'})
-  const unnamed = await findUnnamedOrigins(client, source, findDeadLetterOrigins(state, source.name), options.total)
-  const candidates = findDeadLetterOrigins(state, source.name, unnamed)
+  const allOrigins = findDeadLetterOrigins(state, source.name)
+  const {unlikely, hasPeeked} = await findUnlikelyOrigins(client, source, allOrigins, options.total)
+  const candidates = findDeadLetterOrigins(state, source.name, unlikely)
   const incoming = {source, messages: options.total}
   const since = clock.now()
   // A queue that does not dead-letter to the source probably gets nothing, so it must not hold up the others.
   const indirectQueues = candidates.queues.filter((name) => !candidates.directQueues.includes(name))
   const indirectRisks = await measureArrivalRisks(client, state, indirectQueues, {...incoming, ifRejected: 'dropped'})
   const omitted = indirectRisks.filter((risk) => !isExempt('move', risk)).map(({name}) => name)
-  const origins = findDeadLetterOrigins(state, source.name, [...unnamed, ...omitted])
+  const origins = findDeadLetterOrigins(state, source.name, [...unlikely, ...omitted])
   if (options.total === 0 || origins.queues.length === 0) {
     const result = {moved: options.total, rejected: 0, isStarved: false, wasDisrupted: false}
     return {result, given: new Map([[source.name, options.total]]), notes: []}
@@ -102,7 +103,7 @@ export async function requeueDeadLetters(
   return {
     result: withDeliveredCount(sorted, [...given.values()]),
     given: sorted.wasDisrupted ? undefined : given,
-    hasPeeked: unnamed.length > 0,
+    hasPeeked,
     notes,
   }
 }
