@@ -44,7 +44,7 @@ export function compareFutureQueues(state: VhostState, {defaultType}: Declaratio
 function listSignsOfDelayQueues({queues, topology}: VhostState): string[] {
   const boundExchanges = new Set(topology.bindings.map(({source}) => source))
   const exchanges = topology.exchanges.filter(
-    ({name, type}) => type === 'direct' && /delay/i.test(name) && !boundExchanges.has(name),
+    ({name, type}) => type === 'direct' && /delay|defer|retr(y|ies)/i.test(name) && !boundExchanges.has(name),
   )
   return [
     ...exchanges.map(({name}) => `exchange ${JSON.stringify(name)}`),

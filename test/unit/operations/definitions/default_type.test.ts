@@ -64,6 +64,7 @@ describe('quorum as the default type, without a listed client,', () => {
 
   it.each<[string, () => unknown]>([
     ['an unbound delay exchange', () => broker.addExchange('delays', 'direct')],
+    ['an unbound retry exchange', () => broker.addExchange('shop.retries', 'direct')],
     ['a delay queue that expires', () => broker.addQueue('wait', [], {...delay, 'x-expires': 11_000})],
     ['connections that cannot be listed', () => broker.on(/^GET .*\/connections/, () => [400, disabled])],
   ])('needs --ignore-clients because of %s', async (_, arrange) => {
