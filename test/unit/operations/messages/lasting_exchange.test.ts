@@ -5,7 +5,7 @@ import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()
 
@@ -141,6 +141,16 @@ describe('the lasting exchange', () => {
       writeDefinitionsFile('rmqctl: {vhost: /}\nexchanges: []\nbindings: []'),
     )
     expect(JSON.parse(stdout)).toMatchObject({changes: [], ignored})
+  })
+
+  it('does not reveal a queue name that a file takes from a variable', async () => {
+    broker.addQueue('tenant-4711', createMessages(1))
+    broker.on(/^GET \/vhosts\/permissions/, () => [200, [{vhost: '/', user: 'app', read: '.*', write: '^events$'}]])
+    const file = writeDefinitionsFile(`queues: [{name: "\${env:QUEUE}", type: quorum}]`)
+    const options = ['--replace', '--allow-env', 'QUEUE']
+    const {stdout, stderr} = await runAs('rmqctl', {QUEUE: 'tenant-4711'}, 'apply', file, ...options)
+    for (const output of [stdout, stderr]) expect(output).toContain(`'\${env:QUEUE}.rmqctl'`)
+    expect(stdout + stderr).not.toContain('4711')
   })
 
   it('is unchanged for a file that lists it, such as an export', async () => {
