@@ -1,3 +1,6 @@
+import {mkdtempSync, rmSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
 import {describe, expect, it, type TestContext} from 'vitest'
 
 import {sendRequest} from '../helpers/live/requests.js'
@@ -115,6 +118,19 @@ describe.concurrent('Celery with classic queues', () => {
     await application.send()
     const {stderr} = await application.tryRmqctl('convert_queues', '--disconnect')
     expect(/"celery" stays classic.*global QoS/.test(stderr)).toBe(rejectsGlobalQos)
+    await application.startWorker()
+    await application.expectAllTasksToFinish()
+  })
+
+  it('finishes its tasks after a conversion was undone', async (context) => {
+    const directory = mkdtempSync(join(tmpdir(), 'undo-'))
+    context.onTestFinished(() => rmSync(directory, {recursive: true}))
+    const file = join(directory, 'undo.json')
+    const application = await Application.start(context, celeryClassic)
+    await application.stopWorker()
+    await application.send()
+    await convertAll(application, '--ignore-clients', '--undo-file', file)
+    await application.rmqctl('apply', file, '--replace', '--disconnect')
     await application.startWorker()
     await application.expectAllTasksToFinish()
   })

@@ -6,7 +6,7 @@ import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
 import {type Category, categories, type DefinitionItem, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {fetchVhostContents} from '../plan/live_state.js'
-import type {Change} from '../plan/plan.js'
+import {type Change, changesDefaultType} from '../plan/plan.js'
 
 /**
  * Builds definitions that revert the given changes: they restore updated and deleted objects, but not messages, and
@@ -34,6 +34,8 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
         for (const grant of (await ignoreNotFound<JsonObject[]>(list(client, String(live.name)))) ?? [])
           remember(grantKind, grant)
   }
+  // A file leaves an omitted default queue type unchanged, and the API cannot remove one.
+  for (const {live} of changes.filter(changesDefaultType)) remember(vhost, {default_queue_type: 'classic', ...live})
   const creations = changes.filter(({action}) => action === 'create')
   return {
     // Marks the definitions as an export, in which a binding may refer to a queue that no longer exists.

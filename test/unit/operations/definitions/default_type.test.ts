@@ -1,7 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {buildUndoDefinitions} from '../../../../src/operations/definitions/apply/undo.js'
 import {listNeeds} from '../../../../src/operations/definitions/plan/plan.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {FakeDirectory} from '../../../helpers/fake_directory.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {absent, planDefinitions} from '../../../helpers/plans.js'
 
@@ -87,5 +89,19 @@ describe('quorum as the default type, without a listed client,', () => {
       {feature: 'default-queue-type', impact: 'notice'},
       {feature: 'declaration', impact: 'notice'},
     ])
+  })
+})
+
+describe('the undo file of a new default type', () => {
+  it.each([
+    [undefined, 'classic'],
+    ['stream', 'stream'],
+  ])('restores %s as %s', async (before, restored) => {
+    broker.vhosts[0] = {name: '/', metadata: {default_queue_type: before}}
+    broker.responses.set('/vhosts', broker.vhosts[0])
+    const {changes} = await planDefinitions(newDefault)
+    expect(await buildUndoDefinitions(connectToMock(), changes)).toMatchObject({
+      vhosts: [{default_queue_type: restored}],
+    })
   })
 })
