@@ -55,6 +55,7 @@ import {
   predictState,
   toRiskObject,
 } from './risks.js'
+import {withDefaultTypeBlockers} from './untyped_queues.js'
 
 interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
   /** Effects that lose no messages, as sentences without a full stop. */
@@ -82,14 +83,16 @@ export async function analyseChanges(
 ): Promise<Analysis> {
   const since = clock.now()
   const analyses = await mapConcurrently(groupBy(changes, vhostNameOf), async ([name, group]): Promise<Analysis> => {
-    if (group.some(({kind, action}) => kind === vhost && action === 'create')) return {changes: group, risks: []}
+    if (group.some(({kind, action}) => kind === vhost && action === 'create'))
+      return {changes: await withDefaultTypeBlockers(client, name, group), risks: []}
     const known = loaded?.get(name)
     const isAnalysed = known ? group.some(needsState) : await mayAffectObjects(client, name, group)
     const analysis = isAnalysed
       ? await analyseVhost(client, group, since, known)
       : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
     const described = await withDefaultTypeEffects(client, analysis.changes, known)
-    return {...analysis, changes: await withOutageBlockers(client, name, described)}
+    const checked = await withDefaultTypeBlockers(client, name, described)
+    return {...analysis, changes: await withOutageBlockers(client, name, checked)}
   })
   return {
     changes: sortByKindAndName(analyses.flatMap((each) => each.changes)),

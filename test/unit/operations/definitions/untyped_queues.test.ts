@@ -1,0 +1,31 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {FakeDirectory} from '../../../helpers/fake_directory.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {planDefinitions} from '../../../helpers/plans.js'
+
+mockNetwork()
+
+beforeEach(() => {
+  const broker = new FakeDirectory()
+  const overview = {node: 'rabbit@one', cluster_name: 'mq', rabbitmq_version: '4.2.5', default_queue_type: 'quorum'}
+  broker.responses.set('/overview', overview)
+  broker.responses.set('/vhosts/new', undefined)
+  for (const type of ['classic', 'quorum'])
+    broker.addVhost(type, {default_queue_type: type, metadata: {default_queue_type: type}})
+})
+
+describe('a new priority queue on a node whose default queue type is quorum', () => {
+  it.each([
+    [{name: 'quorum'}, {}, true],
+    [{name: 'new'}, {}, true],
+    [{name: 'classic'}, {}, false],
+    [{name: 'new', default_queue_type: 'classic'}, {}, false],
+    [{name: 'quorum'}, {type: 'classic'}, false],
+    [{name: 'quorum'}, {auto_delete: true}, false],
+    [{name: 'quorum'}, {durable: false}, false],
+  ])('in the virtual host %j with %j is blocked: %s', async (vhost, fields, isBlocked) => {
+    const queue = {vhost: vhost.name, name: 'jobs', arguments: {'x-max-priority': 5}, ...fields}
+    const {changes} = await planDefinitions({vhosts: [vhost], queues: [queue]})
+    expect(changes.some(({blocker}) => blocker?.includes('set type: classic'))).toBe(isBlocked)
+  })
+})
