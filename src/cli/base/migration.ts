@@ -7,7 +7,7 @@ import {resolveDestination} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {formatList} from '../../lib/text.js'
 import {keyOf} from '../../model/topology.js'
-import {user, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
+import {queue, user, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
 import {compare} from '../../operations/definitions/plan/comparison.js'
@@ -15,7 +15,7 @@ import type {Change} from '../../operations/definitions/plan/plan.js'
 import {assertSourceVhost} from '../../operations/definitions/plan/readable_kinds.js'
 import {OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
-import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
+import {assertShovelsVisible, type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {vhost} from '../parser/flags.js'
@@ -47,7 +47,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   static override singleClusterReason = 'it uses --from and --to to select clusters'
   static override section = 'Definitions'
   static override guides = ['blue-green-upgrade']
-  static override access = 'the administrator tag on both clusters'
+  static override access = 'the administrator tag on both clusters, and permissions in the virtual hosts'
 
   declare protected flags: ApiFlags<T> & InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   protected old!: OldCluster
@@ -134,6 +134,12 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
     const comparison = await compare(this.client, {...desired, notes}, {isExcluded, findMigratedQueue})
     for (const change of comparison.excludedChanges) comparison.notes.push(formatExclusionNote(change))
+    if (this.step.createsQueues) {
+      const linkedVhosts = [...desired.present.values()].flatMap(({kind, item}) =>
+        kind === queue ? String(item.vhost) : [],
+      )
+      await assertShovelsVisible(this.client, linkedVhosts, comparison.plan.changes)
+    }
     return comparison
   }
 }

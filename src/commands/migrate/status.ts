@@ -5,6 +5,7 @@ import {formatApplication} from '../../model/application.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
 import {findFailingLinks} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
+import {listHiddenVhosts} from '../../operations/migrate/requirements.js'
 
 /** On a terminal only; other output is complete. */
 const maxRows = 15
@@ -33,7 +34,14 @@ export default class Status extends MigrationCommand<typeof Status> {
     if (rows.length > 0 || !isInteractive) await this.printer.printRows(rows)
     const moved = all.filter(({active}) => active === 'new').length
     this.io.warn(`${formatCount(moved)} of ${formatQuantity(all.length, 'queue')} active on the new cluster.`)
-    for (const {link, reason} of await findFailingLinks(this.clients, pending))
+    const pendingVhosts = pending.map(({vhost}) => vhost)
+    const hiddenVhosts = await listHiddenVhosts(this.client, pendingVhosts)
+    for (const vhost of hiddenVhosts)
+      this.io.warn(
+        `The shovels in vhost '${vhost}' cannot be checked: the user has no permissions there on the new cluster.`,
+      )
+    const visible = pending.filter(({vhost}) => !hiddenVhosts.includes(vhost))
+    for (const {link, reason} of await findFailingLinks(this.clients, visible))
       this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' are not being forwarded: ${reason}.`)
     const missingBindings = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (missingBindings.length > 0)

@@ -16,6 +16,7 @@ import {type ExchangeTopology, lastingExchangeProperties} from '../../model/last
 import {keyOf} from '../../model/topology.js'
 import {planDeliveries, toLastingBinding} from '../messages/lasting_exchange.js'
 import {removeShovel} from '../messages/move/shovel.js'
+import {preflight} from '../preflight.js'
 import type {ResourceRef} from '../state/counts.js'
 import {migrationPrefix} from '../temporary.js'
 import type {PasswordCredentials} from './clusters.js'
@@ -234,23 +235,34 @@ const startTimeoutMs = 10_000
  * Queues and their lasting exchanges are not deleted.
  *
  * @param vhost `undefined` for all virtual hosts
+ * @throws NothingChanged (77) if the user may not delete the exchanges
  */
 export async function removeLinks(
   clusters: ClusterClients,
   {links, ignored}: StoredLinks,
   vhost?: string,
 ): Promise<void> {
-  for (const link of links) await removeShovel(clusters.new, {vhost: link.vhost, name: link.shovel})
-  await removeShovelUsers(clusters.old, vhost)
   // These may be migrating from another cluster.
   const otherVhosts = new Set(ignored.map((shovel) => shovel.vhost))
   for (const {name} of await listNamedVhosts(clusters.old, [...otherVhosts])) otherVhosts.delete(name)
   const isSelected = (resource: {vhost: string}) =>
     (vhost ?? resource.vhost) === resource.vhost && !otherVhosts.has(resource.vhost)
   const isMigrationObject = (resource: ResourceRef) => resource.name.startsWith(migrationPrefix) && isSelected(resource)
+  const listExchanges = async (client: HttpClient) => (await listMigrationExchanges(client, vhost)).filter(isSelected)
+  for (const side of ['old', 'new'] as const) {
+    const permissions = (await listExchanges(clusters[side])).map((each) => ({...each, access: 'configure'}) as const)
+    await preflight(
+      clusters[side],
+      {purpose: 'delete the exchanges of the migration', permissions},
+      `the ${side} cluster`,
+    )
+  }
+
+  for (const link of links) await removeShovel(clusters.new, {vhost: link.vhost, name: link.shovel})
+  await removeShovelUsers(clusters.old, vhost)
   for (const client of [clusters.old, clusters.new]) {
     await restoreDefaultDeliveryLimit(client, vhost, isSelected)
-    for (const resource of (await listMigrationExchanges(client, vhost)).filter(isSelected))
+    for (const resource of await listExchanges(client))
       await ignoreNotFound(exchanges.remove(client, resource.vhost, resource.name))
     await deletionMarks.clear(client, isMigrationObject)
   }
