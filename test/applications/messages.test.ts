@@ -55,7 +55,7 @@ describe.concurrent.each(frameworks)('$name', (framework) => {
     const options = [celeryClassic, celeryQuorum].includes(framework) ? ['--allow-data-loss'] : []
     await application.rmqctl('get_messages', queue, '--remove', '--count', '100', '--output-file', file, ...options)
     await application.waitForMessages(queue, 0)
-    await application.rmqctl('publish_message', '--from', file, ...options)
+    await application.rmqctl('publish_message', '--from', file)
     await application.startWorker()
     await expectEachTaskToFinishOnce(application)
   })

@@ -58,6 +58,18 @@ describe('publish_message', () => {
     expect(published).toEqual([expected])
   })
 
+  it.each([
+    [['undefined'], 0, /^Warning: null values in 'state' are omitted.*\n$/],
+    [['undefined', 'Not UTF-8, base64 is: /w=='], 65, /'state' that contains binary data/],
+  ])('restores the header %j with exit code %i', async (state, exitCode, message) => {
+    const broker = new FakeBroker()
+    broker.addQueue('orders')
+    const line = `${JSON.stringify({routing_key: 'orders', payload: '', properties: {headers: {state}}})}\n`
+    const outcome = await run('publish_message', '--from', writeDefinitionsFile(line.repeat(2)))
+    expect(outcome).toMatchObject({exitCode, stderr: expect.stringMatching(message)})
+    expect(broker.getPayloads('orders')).toHaveLength(exitCode === 0 ? 2 : 0)
+  })
+
   it('reports which permissions an administrator lacks', async () => {
     management().post('/api/exchanges/orders/amq.default/publish').reply(401, {reason: 'Access refused.'})
     management().get('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found'})

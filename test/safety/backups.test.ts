@@ -329,11 +329,9 @@ describe('a restored message', {timeout: 60_000}, () => {
     await send('', 'lossy', {headers: {id: '7', eta: null, timelimit: [null, null]}})
     await inShell('"$@" > "$file"', [...backup, '1', '--allow-data-loss', 'lossy'])
     expect(await rmqctl('publish_message', '--from', file)).toMatchObject({
-      exitCode: 65,
-      stderr: expect.stringContaining("line 1 of --from has a header 'eta' that is null"),
+      exitCode: 0,
+      stderr: expect.stringContaining("null values in 'eta' and 'timelimit' are omitted"),
     })
-    expect(await receive('lossy')).toBeUndefined()
-    await rmqctl('publish_message', '--allow-data-loss', '--from', file)
     expect((await receive('lossy'))?.properties.headers).toEqual({id: '7'})
   })
 

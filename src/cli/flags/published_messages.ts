@@ -9,9 +9,10 @@ import {
   parseProperty,
   type ReceivedMessage,
 } from '../../client/api/messages/index.js'
-import {findUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
+import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
 import {ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
+import {formatList} from '../../lib/text.js'
 import {NotText, openInput, readBytes, readTextLines, splitLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {timeout, vhost} from '../parser/flags.js'
@@ -41,8 +42,7 @@ export const publishFlags = {
     summary: 'With --from: publish this many messages at once, up to 100, which gives up their order (default: 1)',
   }),
   'allow-data-loss': Flags.boolean({
-    summary:
-      'With --from: omit headers that the management API cannot publish, and publish even if a queue would lose messages',
+    summary: 'With --from: omit headers with binary data, and publish even if a queue would lose messages',
   }),
   ...timeout,
 }
@@ -114,7 +114,7 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
   try {
     for await (const text of readTextLines(await openInput(io, file).catch(throwReadError(file)), '--from')) {
       lineNumber++
-      if (text.trim() !== '') yield {...(await parseRecord(text, lineNumber, flags)), line: lineNumber}
+      if (text.trim() !== '') yield {...(await parseRecord(io, text, lineNumber, flags)), line: lineNumber}
     }
   } catch (error) {
     if (!(error instanceof NotText)) throw error
@@ -123,7 +123,7 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
 }
 
 /** Parses a message as `get_messages` prints it. @throws ToolError (65) with the line number */
-async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
+async function parseRecord(io: Io, text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
   const createError = (reason: string) => createLineError(line, reason)
   const value = await parseUserJson(text).catch(() => undefined)
   if (!isObject(value) || typeof value.payload !== 'string')
@@ -138,10 +138,15 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
     throw createError('has a truncated payload: get it again without --truncate')
   const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
   const originalHeaders = omitDeliveryCounts(headers)
-  const [firstUnpublishable] = findUnpublishableHeaders(originalHeaders)
-  if (firstUnpublishable && !flags['allow-data-loss'])
+  const binaryHeader = findBinaryHeader(originalHeaders)
+  if (binaryHeader !== undefined && !flags['allow-data-loss'])
     throw createError(
-      `has a header '${firstUnpublishable[0]}' that ${firstUnpublishable[1]}, which the management API cannot publish: --allow-data-loss omits such headers`,
+      `has a header '${binaryHeader}' that contains binary data, which the management API cannot publish: --allow-data-loss omits such headers, but also skips the check that the queue keeps the messages`,
+    )
+  const omitted = listUnpublishableHeaders(originalHeaders).map((name) => `'${name}'`)
+  if (omitted.length > 0 && !flags['allow-data-loss'])
+    io.warnOnce(
+      `Warning: null values in ${formatList(omitted)} are omitted, as are arrays that contain one, because the management API cannot publish such headers.`,
     )
   const overrides = await parseProperties({...flags, transient: true})
   const mergedHeaders: JsonObject = {...omitUnpublishable(originalHeaders), ...overrides.headers}

@@ -9,8 +9,10 @@ import type {Message, MessageProperties, ReceivedMessage} from './index.js'
  */
 const describeUnpublishable = (value: Json): string | undefined => {
   if (value === null || value === 'undefined') return 'is null, or the text undefined'
-  return isBinary(value) ? 'contains binary data' : undefined
+  return describeBinary(value)
 }
+
+const describeBinary = (value: Json): string | undefined => (isBinary(value) ? 'contains binary data' : undefined)
 
 /**
  * Returns a reason if a number may stand for another AMQP type. The management API renders timestamps and decimals as
@@ -39,14 +41,13 @@ function findProblem(value: Json, check: ValueCheck): string | undefined {
   return children.map((child) => findProblem(child, check)).find(Boolean) ?? check(value)
 }
 
-/** Returns the headers that the management API cannot publish, as a map from header name to reason. */
-export const findUnpublishableHeaders = (headers: JsonObject): Map<string, string> =>
-  new Map(
-    Object.entries(headers).flatMap(([name, value]) => {
-      const reason = findProblem(value, describeUnpublishable)
-      return reason ? [[name, reason] as const] : []
-    }),
-  )
+/** Returns the name of a header that has binary data, which the management API cannot publish. */
+export const findBinaryHeader = (headers: JsonObject): string | undefined =>
+  Object.entries(headers).find(([, value]) => findProblem(value, describeBinary))?.[0]
+
+/** Returns the names of the headers that `omitUnpublishable` changes or omits. */
+export const listUnpublishableHeaders = (headers: JsonObject): string[] =>
+  Object.entries(headers).flatMap(([name, value]) => (findProblem(value, describeUnpublishable) ? name : []))
 
 /**
  * Omits the entries of a table that the management API cannot publish, also in nested tables. An array is omitted as a

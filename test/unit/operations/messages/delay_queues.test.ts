@@ -34,6 +34,7 @@ describe.each(['dlx', ''])('a delay queue that dead-letters by key to the exchan
 
   it.each([
     ['typo', {}],
+    ['typo', {eta: 'undefined'}],
     ['full', {}],
     ['delay', {}],
     ['jobs', {CC: ['full']}],
