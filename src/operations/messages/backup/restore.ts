@@ -11,13 +11,11 @@ import {getOrCompute} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {Mutex} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
-import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
-import {findRefusal} from '../../../model/risks/exemptions.js'
-import {sumVolumes, unknownVolume, type VhostState} from '../../../model/vhost_state.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import {loadVhost} from '../../state/load.js'
-import {measureRisks} from '../../state/risks.js'
 import {isRmqctlObject} from '../../temporary.js'
 import {declareLastingExchange, warnOfDeniedConsumers} from '../lasting_exchange.js'
+import {ArrivalCheck} from './arrival_check.js'
 
 /**
  * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the
@@ -30,8 +28,7 @@ export class MessageRestorer {
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
   /** The names of those that have been declared. */
   readonly lastingExchanges = new Set<string>()
-  /** The state of each queue before its first message, and the volume that it has received since. */
-  readonly #receivers = new Map<string, {state: VhostState; messages: number; bytes: number}>()
+  #arrivals: ArrivalCheck
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
   /** The messages that have passed `assertKept` and are not confirmed yet, with their target. */
   readonly #unconfirmed = new Map<messages.Message, string | undefined>()
@@ -46,6 +43,7 @@ export class MessageRestorer {
   constructor(client: HttpClient, vhost: string, isLossAllowed: boolean) {
     this.#client = client
     this.#vhost = vhost
+    this.#arrivals = new ArrivalCheck(client, vhost)
     this.#isLossAllowed = isLossAllowed
     const guard = repeatAfterDelay(client, () => this.#checkLock.run(() => this.#checkAgain()), clock.now())
     this.#publisher = client.withGuard(async (hasWritten) => {
@@ -98,7 +96,7 @@ export class MessageRestorer {
   async #checkAgain(): Promise<void> {
     await poll(async () => this.#client.changes.inFlight.size === 0, {until: Boolean, intervalMs: 20})
     this.#statesByExchange.clear()
-    this.#receivers.clear()
+    this.#arrivals = new ArrivalCheck(this.#client, this.#vhost)
     for (const [message, target] of [...this.#unconfirmed]) await this.#assertReceiversKeep(target, message)
   }
 
@@ -117,19 +115,9 @@ export class MessageRestorer {
     const {payload, payload_encoding: encoding} = message
     // A message is dead-lettered with the keys in its CC and BCC headers too.
     const routingKey = listKeys(message).length === 1 ? message.routing_key : undefined
-    const receiver = this.#receivers.get(name) ?? {state: await this.#loadReceiver(name), messages: 0, bytes: 0}
-    this.#receivers.set(name, receiver)
-    receiver.messages++
-    receiver.bytes += Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')
-    const elsewhere = sumVolumes([...this.#receivers.values()].filter((each) => each !== receiver))
-    const reason = findRefusal('move', findRisks(receiver.state, name, {...receiver, elsewhere, routingKey}))
+    const bytes = Buffer.byteLength(payload, encoding === 'base64' ? 'base64' : 'utf8')
+    const reason = await this.#arrivals.add(name, {routingKey, bytes})
     if (reason) throw new ToolError(`${reason}. To publish anyway, add --allow-data-loss.`, 'differs')
-  }
-
-  async #loadReceiver(name: string): Promise<VhostState> {
-    const loaded = await loadVhost(this.#client, this.#vhost, {queues: [name]})
-    const state = expiresToAnyQueue(loaded, name) ? await loadVhost(this.#client, this.#vhost, {queues: 'all'}) : loaded
-    return (await measureRisks(this.#client, state, (each) => findRisks(each, name, unknownVolume))).state
   }
 
   /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */
@@ -184,17 +172,6 @@ export class MessageRestorer {
 function listKeys(message: messages.Message): string[] {
   const {CC = [], BCC = []} = getProperties(message).headers ?? {}
   return [message.routing_key, CC, BCC].flat().map(String)
-}
-
-const findRisks = (state: VhostState, name: string, incoming: Incoming) =>
-  state.findQueue(name) ? findArrivalRisks(state, name, incoming) : []
-
-/** Whether a delay queue dead-letters each message to the queue that its routing key names. */
-function expiresToAnyQueue(state: VhostState, name: string): boolean {
-  if (!state.findQueue(name)) return false
-  const retention = state.retention(name)
-  const isKeyed = retention.deadLetterExchange === '' && retention.deadLetterKey === undefined
-  return isKeyed && Number.isFinite(retention.limit('message-ttl'))
 }
 
 const originKey = (exchange: string, queue: string) => JSON.stringify([exchange, queue])

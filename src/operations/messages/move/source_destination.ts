@@ -152,7 +152,9 @@ async function assertNoLoss(client: HttpClient, state: VhostState, names: readon
   if (!risk) return
   const {deadLetterExchange, deadLetterKey = request.routingKey} = state.retention(risk.name)
   const dependsOnKeys = risk.cause === 'message-ttl' && deadLetterExchange !== undefined && deadLetterKey === undefined
-  const advice = dependsOnKeys ? '. To give them a key that its dead-letter exchange routes, use --routing-key' : ''
+  const advice = dependsOnKeys
+    ? '. The keys of the messages are not known in advance: use --routing-key with one that its dead-letter exchange routes'
+    : ''
   throw dataLossError(`${describeRisk(risk)}${advice}`)
 }
 

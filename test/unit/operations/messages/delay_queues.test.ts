@@ -35,12 +35,32 @@ describe.each(['dlx', ''])('a delay queue that dead-letters by key to the exchan
   it.each([
     ['typo', {}],
     ['typo', {eta: 'undefined'}],
+    ['', {}],
     ['full', {}],
     ['delay', {}],
     ['jobs', {CC: ['full']}],
   ])('gets no restored message with the key %s and the headers %j', async (key, headers) => {
     expect(await restore([key], headers)).toMatchObject({exitCode: 2})
     expect(broker.getPayloads('delay')).toEqual([])
+  })
+
+  it('gets restored messages that pass a second delay queue', async () => {
+    broker.addExchange('next', 'fanout')
+    broker.addQueue('delay', [], {'x-message-ttl': 5000, 'x-dead-letter-exchange': 'next'})
+    broker.addQueue('second', [], {'x-message-ttl': 5000, 'x-dead-letter-exchange': exchange})
+    broker.bind('next', 'second')
+    expect(await restore(['jobs'])).toMatchObject({exitCode: 0})
+  })
+
+  it.each([
+    ['classic', 2, 3],
+    ['classic', 3, 0],
+    ['quorum', 3, 0],
+  ])('shares the room in a %s target for %i messages with later lines', async (type, limit, exitCode) => {
+    broker.addQueue('mails', [], {'x-queue-type': type, 'x-max-length': limit})
+    const lines = ['delay', 'delay', 'mails'].map((queue) => JSON.stringify({queue, routing_key: 'mails', payload: ''}))
+    expect(await run('publish_message', '--from', writeDefinitionsFile(lines.join('\n')))).toMatchObject({exitCode})
+    expect(broker.getPayloads('mails')).toHaveLength(limit - 2)
   })
 
   it('gets moved messages with the option that the refusal names', async () => {
