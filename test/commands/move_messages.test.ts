@@ -555,6 +555,18 @@ describe('the exchange of a message moved with --to-exchange', () => {
     expect(broker.writes.filter((request) => request === 'POST /queues/a/get')).toHaveLength(1)
   })
 
+  it.each([
+    ['paid', false],
+    ['other', true],
+  ])('limits unknown keys to those of its bindings, if dead letters are routed by %s', async (key, isWarned) => {
+    broker.addExchange('all', 'fanout')
+    broker.bind('all', 'a')
+    broker.addExchange('dlx', 'direct')
+    broker.bind('dlx', broker.addQueue('dead').name, key)
+    broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx'})
+    expect((await move('--dry-run')).stderr.includes('no route')).toBe(isWarned)
+  })
+
   it('cannot return messages whose key was replaced', async () => {
     broker.addQueue('b').overrides = {auto_delete: true}
     expect(await move('--routing-key', 'paid')).toMatchObject({exitCode: 2})

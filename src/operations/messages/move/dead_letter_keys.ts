@@ -55,14 +55,33 @@ export async function warnOfUnroutableDeadLetters(
     const isDeadLetterQueue = source.vhost === state.facts.vhost && route.targets.has(source.name)
     const direct = bound?.length === 0 || route.isKeyedByName ? [{routingKey: source.name}] : []
     const inferred = bound && !isDeadLetterQueue ? [...bound, ...direct] : []
-    const isReceived = (messages: Messages) =>
-      exchange === undefined || state.routing.findCertainQueues(exchange, messages).has(route.queue)
-    for (const messages of [...known, ...inferred].filter(isReceived)) {
+    const received = [...known, ...inferred].flatMap((messages) =>
+      exchange === undefined ? messages : selectReceived(state, exchange, route.queue, messages),
+    )
+    for (const messages of received) {
       if (await route.isRouted(messages)) continue
       client.warn(describeMissingRoute(route, messages))
       break
     }
   }
+}
+
+/** Narrows messages down to those that an exchange may route to a queue. */
+function selectReceived(
+  {routing, topology}: VhostState,
+  exchange: string,
+  queue: string,
+  messages: Messages,
+): Messages[] {
+  if (routing.findCertainQueues(exchange, messages).has(queue)) return [messages]
+  const mayArrive = (each: Messages) => routing.findReachableQueues(exchange, each).has(queue)
+  if (!mayArrive(messages)) return []
+  if (messages.routingKey !== undefined) return [messages]
+  const sources = routing.findReachableExchanges(exchange)
+  return topology.bindings
+    .filter((each) => each.destination_type === 'queue' && each.destination === queue && sources.includes(each.source))
+    .map(({source, routing_key: key}) => toBoundMessages(routing.findExchange(source)?.type, key))
+    .filter(mayArrive)
 }
 
 function describeMissingRoute({queue, exchange, isKeyedByName}: KeyedRoute, {routingKey}: Messages): string {
