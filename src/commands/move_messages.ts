@@ -16,7 +16,7 @@ import {
   openQueueDestination,
 } from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
-import {fetchMovableCount, type ResourceRef} from '../operations/state/counts.js'
+import {fetchFreshDepth, type ResourceRef} from '../operations/state/counts.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
@@ -92,13 +92,21 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
 
   async #move(source: MoveSource, destinationRef: ResourceRef) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, 'routing-key': routingKey} = this.flags
-    const total = Math.min(await fetchMovableCount(this.client, source), count)
+    const {messages: sourceCount, messages_ready: ready} = await fetchFreshDepth(this.client, source)
+    const total = Math.min(ready, count)
     if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = this.flags['to-exchange'] ? openExchangeDestination : openQueueDestination
       const destination = await open(client, destinationRef, {source, total, routingKey, isLossAllowed})
       const result = await withRouteCleanup(destination.route, () =>
-        moveMessages(client, this.io, {source, ...destination, total, routingKey, signal: cancellation.signal}),
+        moveMessages(client, this.io, {
+          source,
+          ...destination,
+          total,
+          sourceCount,
+          routingKey,
+          signal: cancellation.signal,
+        }),
       )
       this.printer.printNotes(describeLastingExchanges(destination.listLastingExchanges()))
       return summarizeMove(client, {result, source, total, cancellation, destination})

@@ -13,7 +13,7 @@ import {
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
-import {fetchMovableCount} from '../operations/state/counts.js'
+import {fetchFreshDepth} from '../operations/state/counts.js'
 
 export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> {
   static override isExtension = true
@@ -64,12 +64,14 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   }
 
   async #requeue(source: MoveSource) {
-    const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
-    const total = await fetchMovableCount(this.client, source, this.flags.count)
+    const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed} = this.flags
+    const depth = await fetchFreshDepth(this.client, source, ({messages_ready: ready}) => ready >= count)
+    const total = Math.min(depth.messages_ready, count)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {result, given, hasPeeked, notes} = await requeueDeadLetters(client, this.context, source, {
         total,
+        sourceCount: depth.messages,
         signal: cancellation.signal,
         isLossAllowed,
       })

@@ -103,14 +103,9 @@ export async function fetchVolume(
 /** Returns whether the total and ready counts are both equal. */
 const isSameDepth = (a: QueueDepth, b: QueueDepth) => a.messages === b.messages && a.messages_ready === b.messages_ready
 
-/** Returns the number of ready messages in a queue, capped at `max`. */
-export async function fetchMovableCount(
-  client: HttpClient,
-  queue: ResourceRef,
-  max = Number.POSITIVE_INFINITY,
-): Promise<number> {
-  const {messages_ready: ready} = await fetchFreshDepth(client, queue, (depth) => depth.messages_ready >= max)
-  return Math.min(max, ready)
+/** Returns the number of ready messages in a queue. */
+export async function fetchMovableCount(client: HttpClient, queue: ResourceRef): Promise<number> {
+  return (await fetchFreshDepth(client, queue)).messages_ready
 }
 
 /** The message counts of the source and the destination before a move. */

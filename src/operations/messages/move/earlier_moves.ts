@@ -13,9 +13,9 @@ import {poll} from '../../../lib/poll.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {isStagingQueue, movePrefix, toMoveNamePattern} from '../../temporary.js'
-import {CompetingMoveError, MoveInProgressError} from './route.js'
+import {CompetingMoveError, MoveInProgressError, TemporaryRoute, withRouteCleanup} from './route.js'
 import {waitForEarlierShovel} from './shovel.js'
-import {createStagingError, rollBackStaging, selectExisting, toStagingPrefix} from './staging_queues.js'
+import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
 const quietPeriodMs = 6000
@@ -105,17 +105,19 @@ async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readon
 /** Waits until the moves out of a queue have cleaned up or are quiet. @returns the names of the quiet ones */
 async function waitForMoves(client: HttpClient, source: ResourceRef, vhosts: readonly string[]): Promise<string[]> {
   const seen = new Set<string>()
-  const observe = async (resetTimeout: () => void) => {
+  let activeAt = clock.now()
+  const observe = async () => {
     const {names, shovels} = await findMoves(client, source, vhosts)
     for (const shovel of shovels) await waitForShovel(client, source, shovel)
-    if (shovels.length > 0 || names.some((name) => !seen.has(name))) resetTimeout()
+    if (shovels.length > 0 || names.some((name) => !seen.has(name))) activeAt = clock.now()
     for (const name of names) seen.add(name)
     return names
   }
+  // One of several moves may be cleaning up after another, which adds a wait for the counts of the staging queues.
+  const haveEnded = ({length}: string[]) =>
+    length === 0 || clock.now() - activeAt >= (length > 1 ? 2 : 1) * quietPeriodMs
   const describeWait = () => (seen.size > 0 ? `an earlier move out of '${source.name}'` : '')
-  return client.waitFor(describeWait, () =>
-    poll(observe, {until: (names) => names.length === 0, intervalMs: 250, timeoutMs: quietPeriodMs}),
-  )
+  return client.waitFor(describeWait, () => poll(observe, {until: haveEnded, intervalMs: 250}))
 }
 
 async function waitForShovel(client: HttpClient, source: ResourceRef, {name, value}: parameters.Parameter) {
@@ -142,10 +144,21 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: s
     await ignoreNotFound(queues.remove(client, vhost, name, []))
   if (stagingQueues.length === 0 || vhost !== source.vhost) return undefined
 
-  const staging = {source, name: moveName, queues: stagingQueues.map(({name, type}) => ({vhost, name, type}))}
+  // The exchange of this route routes nothing. It keeps other moves from returning the same messages.
+  const claim = new TemporaryRoute(client, source, vhost)
+  await claim.open(() => claim.addExchange('fanout'))
+  const staged = stagingQueues.map(({name, type}) => ({vhost, name, type}))
+  const staging = {source, name: moveName, shovelName: claim.name, queues: staged}
+  return withRouteCleanup(claim, () => returnStaged(client, staging, stagingPolicy ? 'create' : 'delete'))
+}
+
+/**
+ * @param action what the killed move may have been doing with its staging queues
+ * @returns an error if they have to stay
+ */
+async function returnStaged(client: HttpClient, staging: Staging, action: 'create' | 'delete') {
   try {
-    const action = stagingPolicy ? 'create' : 'delete'
-    await mapConcurrently(stagingQueues, ({name}) => removeOrphanedQueue(client, vhost, {action, queue: name}))
+    await mapConcurrently(staging.queues, ({vhost, name}) => removeOrphanedQueue(client, vhost, {action, queue: name}))
     await rollBackStaging(client, await selectExisting(client, staging))
     return undefined
   } catch (error) {

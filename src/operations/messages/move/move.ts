@@ -28,6 +28,8 @@ export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listLasting
   source: MoveSource
   /** The number of messages to move. */
   total: number
+  /** The number of messages that the source had before the destination was checked. */
+  sourceCount: number
   /** Ends the move after the messages in flight. */
   signal: AbortSignal
   /** Replaces the routing keys of the messages. */
@@ -54,6 +56,13 @@ const defaultChunkSize = 1000
  */
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
+
+/**
+ * Whether another move may have filled the destination between its check and the opening of the route. The count of a
+ * quorum queue shows that in time only if moves wait for it, as they do to restore a delivery limit.
+ */
+const mayHaveBeenOvertaken = ({source, sourceCount}: MoveOptions, currentCount: number): boolean =>
+  currentCount !== sourceCount || (source.type === 'quorum' && !source.temporaryPolicy)
 
 /** A shovel was not started, because its messages no longer fit. */
 class CapacityShrank extends Error {}
@@ -92,6 +101,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
       if (capacity < size) throw new CapacityShrank()
     })
   const moveChunks = async () => {
+    if (mayHaveBeenOvertaken(options, initialDepths.source.messages)) await checkAgain()
     while (result.moved < total && !signal.aborted) {
       if (capacity === 0) capacity = await options.fetchCapacity()
       const size = Math.min(maxSize, capacity, total - result.moved)

@@ -50,7 +50,7 @@ export async function requeueDeadLetters(
   client: HttpClient,
   context: Context,
   source: MoveSource,
-  {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'signal'> & {isLossAllowed: boolean},
+  {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'sourceCount' | 'signal'> & {isLossAllowed: boolean},
 ): Promise<RequeueResult> {
   const state = await loadVhost(client, source.vhost, {queues: 'all'})
   const allOrigins = findDeadLetterOrigins(state, source.name)

@@ -136,7 +136,8 @@ export class TemporaryRoute {
   async #claimSource(): Promise<void> {
     const existing = await exchanges.listNamesByPrefix(this.#client, this.vhost, movePrefix)
     const pattern = toMoveNamePattern(this.#source)
-    if (existing.some((name) => name !== this.name && pattern.test(name))) throw new CompetingMoveError(this.#source)
+    if (existing.some((name) => name !== this.name && pattern.exec(name)?.[0] === name))
+      throw new CompetingMoveError(this.#source)
     for (const name of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
   }
 

@@ -1,3 +1,4 @@
+import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -67,7 +68,7 @@ export class StagedRoute extends TemporaryRoute {
     this.#client = client
     this.#options = options
     this.#destinations = [...options.destinations, source.name]
-    this.#staging = {source, name: this.name, queues: []}
+    this.#staging = {source, name: this.name, shovelName: this.name, queues: []}
   }
 
   listLastingExchanges = (): string[] => [...this.deliveries.values()].map(({exchange}) => exchange)
@@ -193,6 +194,7 @@ export class StagedRoute extends TemporaryRoute {
     const outcome = await super.carry(runShovel, signal).catch(this.#explainOutage)
     const failures: ToolError[] = []
     for (const transfer of await this.#listTransfers()) {
+      await this.assertOpen()
       try {
         const {remaining, wasDisrupted} = await this.#deliver(transfer, signal)
         outcome.wasDisrupted ||= wasDisrupted
@@ -203,6 +205,8 @@ export class StagedRoute extends TemporaryRoute {
       }
     }
     if (failures[0]) throw failures[0]
+    // A later move may have emptied the staging queues, which would falsify the counts.
+    await this.assertOpen()
     this.#isDrained = !outcome.wasDisrupted && !outcome.wasRejected
     return outcome
   }
@@ -248,11 +252,19 @@ export class StagedRoute extends TemporaryRoute {
     return new ToolError(summary, 'partial', {cause})
   }
 
+  /** A later move deletes all exchanges of this one before it returns the staged messages. */
+  async #wasTakenOver(): Promise<boolean> {
+    return (await exchanges.listNamesByPrefix(this.#client, this.vhost, this.name)).length === 0
+  }
+
   /** Also returns undelivered messages to the source. @throws ToolError (3) if that fails */
   override async close(): Promise<void> {
     if (this.#staging.queues.length === 0) return super.close()
     try {
+      const wasTakenOver = !this.#isDrained && (await this.#wasTakenOver())
       await super.close()
+      if (wasTakenOver && (await selectExisting(this.#client, this.#staging)).queues.length > 0)
+        throw new ToolError('another move seems to be returning them.', 'partial')
       if (this.#isDrained) await deleteStaging(this.#client, this.#staging)
       else await rollBackStaging(this.#client, await selectExisting(this.#client, this.#staging))
     } catch (error) {

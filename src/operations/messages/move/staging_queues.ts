@@ -26,8 +26,10 @@ export interface StagingQueue extends ResourceRef {
 /** The staging queues of one move. */
 export interface Staging {
   source: ResourceRef
-  /** The name of the move, which its shovels also have. */
+  /** The name of the move. */
   name: string
+  /** Each process has its own, because replacing a running shovel duplicates the messages in flight. */
+  shovelName: string
   queues: StagingQueue[]
 }
 
@@ -77,7 +79,7 @@ export async function assertKept(client: HttpClient, {source}: Staging, {from, t
  */
 export async function transferStaged(
   client: HttpClient,
-  {name: shovelName}: Staging,
+  {shovelName}: Staging,
   {from, to, count}: Transfer,
   {guard, signal}: {guard: Guard; signal?: AbortSignal},
 ): Promise<{exchange: string; remaining: number; wasDisrupted: boolean}> {

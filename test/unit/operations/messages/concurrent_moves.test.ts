@@ -92,3 +92,49 @@ describe('a requeue beside another consumer', () => {
     expect((await run('-q', 'requeue_messages', 'failed')).stdout).toBe("1000 messages remained in 'failed'\n")
   })
 })
+
+describe('a move that another overtakes while it checks its destination', () => {
+  it.each([
+    [1, 2, ['m1']],
+    [2, 0, ['m1', 'm2']],
+  ])('respects the room that is left under a limit of %i', async (limit, exitCode, payloads) => {
+    const source = broker.addQueue('failed', deadLetters(3))
+    const destination = broker.addQueue('short', [], {'x-max-length': limit})
+    broker.once(firstWrite, () => void destination.messages.push(...source.messages.splice(0, 1)))
+    expect(await run('move_messages', 'failed', 'short', '--count', '1')).toMatchObject({exitCode})
+    expect([broker.getPayloads('short'), broker.leftovers]).toEqual([payloads, []])
+  })
+})
+
+describe('staged messages', () => {
+  it('are left to the move that has taken over from a suspended requeue', async () => {
+    broker.once(/^GET \/parameters\/shovel\/rmqctl/, () => broker.exchanges.clear())
+    expect(await run('requeue_messages', 'failed')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('another move seems to be returning them'),
+    })
+    expect(broker.startedShovels).toHaveLength(1)
+  })
+
+  it('are not returned by a shovel with the name that their suspended requeue uses', async () => {
+    const name = startOtherMove()
+    broker.addQueue(`${name}-staging-0`, deadLetters(1))
+    expect((await run('requeue_messages', 'failed')).stdout).toContain('4 messages requeued')
+    expect(broker.writes).not.toContain(`PUT /parameters/shovel/${name}`)
+  })
+
+  it('are returned by only one of two moves that start at the same time', async () => {
+    const staging = broker.addQueue(`${startOtherMove()}-staging-0`, deadLetters(1))
+    broker.once(firstWrite, () => {
+      const other = startOtherMove()
+      broker.once(shovelListing, () => {
+        broker.exchanges.delete(other)
+        broker.deleteQueue(staging.name)
+      })
+    })
+    expect(await run('-q', 'move_messages', 'failed', 'jobs')).toMatchObject({
+      exitCode: 0,
+      stdout: '3 messages moved\n',
+    })
+  })
+})
