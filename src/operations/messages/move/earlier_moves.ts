@@ -99,7 +99,11 @@ async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readon
     listShovels(client, source),
   ])
   const objects = [...found.flatMap((each) => [...each.exchanges, ...each.queues, ...each.policies]), ...shovels]
-  return {names: [...new Set(objects.flatMap(({name}) => pattern.exec(name)?.[0] ?? []))], shovels}
+  const toMoveName = ({name}: {name: string}) => pattern.exec(name)?.[0] ?? name
+  // The exchanges of a move are deleted before its staged messages return.
+  const openMoves = new Set(found.flatMap((each) => each.exchanges).map(toMoveName))
+  const isRollingBack = objects.some((each) => isStagingQueue(each.name) && !openMoves.has(toMoveName(each)))
+  return {names: [...new Set(objects.map(toMoveName))], shovels, isRollingBack}
 }
 
 /** Waits until the moves out of a queue have cleaned up or are quiet. @returns the names of the quiet ones */
@@ -107,17 +111,17 @@ async function waitForMoves(client: HttpClient, source: ResourceRef, vhosts: rea
   const seen = new Set<string>()
   let activeAt = clock.now()
   const observe = async () => {
-    const {names, shovels} = await findMoves(client, source, vhosts)
+    const {names, shovels, isRollingBack} = await findMoves(client, source, vhosts)
     for (const shovel of shovels) await waitForShovel(client, source, shovel)
     if (shovels.length > 0 || names.some((name) => !seen.has(name))) activeAt = clock.now()
     for (const name of names) seen.add(name)
-    return names
+    // A rollback ends with a further wait, for the counts of the staging queues.
+    const isQuiet = clock.now() - activeAt >= (isRollingBack ? 2 : 1) * quietPeriodMs
+    return {names, haveEnded: names.length === 0 || isQuiet}
   }
-  // One of several moves may be cleaning up after another, which adds a wait for the counts of the staging queues.
-  const haveEnded = ({length}: string[]) =>
-    length === 0 || clock.now() - activeAt >= (length > 1 ? 2 : 1) * quietPeriodMs
   const describeWait = () => (seen.size > 0 ? `an earlier move out of '${source.name}'` : '')
-  return client.waitFor(describeWait, () => poll(observe, {until: haveEnded, intervalMs: 250}))
+  const wait = () => poll(observe, {until: ({haveEnded}) => haveEnded, intervalMs: 250})
+  return (await client.waitFor(describeWait, wait)).names
 }
 
 async function waitForShovel(client: HttpClient, source: ResourceRef, {name, value}: parameters.Parameter) {

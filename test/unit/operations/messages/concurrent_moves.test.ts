@@ -75,6 +75,16 @@ describe('a move that waits for others', () => {
     expect(broker.writes[0]).toMatch(firstWrite)
   })
 
+  it('allows a rollback the time to count its staging queues', async () => {
+    const staging = broker.addQueue(`${generateMoveName({vhost: '/', name: 'failed'})}-staging-0`)
+    let polls = 0
+    broker.on(shovelListing, () => {
+      if (++polls === 30) broker.deleteQueue(staging.name)
+    })
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
+    expect(broker.writes[0]).toMatch(firstWrite)
+  })
+
   it('exits with 75 if they keep starting', async () => {
     broker.on(firstWrite, () => {
       const other = startOtherMove()
