@@ -82,7 +82,7 @@ describe('requeue_messages', () => {
   it('says which messages keep a dead-letter routing key', async () => {
     broker.addQueue('failed', [deadLetter('orders')])
     const {stdout} = await run('requeue_messages', 'failed')
-    expect(stdout).toContain("keep their dead-letter routing key ('failed' in 'orders')")
+    expect(stdout).toContain("the messages now have the key 'failed' in queue 'orders'.")
   })
 
   it('does not count the messages that another consumer has taken as remaining', async () => {

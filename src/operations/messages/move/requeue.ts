@@ -129,12 +129,10 @@ async function checkLastingExchanges(
 function describeReplacedKeys(state: VhostState, origins: readonly string[]): string[] {
   const keys = origins.flatMap((name) => {
     const {deadLetterKey: key = name} = state.retention(name)
-    return key === name ? [] : `'${key}' in '${name}'`
+    return key === name ? [] : `the key '${key}' in queue '${name}'`
   })
   if (keys.length === 0) return []
-  return [
-    `messages keep their dead-letter routing key (${formatList(keys, 3)}); to set another, use move_messages --routing-key`,
-  ]
+  return [`dead-lettering has replaced the original routing keys: the messages now have ${formatList(keys, 3)}`]
 }
 
 const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0)
