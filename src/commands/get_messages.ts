@@ -6,6 +6,7 @@ import {concatPayloads, countRemainingRequeues, formatMessage, toMessageRow} fro
 import * as messages from '../client/api/messages/index.js'
 import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import * as queues from '../client/api/queues/index.js'
+import {assertSupported} from '../client/api/versions.js'
 import {QueueNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 import {runCheck} from '../client/http/revalidation.js'
@@ -112,6 +113,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   async #getMessages(): Promise<void> {
     const {vhost, count, remove, reject, truncate} = this.flags
     const name = this.args.queue
+    if (reject) await assertSupported(this.client, ['messageRejection'])
     await queues.assertNodeRunning(this.client, vhost, name)
     const found = await queues.get(this.client, vhost, name, ['type', 'arguments']).catch(async (error) => {
       throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error

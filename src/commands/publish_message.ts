@@ -1,7 +1,9 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
+import {findDownReceiver, type Message} from '../client/api/messages/index.js'
 import {AlreadyReported, exitCodes, ToolError, UsageError} from '../lib/errors.js'
+import {QueueUnavailable} from '../model/queue_counts.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
@@ -54,6 +56,12 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   /** `perform` registers its own shutdown hook. */
   protected override reportInterruption() {}
 
+  /** A real run learns this from the response of the broker. */
+  async #assertReceiversRun(message: Message) {
+    const down = await findDownReceiver(this.client, this.flags.vhost, message)
+    if (down?.isCertain) throw new QueueUnavailable(down.queue)
+  }
+
   protected override async perform() {
     const {vhost, concurrency = 1} = this.flags
     const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
@@ -77,6 +85,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       for await (const {queue, line, total, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
         this.#total = total
         if (line !== undefined) await restorer.assertKept(queue, message)
+        if (this.isDryRun && queue === undefined) await this.#assertReceiversRun(message)
         await publications.add(line, async () => {
           if (!(await restorer.publish(queue, message))) unroutableCount++
         })

@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
+import {FakeDirectory} from '../helpers/fake_directory.js'
 import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -68,6 +69,17 @@ describe('publish_message', () => {
     const outcome = await run('publish_message', '--from', writeDefinitionsFile(line.repeat(2)))
     expect(outcome).toMatchObject({exitCode, stderr: expect.stringMatching(message)})
     expect(broker.getPayloads('orders')).toHaveLength(exitCode === 0 ? 2 : 0)
+  })
+
+  it.each([
+    ['stranded', 69],
+    ['orders', 0],
+  ])('predicts for the queue %s, while a node is down, the exit code %i', async (name, exitCode) => {
+    const broker = new FakeDirectory()
+    broker.degrade()
+    broker.addQueue('orders')
+    broker.addQueue('stranded').overrides = {state: 'down', node: 'rabbit@two'}
+    expect(await run('publish_message', '--routing-key', name, 'hello', '--dry-run')).toMatchObject({exitCode})
   })
 
   it('reports which permissions an administrator lacks', async () => {

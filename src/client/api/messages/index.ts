@@ -81,16 +81,30 @@ async function toPublishError(
     })
   if (!isBadRequest) return session.withPermissionHint(client, vhost, error)
   // A queue that is down rejects messages, and the broker does not say which queue it was.
-  const isNodeDown = (await nodes.listStates(client))?.some(({running}) => !running)
-  const unavailable = isNodeDown ? await listUnavailable(client, vhost) : []
-  const source = exchange === 'amq.default' ? '' : exchange
-  const routing = unavailable.length > 0 ? await fetchRouting(client, vhost, source) : undefined
-  const receivers = routing?.findReachableQueues(source, {routingKey})
-  const downQueue = unavailable.find(({name}) => receivers?.has(name))
+  const downQueue = (await findDownReceiver(client, vhost, {exchange, routing_key: routingKey}))?.queue
   return new ToolError(
     `the broker rejected the message: ${reason.replace(/^rejected /, '')}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
     /^403 /.test(reason) ? 'noPermission' : 'unavailable',
   )
+}
+
+/**
+ * Finds a queue that a message may reach, and whose node is down: `GET /api/nodes` and, during an outage, the queues and
+ * the routes of the exchange. `isCertain` is false if headers or a plugin decide whether it gets the message.
+ */
+export async function findDownReceiver(
+  client: HttpClient,
+  vhost: string,
+  {exchange, routing_key: routingKey}: Pick<Message, 'exchange' | 'routing_key'>,
+) {
+  const isNodeDown = (await nodes.listStates(client))?.some(({running}) => !running)
+  const unavailable = isNodeDown ? await listUnavailable(client, vhost) : []
+  if (unavailable.length === 0) return undefined
+  const source = exchange === 'amq.default' ? '' : exchange
+  const routing = await fetchRouting(client, vhost, source)
+  const receivers = routing.findReachableQueues(source, {routingKey})
+  const queue = unavailable.find(({name}) => receivers.has(name))
+  return queue && {queue, isCertain: routing.findCertainQueues(source, {routingKey}).has(queue.name)}
 }
 
 /**
