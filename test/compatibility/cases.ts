@@ -671,7 +671,7 @@ const definitions: Record<string, Case | Case[]> = {
     {args: 'source', ...replacement, leaves: ['/queues/{vhost}/source', {type: 'quorum'}]},
     {
       isGlobal: true,
-      args: '-p shop stranded --dry-run',
+      args: '-p shop stranded --ignore-clients --dry-run',
       exitCode: 2,
       when: hasDownNode,
       shows: /if you can, start or restart the node first/,
