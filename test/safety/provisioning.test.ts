@@ -251,7 +251,9 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
     expect(await depthOf('plain')).toBe(1)
     expect((await planOf('apply', '--replace', file)).changes).toMatchObject([{action: 'replace', result: 'done'}])
     expect(await depthOf('plain')).toBe(1)
-    expect((await state()).bindings).toEqual(before.bindings)
+    const lasting = {arguments: {}, destination: 'plain', destination_type: 'queue', routing_key: ''}
+    const added = JSON.stringify({...lasting, source: 'plain.rmqctl', vhost})
+    expect((await state()).bindings).toEqual([before.bindings, added].flat().sort())
     expect((await send('GET', `/queues/${v}/plain`)).arguments).toMatchObject({'x-max-length': 20})
   })
 
