@@ -121,6 +121,13 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
   const withOldTypes = predictState(before, changes.map(withOldType))
   const plannedItems = new Set<unknown>(changes.map(({item}) => item))
 
+  // Only a client could reach a delivery limit that ends when its queue becomes classic. The replacement raises it.
+  const becomesClassic = (change: Change) => replacesQueue(change) && change.item.type === 'classic'
+  const withoutClients = new Set(
+    changes.filter((change) => becomesClassic(change) && !change.effects.blockedUsers).map(({item}) => item.name),
+  )
+  const isUnreachable = ({cause, name}: Risk) =>
+    cause === 'delivery-limit' && withoutClients.has(name) && before.consumers(name) === 0
   // An empty queue or an explicit TTL does not justify the loss of another queue's messages.
   const isFull = (name: string) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before)
   const findQueueRisks = (live: QueueRecord): Risk[] => {
@@ -143,7 +150,7 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
     const circumstances = {isEmpty: before.volume(name).messages === 0, isTtlExplicit}
     const isAllowed = ({risk, isUpdate}: (typeof found)[number]) =>
       isExempt(isUpdate ? 'update' : toOperation(risk), risk, risk.displaced?.some(isFull) ? {} : circumstances)
-    return found.filter((each) => !isAllowed(each)).map(({risk}) => risk)
+    return found.filter((each) => !isAllowed(each) && !isUnreachable(each.risk)).map(({risk}) => risk)
   }
   const exchangeRisks = (before.facts.topology?.exchanges ?? [])
     .flatMap(({name}) =>

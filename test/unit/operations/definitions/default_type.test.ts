@@ -105,3 +105,18 @@ describe('the undo file of a new default type', () => {
     })
   })
 })
+
+describe('the policy that disables the delivery limit of a converted queue', () => {
+  it.each([
+    ['classic', false, []],
+    ['classic', true, ['delivery-limit']],
+    ['quorum', false, ['delivery-limit']],
+  ])('is deleted for a queue that ends up %s (consumer: %s) with the risks %j', async (type, hasConsumer, causes) => {
+    broker.addQueue('q', [{payload: 'm1'}], {'x-queue-type': 'quorum'})
+    const policy = {name: 'unlimited', pattern: '.*', 'apply-to': 'quorum_queues', priority: 0}
+    broker.policies.set(policy.name, {...policy, vhost: '/', definition: {'delivery-limit': -1}})
+    if (hasConsumer) broker.setConsumer('q', 'web')
+    const {risks} = await planDefinitions({queues: [{name: 'q', type}], ...absent({policies: [{name: policy.name}]})})
+    expect(risks.map(({cause}) => cause)).toEqual(causes)
+  })
+})
