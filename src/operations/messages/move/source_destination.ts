@@ -150,12 +150,22 @@ const describeReceivers = (
 async function assertNoLoss(client: HttpClient, state: VhostState, names: readonly string[], request: MoveRequest) {
   const risk = (await measureMoveRisks(client, state, names, request)).find((each) => !isExempt('move', each))
   if (!risk) return
-  const {deadLetterExchange, deadLetterKey = request.routingKey} = state.retention(risk.name)
-  const dependsOnKeys = risk.cause === 'message-ttl' && deadLetterExchange !== undefined && deadLetterKey === undefined
+  const dependsOnKeys =
+    risk.cause === 'message-ttl' && request.routingKey === undefined && routesSomeKeys(state, risk.name)
   const advice = dependsOnKeys
     ? '. The keys of the messages are not known in advance: use --routing-key with one that its dead-letter exchange routes'
     : ''
   throw dataLossError(`${describeRisk(risk)}${advice}`)
+}
+
+/** Whether the dead letters of a queue keep their routing keys, and reach a queue with only some of them. */
+function routesSomeKeys(state: VhostState, name: string): boolean {
+  return state.possibleRetentions(name).some((retention) => {
+    const {deadLetterExchange: exchange, deadLetterKey} = retention
+    const expires = Number.isFinite(retention.limit('message-ttl'))
+    if (!expires || exchange === undefined || deadLetterKey !== undefined) return false
+    return exchange === '' || state.routing.reachesQueue(exchange) === 'possibly'
+  })
 }
 
 /**
