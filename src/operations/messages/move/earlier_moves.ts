@@ -17,8 +17,13 @@ import {CompetingMoveError, MoveInProgressError, TemporaryRoute, withRouteCleanu
 import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
-/** A move that has had no shovel for this long has ended. Between two shovels, it may wait for a quorum queue's count. */
-const quietPeriodMs = 6000
+/**
+ * A move has ended if no shovel was seen for this long. Polls can miss a short shovel.
+ * A move out of a quorum queue, and a rollback, also wait up to twice for a message count.
+ */
+const quietPeriodsMs = {default: 6000, withCounts: 15_000}
+
+type Source = ResourceRef & {type: string}
 
 const maxAttempts = 20
 
@@ -35,7 +40,7 @@ const maxBackoffMs = 500
  */
 export async function runAfterEarlierMoves<T>(
   client: HttpClient,
-  source: ResourceRef,
+  source: Source,
   vhost: string,
   move: (earlierFailure: ToolError | undefined) => Promise<T>,
 ): Promise<T> {
@@ -57,11 +62,7 @@ export async function runAfterEarlierMoves<T>(
  * @returns an error (3) if staged messages could not return. Throw it after the move, which may make room for them.
  * @throws ToolError as `waitForEarlierShovel` does
  */
-async function finishEarlierMoves(
-  client: HttpClient,
-  source: ResourceRef,
-  vhost: string,
-): Promise<ToolError | undefined> {
+async function finishEarlierMoves(client: HttpClient, source: Source, vhost: string): Promise<ToolError | undefined> {
   const vhosts = [...new Set([vhost, source.vhost])]
   const moveNames = await waitForMoves(client, source, vhosts)
   let failure: ToolError | undefined
@@ -107,7 +108,7 @@ async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readon
 }
 
 /** Waits until the moves out of a queue have cleaned up or are quiet. @returns the names of the quiet ones */
-async function waitForMoves(client: HttpClient, source: ResourceRef, vhosts: readonly string[]): Promise<string[]> {
+async function waitForMoves(client: HttpClient, source: Source, vhosts: readonly string[]): Promise<string[]> {
   const seen = new Set<string>()
   let activeAt = clock.now()
   const observe = async () => {
@@ -115,8 +116,8 @@ async function waitForMoves(client: HttpClient, source: ResourceRef, vhosts: rea
     for (const shovel of shovels) await waitForShovel(client, source, shovel)
     if (shovels.length > 0 || names.some((name) => !seen.has(name))) activeAt = clock.now()
     for (const name of names) seen.add(name)
-    // A rollback ends with a further wait, for the counts of the staging queues.
-    const isQuiet = clock.now() - activeAt >= (isRollingBack ? 2 : 1) * quietPeriodMs
+    const waitsForCounts = source.type === 'quorum' || isRollingBack
+    const isQuiet = clock.now() - activeAt >= quietPeriodsMs[waitsForCounts ? 'withCounts' : 'default']
     return {names, haveEnded: names.length === 0 || isQuiet}
   }
   const describeWait = () => (seen.size > 0 ? `an earlier move out of '${source.name}'` : '')

@@ -85,6 +85,20 @@ describe('a move that waits for others', () => {
     expect(broker.writes[0]).toMatch(firstWrite)
   })
 
+  it.each([
+    ['quorum', firstWrite],
+    ['classic', /^DELETE \/exchanges/],
+  ])('allows them the time for message counts only if the source needs it: %s', async (type, request) => {
+    broker.addQueue('failed', deadLetters(3), {'x-queue-type': type})
+    const other = startOtherMove()
+    let polls = 0
+    broker.on(shovelListing, () => {
+      if (++polls === 40) broker.exchanges.delete(other)
+    })
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
+    expect(broker.writes[0]).toMatch(request)
+  })
+
   it('exits with 75 if they keep starting', async () => {
     broker.on(firstWrite, () => {
       const other = startOtherMove()
