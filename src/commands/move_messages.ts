@@ -5,7 +5,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
+import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {moveMessages, moveRequirements} from '../operations/messages/move/move.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {withRouteCleanup} from '../operations/messages/move/route.js'
@@ -95,6 +95,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const {messages: sourceCount, messages_ready: ready} = await fetchFreshDepth(this.client, source)
     const total = Math.min(ready, count)
     if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
+    else await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = this.flags['to-exchange'] ? openExchangeDestination : openQueueDestination
       const destination = await open(client, destinationRef, {source, total, routingKey, isLossAllowed})

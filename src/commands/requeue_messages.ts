@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
+import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {
   countRemaining,
   formatRequeueResult,
@@ -68,6 +68,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     const depth = await fetchFreshDepth(this.client, source, ({messages_ready: ready}) => ready >= count)
     const total = Math.min(depth.messages_ready, count)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
+    else await assertNoOtherMove(this.client, source)
     await withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {result, given, hasPeeked, notes} = await requeueDeadLetters(client, this.context, source, {
         total,

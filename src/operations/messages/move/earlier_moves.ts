@@ -55,6 +55,16 @@ export async function runAfterEarlierMoves<T>(
 }
 
 /**
+ * Confirms a count of zero. A move of no messages opens no route, so it would not notice that another has just staged them.
+ *
+ * @throws CompetingMoveError if a move out of the queue has a route in its virtual host
+ */
+export async function assertNoOtherMove(client: HttpClient, source: ResourceRef): Promise<void> {
+  const names = await exchanges.listNamesByPrefix(client, source.vhost, movePrefix)
+  if (names.some((name) => toMoveNamePattern(source).test(name))) throw new CompetingMoveError(source)
+}
+
+/**
  * Waits for earlier moves out of a queue, returns their staged messages to it, and deletes what they have left, for
  * example because rmqctl was killed. Their last shovel would otherwise take messages from this move, or wait for more
  * forever. A move that is alive but has paused stops before its next shovel; see `TemporaryRoute.assertOpen`.

@@ -48,7 +48,7 @@ export interface MoveResult extends ShovelOutcome {
  * The number of messages that one shovel moves, even if the command is interrupted. A shovel that restarts after a node
  * or connection failure resets its count, so it may move up to this many extra messages.
  */
-const defaultChunkSize = 1000
+export const defaultChunkSize = 1000
 
 /**
  * A classic queue on another node than the shovel can miss the shovel's last acknowledgements, and requeues those

@@ -13,7 +13,7 @@ import {fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {describeLastingExchanges, listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
-import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
+import {defaultChunkSize, type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
 import {findDeadLetterOrigins, findUnlikelyOrigins} from './origins.js'
 import {openRequeueRoute} from './requeue_topology.js'
 import {dataLossError, withRouteCleanup} from './route.js'
@@ -146,12 +146,14 @@ const listRequeued = (source: ResourceRef, countsByQueue: ReadonlyMap<string, nu
  */
 export async function countRemaining(
   client: HttpClient,
-  source: ResourceRef,
+  source: MoveSource,
   {result, given, total}: {result: MoveResult; given: ReadonlyMap<string, number>; total: number},
 ): Promise<number> {
   const processed = result.isStarved ? result.moved + result.rejected : total
   const remaining = processed - sum(listRequeued(source, given).map(([, count]) => count))
   if (remaining <= 0) return 0
+  // The count of a quorum queue may date from when the messages were staged.
+  if (source.type === 'quorum' && total <= defaultChunkSize) return remaining
   const depth = await fetchFreshDepth(client, source, ({messages}) => messages >= remaining).catch(
     ignoreError(ToolError),
   )

@@ -45,6 +45,20 @@ describe.each(['move_messages failed jobs', 'move_messages failed events --to-ex
       expect([broker.getPayloads('jobs'), broker.leftovers]).toEqual([['m1'], []])
     })
 
+    it('does not take a source for empty while another move has staged its messages', async () => {
+      broker.addQueue('failed')
+      broker.once(shovelListing, () => {
+        broker.once(/^GET \/queues\/failed/, () => {
+          const other = startOtherMove()
+          broker.once(shovelListing, () => {
+            broker.exchanges.delete(other)
+            broker.addQueue('failed', deadLetters(1))
+          })
+        })
+      })
+      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
+    })
+
     it('does not give way to a move out of another queue', async () => {
       broker.on(firstWrite, () => void startOtherMove('jobs'))
       expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^3 messages /)})
