@@ -1,12 +1,15 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
+import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
+import {countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
-import {moveMessages, moveRequirements} from '../operations/messages/move/move.js'
+import type {HeaderFilter} from '../operations/messages/move/header_filter.js'
+import {moveMessages, moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
+import {countSelected} from '../operations/messages/move/peek_all.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {withRouteCleanup} from '../operations/messages/move/route.js'
 import {
@@ -16,7 +19,7 @@ import {
   openQueueDestination,
 } from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
-import {fetchFreshDepth, type ResourceRef} from '../operations/state/counts.js'
+import type {ResourceRef} from '../operations/state/counts.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
@@ -24,10 +27,11 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override description =
     'Move ready messages from a queue to another queue or an exchange, preserving routing keys, headers and AMQP 0-9-1 properties. They arrive in a queue through the exchange QUEUE.rmqctl, which stays, so that consumers can republish them. An AMQP 1.0 message loses properties such as its subject; the command warns if the virtual host has AMQP 1.0 clients. A temporary shovel with publisher confirms moves them, so interrupting rmqctl does not lose messages. Those in flight can be duplicated after a broker failure or, on a cluster, if the source is a classic queue. Unroutable messages remain in the source queue. If they cannot, as for an exchange in another virtual host, the move requires --allow-data-loss'
   static override usage =
-    'move_messages <source> <destination> [--count <count>] [--routing-key <key>] [--to-exchange] [--to-vhost <vhost>]'
+    'move_messages <source> <destination> [--count <count> | --header <name=value>] [--routing-key <key>] [--to-exchange] [--to-vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders invoices.failed invoices',
     '<%= config.bin %> <%= command.id %> --routing-key reports celery reports',
+    '<%= config.bin %> <%= command.id %> --header task=reports.build celery slow',
     '<%= config.bin %> <%= command.id %> --count 100 --to-vhost archive invoices old',
   ]
   static override section = 'Messages'
@@ -50,6 +54,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       helpValue: '<count>',
       summary: 'Number of messages to move (default: all that are currently ready)',
     }),
+    ...headerFilterFlag,
     'to-exchange': Flags.boolean({summary: 'Publish the messages to an exchange, with their routing keys'}),
     'routing-key': Flags.string({
       helpValue: '<key>',
@@ -63,13 +68,20 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     ...timeout,
   }
 
+  #filter: HeaderFilter | undefined
+
   protected override get requirements() {
-    return moveRequirements
+    return this.flags.header ? sortingRequirements : moveRequirements
   }
 
   protected override validate() {
     if (Buffer.byteLength(this.flags['routing-key'] ?? '') > 255)
       throw new UsageError('--routing-key must not be longer than 255 bytes')
+  }
+
+  protected override async prepare() {
+    this.#filter = await parseHeaderFilter(this.flags.header)
+    await super.prepare()
   }
 
   protected override banner() {
@@ -92,25 +104,26 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
 
   async #move(source: MoveSource, destinationRef: ResourceRef) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, 'routing-key': routingKey} = this.flags
-    const {messages: sourceCount, messages_ready: ready} = await fetchFreshDepth(this.client, source)
-    const total = Math.min(ready, count)
+    const filter = this.#filter
+    const backlog = await countBacklog(this.client, this.context, source, count)
+    const ready = Math.min(backlog.messages_ready, count)
+    const selected = filter && ready > 0 ? await countSelected(this.client, source, ready, filter) : ready
+    const total = selected === 0 ? 0 : ready
     if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
     else await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = this.flags['to-exchange'] ? openExchangeDestination : openQueueDestination
-      const destination = await open(client, destinationRef, {source, total, routingKey, isLossAllowed})
-      const result = await withRouteCleanup(destination.route, () =>
-        moveMessages(client, this.io, {
-          source,
-          ...destination,
-          total,
-          sourceCount,
-          routingKey,
-          signal: cancellation.signal,
-        }),
+      const request = {source, total, filter, selected, routingKey, isLossAllowed, since: backlog.since}
+      const destination = await open(client, destinationRef, request)
+      // The messages that a filter does not select keep their keys.
+      const options = {source, total, backlog, routingKey: filter ? undefined : routingKey, signal: cancellation.signal}
+      const counted = await withRouteCleanup(destination.route, () =>
+        moveMessages(client, this.io, {...options, ...destination}),
       )
-      this.printer.printNotes(describeLastingExchanges(destination.listLastingExchanges()))
-      return summarizeMove(client, {result, source, total, cancellation, destination})
+      const result = destination.recount?.(counted) ?? counted
+      this.printer.printNotes(destination.listNotes())
+      if (filter && ready > 0 && result.total === 0) this.io.warn(noMatchWarning)
+      return summarizeMove(client, {result, source, cancellation, destination})
     })
   }
 }

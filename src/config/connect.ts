@@ -24,7 +24,7 @@ const preventLockout: ChangeCheck = async (client, request) =>
 export const createHooks = (io: Io, {traceHttp, isDryRun}: Settings): ClientHooks => ({
   onRequest: (describe, send) => io.withProgress({kind: 'response', describe}, send),
   onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),
-  onWarning: (warning) => io.warn(`Warning: ${warning}`),
+  onWarning: (warning) => io.warnOnce(`Warning: ${warning}`, io),
   ...(isDryRun && {onWrite: endDryRun}),
   ...(traceHttp && {onResponse: (trace) => io.notify(`${redactSecrets(trace)}\n`)}),
   ...(io.root.stderr.isTTY && {onUnencrypted: (warning) => io.root.warnOnce(`Warning: ${warning}`)}),

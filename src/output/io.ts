@@ -182,10 +182,10 @@ export class Io {
     if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.alert(...lines)
   }
 
-  /** Like `warn`, but once for the whole process. */
-  warnOnce(message: string): void {
-    if (!this.root.#warnings.has(message)) this.warn(message)
-    this.root.#warnings.add(message)
+  /** Like `warn`, but once for the whole process, or for the command that `scope` belongs to. */
+  warnOnce(message: string, scope: Io = this.root): void {
+    if (!scope.#warnings.has(message)) this.warn(message)
+    scope.#warnings.add(message)
   }
 
   /** Writes to the stderr of the process immediately, even if the output of this command is buffered. */

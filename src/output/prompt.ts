@@ -72,9 +72,9 @@ export function promptForSecret({io, shutdown}: Context, prompt: string): Promis
   })
 }
 
-/** Asks a question at a terminal. Anything but `y` or `yes` declines, and so does the end of the input. */
-export function confirm({io}: Context, question: string): Promise<boolean> {
-  const reader = createInterface({input: io.root.stdin, terminal: false})
+/** Asks a question at a terminal. Anything but `y` or `yes` declines, as do the end of the input and the signal. */
+export function confirm({io, signal}: Context, question: string): Promise<boolean> {
+  const reader = createInterface({input: io.root.stdin, terminal: false, signal})
   io.notify(`${question} [y/N] `)
   return new Promise((resolve) => {
     reader.once('line', (line) => {

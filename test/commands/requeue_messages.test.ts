@@ -25,9 +25,9 @@ describe('requeue_messages', () => {
   it('sends each dead letter back to its queue, and keeps other messages', async () => {
     broker.addQueue('failed', [deadLetter('orders'), {payload: 'other'}, deadLetter('mails')])
     const {exitCode, stdout} = await run('requeue_messages', 'failed')
-    expect(exitCode).toBe(0)
+    expect(exitCode).toBe(3)
     expect(stdout).toContain(
-      "1 message requeued to 'orders'\n1 message requeued to 'mails'\n1 message remained in 'failed'\n",
+      "1 message requeued to 'mails'\n1 message requeued to 'orders'\n1 message remained in 'failed'\n",
     )
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['from orders'], ['from mails'], ['other']])
     expect(broker.leftovers).toEqual([])
@@ -45,35 +45,51 @@ describe('requeue_messages', () => {
     })
   })
 
-  // A peek would reorder a quorum queue, and count toward its delivery limit.
-  it.each(['classic', 'quorum'])('peeks only at a classic queue to route to few of many origins: %s', async (type) => {
-    for (let index = 0; index < 50; index++) broker.addQueue(`other-${index}`, [], toFailed)
-    broker.addQueue('failed', [deadLetter('orders'), {payload: 'other'}, deadLetter('other-7')], {'x-queue-type': type})
+  it.each([
+    ['classic', 'failed'],
+    ['quorum', 'failed'],
+    ['quorum', 'elsewhere'],
+  ])('needs few requests for a %s queue beside 299 that dead-letter to %s', async (type, key) => {
+    for (let index = 0; index < 299; index++)
+      broker.addQueue(`other-${index}`, [], {...toFailed, 'x-dead-letter-routing-key': key})
+    broker.addQueue('failed', [deadLetter('orders')], {'x-queue-type': type})
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
-    expect(['orders', 'other-7', 'failed'].map(broker.getPayloads)).toEqual([
-      ['from orders'],
-      ['from other-7'],
-      ['other'],
-    ])
+    expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([['from orders'], []])
+    expect(broker.requests.length).toBeLessThan(200)
+    // A peek would count toward the delivery limit.
     if (type === 'quorum') expect(broker.writes).not.toContain('POST /queues/failed/get')
-    else expect(broker.writes.filter((request) => request.startsWith('PUT /queues'))).toHaveLength(3)
-    expect(broker.leftovers).toEqual([])
   })
 
-  it('declares no staging queues for the many queues that dead-letter elsewhere', async () => {
-    for (let index = 0; index < 50; index++)
-      broker.addQueue(`other-${index}`, [], {...toFailed, 'x-dead-letter-routing-key': 'elsewhere'})
-    broker.addQueue('failed', [deadLetter('orders'), deadLetter('other-7')], {'x-queue-type': 'quorum'})
-    expect((await run('requeue_messages', 'failed')).stdout).toContain("1 message remained in 'failed'")
-    expect(['orders', 'failed'].map(broker.getPayloads)).toEqual([['from orders'], ['from other-7']])
-    expect(broker.writes.filter((request) => request.startsWith('PUT /queues'))).toHaveLength(3)
+  it.each(['classic', 'quorum'])('is not held up by a queue that no message in a %s queue names', async (type) => {
+    broker.addQueue('expiring', [], {...toFailed, 'x-expires': 1000})
+    broker.addQueue('full', [{payload: 'old'}], {...toFailed, 'x-max-length': 1})
+    broker.addQueue('down', [], toFailed).overrides = {state: 'down'}
+    broker.addQueue('failed', [deadLetter('orders')], {'x-queue-type': type})
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+  })
+
+  it('keeps the messages for a full queue that it finds during the move, and reports the others', async () => {
+    broker.addQueue('orders', [{payload: 'old'}], {...toFailed, 'x-max-length': 1, 'x-expires': 1000})
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
+    expect(await run('requeue_messages', 'failed')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringMatching(/moved to 'orders'.*\n1 message requeued to 'mails'/),
+    })
+    expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
+  })
+
+  it('returns dead letters that the API cannot read', async () => {
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    broker.on(/^POST \/queues/, () => [500])
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(['orders', 'mails'].map(broker.getPayloads)).toEqual([['from orders'], ['from mails']])
   })
 
   it('adds up the counts of several chunks', async () => {
     const origins = Array.from({length: 2500}, (_, index) => (index % 25 < 2 ? 'mails' : 'orders'))
     broker.addQueue('failed', origins.map(deadLetter))
     expect((await run('requeue_messages', 'failed')).stdout).toContain(
-      "2300 messages requeued to 'orders'\n200 messages requeued to 'mails'\n0 messages remained",
+      "200 messages requeued to 'mails'\n2300 messages requeued to 'orders'\n0 messages remained",
     )
     expect(['orders', 'mails'].map((name) => broker.getPayloads(name)?.length)).toEqual([2300, 200])
     expect(broker.leftovers).toEqual([])
@@ -120,12 +136,12 @@ describe('requeue_messages', () => {
     expect(['orders', 'failed'].map(broker.getPayloads)).toEqual([['old', 'from orders'], ['from orders']])
   })
 
-  it('keeps the messages of a queue that no longer dead-letters here, unless all fit', async () => {
+  it('keeps the messages of a queue that no longer dead-letters here, unless that is confirmed', async () => {
     broker.addQueue('orders', [{payload: 'old'}], {'x-dead-letter-exchange': 'missing', 'x-max-length': 2})
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
-    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 3})
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
-    await run('requeue_messages', 'failed')
+    await run('requeue_messages', 'failed', '--yes')
     expect(broker.getPayloads('orders')).toEqual(['old', 'from orders'])
   })
 
@@ -174,7 +190,7 @@ describe('requeue_messages', () => {
       exitCode: 69,
       stderr: expect.stringContaining("queue 'orders' in vhost '/' is down"),
     })
-    expect(broker.writes).toEqual([])
+    expect(broker.writes).toEqual(['POST /queues/failed/get'])
   })
 
   it('exits with 77 and removes its queues and exchanges if the broker refuses a binding', async () => {

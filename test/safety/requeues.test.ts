@@ -35,7 +35,7 @@ describe.concurrent('requeue_messages', () => {
       await rejectAll(broker, vhost, 'jobs', 200)
       await waitForMessages(broker, vhost, 'dead', 210)
       const outcomes = await Promise.all([1, 2, 3].map(() => rmqctl('requeue_messages', 'dead')))
-      expect(outcomes.filter(({exitCode}) => exitCode !== 0)).toEqual([])
+      expect(outcomes.filter(({exitCode}) => exitCode !== 3)).toEqual([])
       const rest = "10 messages remained in 'dead'\n"
       expect(outcomes.map(({stdout}) => stdout).sort()).toEqual([
         rest,
@@ -64,7 +64,7 @@ describe.concurrent('requeue_messages', () => {
       expect(JSON.parse(stdout)).toEqual({queues: {work3: 40, work17: 40}, remaining: 0})
       // A peek would reorder a quorum queue, and count toward its delivery limit.
       if (type === 'quorum') expect(stderr).not.toMatch(/^POST \S+\/dead\/get /m)
-      else expect(stderr.match(/^PUT \S+\/api\/queues\//gm)).toHaveLength(3)
+      expect(stderr.match(/^PUT \S+\/api\/queues\//gm)).toHaveLength(5)
       for (const name of ['work3', 'work17']) expect(await drainQueue(broker, vhost, name)).toEqual(numbers(40))
     })
 
@@ -88,7 +88,7 @@ describe.concurrent('requeue_messages', () => {
       const expected = [await namesOf('queues'), new Set([...(await namesOf('exchanges')), ...lasting])]
       const {stdout, exitCode} = await rmqctl('requeue_messages', '--formatter', 'json', dead)
       expect({exitCode, ...JSON.parse(stdout)}).toEqual({
-        exitCode: 0,
+        exitCode: 3,
         queues: {[origins[0]]: 20, [origins[1]]: 21},
         remaining: 3,
       })
@@ -172,11 +172,12 @@ describe.concurrent('requeue_messages', () => {
     const {vhost, rmqctl, declare, namesOf} = isolatedVhost
     const left = `rmqctl-move-${(Date.now() - 2 * 86_400_000).toString(36)}-00000000`
     await Promise.all([declare('again dead'), declare('again', '--argument', 'x-dead-letter-exchange=amq.fanout')])
+    await rmqctl('declare_binding', 'amq.fanout', 'again dead')
     await fillQueue(broker, vhost, 'again dead', 1)
     for (const name of [left, `${left}-rest`]) await rmqctl('declare_exchange', name)
     const {stdout, stderr} = await rmqctl('requeue_messages', 'again dead')
     expect(stdout).toBe("1 message remained in 'again dead'\n")
-    expect(stderr).toContain('The remaining messages did not come from a queue that dead-letters to this one.')
+    expect(stderr).toContain('1 message has no header that names a usable queue of origin')
     expect((await namesOf('exchanges')).filter((name: string) => name.startsWith('rmqctl-'))).toEqual([])
   })
 

@@ -3,8 +3,8 @@ import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 import {getOrCompute, mapValues} from '../../lib/collections.js'
 
 /** Defines a flag that may be repeated, with one value each time. */
-export const repeatable = (help: {helpValue: string; summary: string}) =>
-  Flags.string({multiple: true, multipleNonGreedy: true, ...help})
+export const repeatable = (options: {helpValue: string; summary: string; exclusive?: string[]}) =>
+  Flags.string({multiple: true, multipleNonGreedy: true, ...options})
 
 const extensionGroup = 'EXTENSION'
 

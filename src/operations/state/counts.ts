@@ -56,17 +56,20 @@ export const quorumRefreshMs = 5500
  * passed.
  *
  * @param isSufficient ends the polling early
+ * @param since the `clock` time after which the counts must have been refreshed
  * @throws ToolError as `fetchDepth` does
  */
 export async function fetchFreshDepth(
   client: HttpClient,
   queueRef: ResourceRef,
   isSufficient = (_: QueueDepth) => false,
+  since = clock.now(),
 ): Promise<QueueDepth> {
   const initial = await fetchDepth(client, queueRef)
   if (initial.type !== 'quorum') return initial
   const until = (depth: QueueDepth) => isSufficient(depth) || !isSameDepth(initial, depth)
-  return poll(() => fetchDepth(client, queueRef), {initial, until, intervalMs: 250, timeoutMs: quorumRefreshMs})
+  const timeoutMs = since + quorumRefreshMs - clock.now()
+  return poll(() => fetchDepth(client, queueRef), {initial, until, intervalMs: 250, timeoutMs})
 }
 
 /**
@@ -109,7 +112,7 @@ export async function fetchMovableCount(client: HttpClient, queue: ResourceRef):
 }
 
 /** The message counts of the source and the destination before a move. */
-interface InitialDepths {
+export interface InitialDepths {
   source: QueueDepth
   /** `undefined` if the destination is an exchange. */
   destination?: QueueDepth | undefined

@@ -105,18 +105,20 @@ export async function fetchUpstreamRisks(
  * drops the message.
  *
  * @param lossyQueues queues with `drop-head` overflow that must not overflow either
+ * @param since as for `fetchFreshDepth`
  */
 export async function fetchMinCapacity(
   client: HttpClient,
   state: VhostState,
   receivers: readonly string[],
-  lossyQueues: readonly string[] = [],
+  {lossyQueues = [], since}: {lossyQueues?: readonly string[]; since?: number | undefined} = {},
 ): Promise<number> {
   const capacities = receivers.map(async (name) => {
     const retentions = state.possibleRetentions(name).filter((each) => !each.dropsOldest || lossyQueues.includes(name))
     const limit = Math.min(...retentions.map((each) => each.limit('max-length')))
     if (!Number.isFinite(limit)) return limit
-    return Math.max(0, limit - (await fetchFreshDepth(client, {vhost: state.facts.vhost, name})).messages)
+    const {messages} = await fetchFreshDepth(client, {vhost: state.facts.vhost, name}, undefined, since)
+    return Math.max(0, limit - messages)
   })
   return Math.min(...(await Promise.all(capacities)))
 }

@@ -1,8 +1,7 @@
 import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {HttpClient} from '../../../src/client/http/client.js'
 import {exitCodes, NothingChanged} from '../../../src/lib/errors.js'
-import {moveRequirements} from '../../../src/operations/messages/move/move.js'
-import {requeueRequirements} from '../../../src/operations/messages/move/requeue.js'
+import {moveRequirements, sortingRequirements} from '../../../src/operations/messages/move/move.js'
 import {preflight, type Requirements} from '../../../src/operations/preflight.js'
 import {queueReplacementRequirements} from '../../../src/operations/recreate/requirements.js'
 import {restartRequirements} from '../../../src/operations/restart/plan.js'
@@ -127,7 +126,7 @@ describe('the requirements', () => {
     ],
     ['a replacement', 'quorum queues', queueReplacementRequirements, version('3.7.28')],
     ['a move', 'current message counts', moveRequirements, version('3.7.28')],
-    ['a requeue', 'x- headers', requeueRequirements, version('3.9.29')],
+    ['a requeue', 'x- headers', sortingRequirements, version('3.9.29')],
     ['a restart', 'must list clients', restartRequirements, noStatistics],
     ['a new virtual host', 'needs permissions', {newVhosts: ['web']}, {...version('3.6.15'), ...restricted}],
     [

@@ -11,12 +11,14 @@ import {type Messages, toBoundMessages} from '../../../model/binding_match.js'
 import type {Routing} from '../../../model/routing.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
+import {type HeaderFilter, selectMessages} from './header_filter.js'
 import {maxPeekedMessages, peekAll} from './peek_all.js'
 
 interface KeyedMove {
   source: ResourceRef & {type: string}
   /** The number of messages to move. */
   total: number
+  filter?: HeaderFilter | undefined
   /** Replaces the keys, which are otherwise read from the messages or inferred from the source. */
   routingKey?: string | undefined
   /** The destination exchange, which decides which of the receivers gets a message. */
@@ -119,12 +121,13 @@ async function fetchKeyedRoutes(
 /** Returns the keys that the messages are known to have and, unless those are all, the keys of the source's bindings. */
 async function fetchSourceKeys(
   client: HttpClient,
-  {source, total, routingKey}: KeyedMove,
+  {source, total, filter, routingKey}: KeyedMove,
 ): Promise<{known: Messages[]; bound?: Messages[]}> {
   if (routingKey !== undefined) return {known: [{routingKey}]}
-  const peeked = (await peekAll(client, source, Math.min(total, maxPeekedMessages))) ?? []
-  const known = [...new Set(peeked.map((message) => message.routing_key))].map((key) => ({routingKey: key}))
-  return peeked.length === total ? {known} : {known, bound: await listBoundMessages(client, source)}
+  const peeked = await peekAll(client, source, Math.min(total, maxPeekedMessages))
+  const keys = new Set(selectMessages(peeked ?? [], filter).map((message) => message.routing_key))
+  const known = [...keys].map((key) => ({routingKey: key}))
+  return peeked && total <= maxPeekedMessages ? {known} : {known, bound: await listBoundMessages(client, source)}
 }
 
 /** Lists the messages that can reach a queue through its bindings. */

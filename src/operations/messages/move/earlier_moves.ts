@@ -6,7 +6,7 @@ import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
+import {TimedOut, ToolError} from '../../../lib/errors.js'
 import {isObject} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
@@ -132,7 +132,14 @@ async function waitForMoves(client: HttpClient, source: Source, vhosts: readonly
   }
   const describeWait = () => (seen.size > 0 ? `an earlier move out of '${source.name}'` : '')
   const wait = () => poll(observe, {until: ({haveEnded}) => haveEnded, intervalMs: 250})
-  return (await client.waitFor(describeWait, wait)).names
+  try {
+    return (await client.waitFor(describeWait, wait)).names
+  } catch (error) {
+    const isTimeout = error instanceof TimedOut && error.limit === 'deadline'
+    if (seen.size === 0 || !isTimeout) throw error
+    const message = `nothing was moved, because --timeout expired while waiting for ${describeWait()}.`
+    throw new ToolError(message, 'temporary')
+  }
 }
 
 async function waitForShovel(client: HttpClient, source: ResourceRef, {name, value}: parameters.Parameter) {

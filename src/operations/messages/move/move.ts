@@ -2,16 +2,19 @@ import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import {countNodes} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
+import {clock} from '../../../lib/clock.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchRejectedCount} from '../../state/counts.js'
+import {fetchDepth, fetchRejectedCount, type InitialDepths} from '../../state/counts.js'
 import {generateMoveName} from '../../temporary.js'
+import type {Backlog} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
-import {dataLossError, type ShovelOutcome, withRouteCleanup} from './route.js'
+import {dataLossError, type MoveResult, withRouteCleanup} from './route.js'
 import {IdleShovelError, moveChunk} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
 
@@ -24,25 +27,32 @@ export const moveRequirements = {
   publishes: true,
 } as const satisfies Requirements
 
-export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listLastingExchanges'> {
+/** What a move needs to route messages by their headers. */
+export const sortingRequirements: Requirements = {
+  ...moveRequirements,
+  features: ['matchingOfXHeaders', ...moveRequirements.features],
+}
+
+export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listNotes' | 'recount'> {
   source: MoveSource
   /** The number of messages to move. */
   total: number
-  /** The number of messages that the source had before the destination was checked. */
-  sourceCount: number
+  /** What the source had before the destination was checked. */
+  backlog: Backlog
   /** Ends the move after the messages in flight. */
   signal: AbortSignal
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
 }
 
-export interface MoveResult extends ShovelOutcome {
-  moved: number
-  /**
-   * The number of messages left in the source because they were rejected or unroutable, or because a receiver is full.
-   */
-  rejected: number
-}
+/** Returns the result of a move that has started no shovel. */
+export const createResult = (total: number): MoveResult => ({
+  total,
+  moved: 0,
+  rejected: 0,
+  isStarved: false,
+  wasDisrupted: false,
+})
 
 /**
  * The number of messages that one shovel moves, even if the command is interrupted. A shovel that restarts after a node
@@ -57,13 +67,6 @@ export const defaultChunkSize = 1000
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
 
-/**
- * Whether another move may have filled the destination between its check and the opening of the route. The count of a
- * quorum queue shows that in time only if moves wait for it, as they do to restore a delivery limit.
- */
-const mayHaveBeenOvertaken = ({source, sourceCount}: MoveOptions, currentCount: number): boolean =>
-  currentCount !== sourceCount || (source.type === 'quorum' && !source.temporaryPolicy)
-
 /** A shovel was not started, because its messages no longer fit. */
 class CapacityShrank extends Error {}
 
@@ -74,86 +77,138 @@ class CapacityShrank extends Error {}
  *   shovel is idle, and for other failures after the first chunk; see also `moveChunk`.
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
-  const {source, queue, route, routingKey, total, signal} = options
-  const result: MoveResult = {moved: 0, rejected: 0, isStarved: false, wasDisrupted: false}
-  if (total === 0) return result
-  const initialDepths = {
+  const {source, queue} = options
+  if (options.total === 0) return createResult(0)
+  const move = new Move(client, io, options, {
     source: await fetchDepth(client, source),
     destination: queue && options.mayRequeue ? await fetchDepth(client, queue) : undefined,
-  }
-  const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(client, source))
-  // Each shovel requeues the messages that it has prefetched beyond its chunk.
-  const maxSize = source.risk || isCancellable ? total : defaultChunkSize
-  const shovelName = generateMoveName(source)
-  let progressCount = 0
-  let capacity = 0
-  const describeProgress = () => `${progressCount} of ${pluralize(total, 'message')} moved`
-  const checkAgain = async () => {
-    const reason = await options.findLoss(total - result.moved)
-    if (reason !== undefined) throw result.moved === 0 ? dataLossError(reason) : new ToolError(`${reason}.`, 'differs')
-    capacity = await options.fetchCapacity()
-  }
-  // The client exists only for this move, so each of its delays may have outdated the checks of the destination.
-  const guard = repeatAfterDelay(client, checkAgain, Number.NEGATIVE_INFINITY)
-  const guardStart = (size: number) =>
-    untilWritten(async (hasWritten) => {
-      await guard(hasWritten)
-      if (capacity < size) throw new CapacityShrank()
-    })
-  const moveChunks = async () => {
-    if (mayHaveBeenOvertaken(options, initialDepths.source.messages)) await checkAgain()
-    while (result.moved < total && !signal.aborted) {
-      if (capacity === 0) capacity = await options.fetchCapacity()
-      const size = Math.min(maxSize, capacity, total - result.moved)
-      if (size === 0) break
-      await raiseDeliveryLimit(client, source)
-      const initialDepth = await fetchDepth(client, source)
-      const onProgress = (ready: number) => {
-        progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
-      }
-      const chunk = {source, route, routingKey, signal, size, shovelName, onProgress, initialDepth, isCancellable}
-      const outcome = await route
-        .carry(() => moveChunk(client.withGuard(guardStart(size)), chunk), signal)
-        .catch(ignoreError(CapacityShrank))
-        .catch(async (error) => {
-          // If the queue was deleted, the original error names only the exchange in front of it.
-          if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
-            throw queues.notFoundError(queue.vhost, queue.name)
-          throw error
-        })
-      if (!outcome) continue
-      // Publishers make the estimate for a cancelled shovel too low.
-      const removed = outcome.wasCancelled ? initialDepth.messages - (await fetchDepth(client, source)).messages : size
-      const moved = Math.min(size, Math.max(0, removed))
-      Object.assign(result, outcome, {moved: result.moved + moved})
-      progressCount = result.moved
-      capacity -= size
-      if (outcome.wasDisrupted) return
-      await assertReceiversAvailable(client, options, result.moved - moved)
-      if (outcome.isStarved) return
-      if (outcome.wasRejected) break
-    }
-    const isFull = capacity === 0 && result.moved < total && !signal.aborted
-    const rejectedCount = options.mayRequeue
-      ? await fetchRejectedCount(client, {source, destination: queue, size: result.moved}, initialDepths)
-      : 0
-    const requeued = Math.min(result.moved, Math.max(rejectedCount, options.countUnroutable?.() ?? 0))
-    result.moved -= requeued
-    result.rejected = isFull ? total - result.moved : requeued
-    if (queue && source.type === 'classic')
-      await warnOfSurplus(client, io, source, initialDepths.source.messages - result.moved)
-  }
-  const raisedLimit = {close: () => restoreDeliveryLimit(client, source, shovelName)}
-  const move = () => withRouteCleanup(raisedLimit, moveChunks)
-  await io.withProgress({kind: 'work', describe: describeProgress}, move).catch((error) => {
-    if (result.moved === 0 && error instanceof IdleShovelError)
-      throw new ToolError(error.message, 'partial', {cause: error})
-    if (result.moved === 0 || !(error instanceof ToolError) || ['partial', 'dataError'].includes(error.exit))
-      throw error
-    const message = `the move stopped after about ${result.moved} of ${pluralize(total, 'message')}: ${error.message}`
-    throw new ToolError(message, 'partial', {cause: error})
   })
-  return result
+  const raisedLimit = {close: () => restoreDeliveryLimit(client, source, move.shovelName)}
+  const run = () => withRouteCleanup(raisedLimit, () => move.run())
+  await io.withProgress({kind: 'work', describe: () => move.describeProgress()}, run).catch((error) => {
+    throw explainFailure(error, move.result)
+  })
+  return move.result
+}
+
+function explainFailure(error: unknown, {moved, total}: MoveResult): unknown {
+  if (moved === 0 && error instanceof IdleShovelError) return new ToolError(error.message, 'partial', {cause: error})
+  if (moved === 0 || !(error instanceof ToolError) || ['partial', 'dataError'].includes(error.exit)) return error
+  const message = `the move stopped after about ${moved} of ${pluralize(total, 'message')}: ${error.message}`
+  return new ToolError(message, 'partial', {cause: error})
+}
+
+class Move {
+  readonly result: MoveResult
+  readonly shovelName: string
+  readonly #guard: Guard
+  #progressCount = 0
+  /** The number of messages that the destination is known to accept. */
+  #capacity = 0
+
+  constructor(
+    readonly client: HttpClient,
+    readonly io: Io,
+    readonly options: MoveOptions,
+    readonly initial: InitialDepths,
+  ) {
+    this.result = createResult(Math.min(options.total, initial.source.messages))
+    this.shovelName = generateMoveName(options.source)
+    // The client exists only for this move, so each of its delays may have outdated the checks of the destination.
+    this.#guard = repeatAfterDelay(client, () => this.#checkDestination(), Number.NEGATIVE_INFINITY)
+  }
+
+  describeProgress = () => `${this.#progressCount} of ${pluralize(this.result.total, 'message')} moved`
+
+  async run(): Promise<void> {
+    const {result, options} = this
+    const {source, queue, backlog, route, signal} = options
+    if (this.#mayHaveBeenOvertaken) await this.#checkDestination()
+    else this.#capacity = await options.fetchCapacity(backlog.since)
+    await this.#moveChunks()
+    if (!result.wasDisrupted) Object.assign(result, await route.flush(signal))
+    if (result.wasDisrupted || result.isStarved) return
+    await this.#countRejected()
+    if (queue && source.type === 'classic')
+      await warnOfSurplus(this.client, this.io, source, this.initial.source.messages - result.moved)
+  }
+
+  /**
+   * Whether another move may have filled the destination between its check and the opening of the route. The count of a
+   * quorum queue shows that in time only if moves wait for it, as they do to restore a delivery limit.
+   */
+  get #mayHaveBeenOvertaken(): boolean {
+    const {source, backlog} = this.options
+    return this.initial.source.messages !== backlog.messages || (source.type === 'quorum' && !source.temporaryPolicy)
+  }
+
+  async #checkDestination(): Promise<void> {
+    const {total, moved} = this.result
+    const since = clock.now()
+    const reason = await this.options.findLoss(total - moved)
+    if (reason !== undefined) throw moved === 0 ? dataLossError(reason) : new ToolError(`${reason}.`, 'differs')
+    this.#capacity = await this.options.fetchCapacity(since)
+  }
+
+  async #moveChunks(): Promise<void> {
+    const {client, result, options} = this
+    const {source, signal} = options
+    const isCancellable = result.total > defaultChunkSize && (await mayMissAcknowledgements(client, source))
+    // Each shovel requeues the messages that it has prefetched beyond its chunk.
+    const maxSize = source.risk || isCancellable ? result.total : defaultChunkSize
+    while (result.moved < result.total && !signal.aborted) {
+      if (this.#capacity === 0 && result.moved > 0) this.#capacity = await options.fetchCapacity()
+      const size = Math.min(maxSize, this.#capacity, result.total - result.moved)
+      if (size === 0) return
+      const movedBefore = result.moved
+      await this.#moveChunk(size, isCancellable).catch(ignoreError(CapacityShrank))
+      if (result.wasDisrupted) return
+      await assertReceiversAvailable(client, options, movedBefore)
+      if (result.isStarved || result.wasRejected) return
+    }
+  }
+
+  /** @throws CapacityShrank */
+  async #moveChunk(size: number, isCancellable: boolean): Promise<void> {
+    const {client, result, shovelName} = this
+    const {source, queue, route, routingKey, signal} = this.options
+    await raiseDeliveryLimit(client, source)
+    const initialDepth = await fetchDepth(client, source)
+    const onProgress = (ready: number) => {
+      this.#progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
+    }
+    const guard = untilWritten(async (hasWritten) => {
+      await this.#guard(hasWritten)
+      if (this.#capacity < size) throw new CapacityShrank()
+    })
+    const chunk = {source, route, routingKey, signal, size, shovelName, onProgress, initialDepth, isCancellable}
+    const outcome = await route
+      .carry(() => moveChunk(client.withGuard(guard), chunk), signal)
+      .catch(async (error) => {
+        // If the queue was deleted, the original error names only the exchange in front of it.
+        if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
+          throw queues.notFoundError(queue.vhost, queue.name)
+        throw error
+      })
+    // Publishers make the estimate for a cancelled shovel too low.
+    const removed = outcome.wasCancelled ? initialDepth.messages - (await fetchDepth(client, source)).messages : size
+    Object.assign(result, outcome, {moved: result.moved + Math.min(size, Math.max(0, removed))})
+    this.#progressCount = result.moved
+    this.#capacity -= size
+  }
+
+  /** A shovel counts the messages that have returned to the source as moved. */
+  async #countRejected(): Promise<void> {
+    const {result, options} = this
+    const {source, queue, signal} = options
+    const isFull = (this.#capacity === 0 || result.wasRejected) && result.moved < result.total && !signal.aborted
+    const rejectedCount = options.mayRequeue
+      ? await fetchRejectedCount(this.client, {source, destination: queue, size: result.moved}, this.initial)
+      : 0
+    const requeued = Math.min(result.moved, Math.max(rejectedCount, options.countReturned?.() ?? 0))
+    result.moved -= requeued
+    result.rejected = isFull ? result.total - result.moved : requeued
+  }
 }
 
 /** The counts cannot tell new messages from those whose acknowledgements the source has missed. */

@@ -1,72 +1,129 @@
-import {getProperties} from '../../../client/api/messages/losses.js'
-import {maxNamedObjects} from '../../../client/api/queues/single.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
+import {getOrCompute} from '../../../lib/collections.js'
+import type {JsonObject} from '../../../lib/json.js'
 import type {VhostState} from '../../../model/vhost_state.js'
-import {isTemporary} from '../../temporary.js'
-import {peekAll} from './peek_all.js'
-import type {MoveSource} from './source_destination.js'
+import {isRmqctlObject} from '../../temporary.js'
 
-/** The queues that dead letters may come from. */
-export interface DeadLetterOrigins {
-  queues: readonly string[]
-  /** Those that currently dead-letter to the source. The others may have done so before a change of topology. */
-  directQueues: readonly string[]
-  /**
-   * Maps the queue in which a message was first dead-lettered to the queue to return it to. The two can differ: after a
-   * delay queue comes the queue that rejected the message. There is no entry if several queues qualify.
-   */
-  byFirstDeathQueue: ReadonlyMap<string, string>
+/**
+ * The kinds of evidence for the origin of a message, strongest first. `earlier-death` comes last, because a message that a
+ * framework puts into an error queue keeps the death headers of its delayed retries.
+ */
+export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', 'earlier-death', 'first-death'] as const
+
+/** The queue in which a message has failed. */
+export interface Origin {
+  queue: string
+  evidence: (typeof evidenceKinds)[number]
+  /** The headers that name the queue. */
+  headers: JsonObject
 }
 
 /**
- * Finds the available, non-exclusive queues that have a dead-letter exchange, other than the source queue.
+ * Finds the origins of the messages in a dead-letter or error queue. A publisher can forge any header, so an origin is always
+ * a queue of an application in the same virtual host.
  *
- * @param omitted the queues whose messages are to stay in the source
- * @throws QueueUnavailable (69) if a queue that dead-letters to the source is unavailable
+ * @see https://www.rabbitmq.com/docs/dlx#effects
  */
-export function findDeadLetterOrigins(state: VhostState, source: string, omitted: string[] = []): DeadLetterOrigins {
-  const origins = state.queues.filter(
-    ({name, exclusive}) => name !== source && !exclusive && !isTemporary(name) && state.deadLetterRoute(name),
-  )
-  const deadLetterTargets = new Map(origins.map(({name}) => [name, new Set(state.deadLetterRoute(name)?.queues)]))
-  const directOrigins = origins.filter(({name}) => deadLetterTargets.get(name)?.has(source))
-  const unavailableOrigin = directOrigins.find((queue) => !isAvailable(queue))
-  if (unavailableOrigin) throw new QueueUnavailable({...unavailableOrigin, vhost: state.facts.vhost})
-  const usableNames = new Set(origins.filter(isAvailable).map(({name}) => name))
-  for (const name of omitted) usableNames.delete(name)
-  const byFirstDeathQueue = origins.flatMap(({name}): [string, string][] => {
-    // A queue and all queues that its dead letters can reach, transitively.
-    const reachable = new Set([name])
-    for (const each of reachable) for (const target of deadLetterTargets.get(each) ?? []) reachable.add(target)
-    const lastHops = [...reachable].filter((each) => deadLetterTargets.get(each)?.has(source))
-    return lastHops.length > 1 ? [] : [[name, lastHops[0] ?? name]]
-  })
-  return {
-    queues: [...usableNames],
-    directQueues: directOrigins.map(({name}) => name).filter((name) => usableNames.has(name)),
-    byFirstDeathQueue: new Map(byFirstDeathQueue.filter(([, target]) => usableNames.has(target))),
+export class Origins {
+  /** The queues that dead-letter to the source, other than delay queues that serve several queues. */
+  readonly deadLettering: readonly string[]
+  /** The queues from which the topology suggests that messages come: those above, and `Q` for the source `Q_error`. */
+  readonly expected: readonly string[]
+  readonly #state: VhostState
+  readonly #source: string
+  readonly #lastHops = new Map<string, string | undefined>()
+
+  /** @param state has all queues and routes */
+  constructor(state: VhostState, source: string) {
+    this.#state = state
+    this.#source = source
+    const names = state.queues.map(({name}) => name).filter((name) => this.#isEligible(name))
+    this.deadLettering = names.filter((name) => this.deadLettersHere(name) && !this.#isSharedDelayQueue(name))
+    this.expected = [...new Set([...this.deadLettering, ...names.filter((name) => `${name}_error` === source)])]
+  }
+
+  deadLettersHere = (queue: string): boolean => this.#listDeadLetterQueues(queue).includes(this.#source)
+
+  /** Whether messages may return to a queue without the user's confirmation. */
+  isTrusted = (queue: string): boolean => this.deadLettersHere(queue) || this.expected.includes(queue)
+
+  /** @returns `undefined` if the strongest evidence names no eligible queue, or if there is none */
+  find(headers: JsonObject): Origin | undefined {
+    const read = (name: string) => (typeof headers[name] === 'string' ? headers[name] : undefined)
+    const toOrigin = (queue: string | undefined, evidence: Origin['evidence'], ...names: string[]) =>
+      queue !== undefined && this.#isEligible(queue)
+        ? {
+            queue,
+            evidence,
+            headers: Object.fromEntries(Object.entries(headers).filter(([name]) => names.includes(name))),
+          }
+        : undefined
+
+    const lastDeath = read('x-last-death-queue')
+    if (lastDeath && this.deadLettering.includes(lastDeath)) return toOrigin(lastDeath, 'death', 'x-last-death-queue')
+
+    const failedQueue = read('NServiceBus.FailedQ')
+    if (failedQueue) return toOrigin(failedQueue, 'nservicebus', 'NServiceBus.FailedQ')
+
+    const address = read('MT-Fault-InputAddress')
+    if (address) return toOrigin(parseAddress(address, this.#state.facts.vhost), 'masstransit', 'MT-Fault-InputAddress')
+
+    const [exchange, key] = [read('x-original-exchange'), read('x-original-routingKey')]
+    if (exchange !== undefined && this.deadLettering.length === 1)
+      return toOrigin(this.deadLettering[0], 'spring', 'x-original-exchange')
+    if (exchange !== undefined && key !== undefined)
+      return toOrigin(this.#findReceiver(exchange, key), 'spring', 'x-original-exchange', 'x-original-routingKey')
+
+    if (lastDeath) return toOrigin(lastDeath, 'earlier-death', 'x-last-death-queue')
+
+    // Before 3.13, RabbitMQ names only the first queue that dead-lettered a message.
+    const firstDeath = read('x-first-death-queue')
+    return firstDeath ? toOrigin(this.#findLastHop(firstDeath), 'first-death', 'x-first-death-queue') : undefined
+  }
+
+  #isEligible(name: string): boolean {
+    const queue = this.#state.findQueue(name)
+    if (!queue || queue.exclusive || queue.type === 'stream') return false
+    return name !== this.#source && !isRmqctlObject(name)
+  }
+
+  #listDeadLetterQueues(name: string): string[] {
+    return (this.#state.findQueue(name) && this.#state.deadLetterRoute(name)?.queues) ?? []
+  }
+
+  #isSharedDelayQueue(name: string): boolean {
+    const hasTtl = Number.isFinite(this.#state.retention(name).limit('message-ttl'))
+    return hasTtl && this.#listDeadLetterQueues(name).length > 1
+  }
+
+  /** Spring names only the original route, which may also lead to other consumer groups. */
+  #findReceiver(exchange: string, routingKey: string): string | undefined {
+    const receivers = this.#state.findReceivers(exchange, {routingKey})
+    const related = receivers.filter((name) => this.isTrusted(name) || `${name}.dlq` === this.#source)
+    const candidates = related.length > 0 ? related : receivers
+    return candidates.length === 1 ? candidates[0] : undefined
+  }
+
+  /** Follows dead letters from their first queue to the one before the source. Returns `undefined` if several qualify. */
+  #findLastHop(firstQueue: string): string | undefined {
+    return getOrCompute(this.#lastHops, firstQueue, () => {
+      const reachable = new Set([firstQueue])
+      for (const name of reachable) for (const next of this.#listDeadLetterQueues(name)) reachable.add(next)
+      const lastHops = [...reachable].filter((name) => name !== this.#source && this.deadLettersHere(name))
+      return lastHops.length > 1 ? undefined : (lastHops[0] ?? firstQueue)
+    })
   }
 }
 
 /**
- * Returns the origins that get no route if there are many: each needs a staging queue, and a policy can make an origin of
- * every queue. These are the origins that no message names or, if `peekAll` cannot tell, that dead-letter elsewhere.
+ * Returns the queue in a MassTransit address, `rabbitmq://HOST[/VHOST]/QUEUE[?OPTIONS]`, unless it is malformed or names
+ * another virtual host.
  */
-export async function findUnlikelyOrigins(
-  client: HttpClient,
-  source: MoveSource,
-  {queues, directQueues, byFirstDeathQueue}: DeadLetterOrigins,
-  count: number,
-): Promise<{unlikely: string[]; hasPeeked: boolean}> {
-  if (queues.length <= maxNamedObjects) return {unlikely: [], hasPeeked: false}
-  const peeked = await peekAll(client, source, count)
-  if (!peeked) return {unlikely: queues.filter((name) => !directQueues.includes(name)), hasPeeked: false}
-  const named = new Set(
-    peeked.flatMap((message) => {
-      const {'x-last-death-queue': last, 'x-first-death-queue': first} = getProperties(message).headers ?? {}
-      return [last, byFirstDeathQueue.get(String(first))]
-    }),
-  )
-  return {unlikely: queues.filter((name) => !named.has(name)), hasPeeked: true}
+function parseAddress(address: string, vhost: string): string | undefined {
+  try {
+    const segments = new URL(address).pathname.split('/').slice(1).map(decodeURIComponent)
+    const queue = segments.pop()
+    return segments.length === 0 || segments.join('/') === vhost ? queue : undefined
+  } catch {
+    return undefined
+  }
 }

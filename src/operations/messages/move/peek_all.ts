@@ -1,14 +1,19 @@
 import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
-import {ignoreError} from '../../../lib/errors.js'
+import {HttpError, ignoreError, TooLarge, ToolError} from '../../../lib/errors.js'
+import type {Context} from '../../../output/context.js'
 import type {ResourceRef} from '../../state/counts.js'
+import {withPeeks} from '../peek.js'
+import type {DeliveryLimitPlan} from './delivery_limit.js'
+import {type HeaderFilter, selectMessages} from './header_filter.js'
 
 /** The broker holds all messages of a peek in memory, as it does those that a shovel prefetches. */
 export const maxPeekedMessages = 1000
 
 /**
- * Returns the messages that are about to be moved, without their payloads: `POST /api/queues/{vhost}/{name}/get`.
+ * Returns the messages that are about to be moved, without their payloads, or fewer if no more are ready:
+ * `POST /api/queues/{vhost}/{name}/get`.
  *
  * @returns `undefined` for many or unreadable messages, in a dry run, and for a quorum queue: a peek would reorder its
  *   messages and count toward their delivery limit
@@ -19,9 +24,51 @@ export async function peekAll(
   count: number,
 ): Promise<messages.ReceivedMessage[] | undefined> {
   if (source.type !== 'classic' || count === 0 || count > maxPeekedMessages) return undefined
-  const peeked = await messages
+  return messages
     .get(client, source, {count, ackMode: 'keep', truncate: 0})
     .catch(ignoreError(messages.UnreadableMessages))
+    .catch(ignoreError(TooLarge))
     .catch(ignoreError(DryRunEnd))
-  return peeked?.length === count ? peeked : undefined
+}
+
+/** A quorum queue shuffles the messages of a peek at more than 32 (seen on 4.2.5). */
+const maxOrderedPeek = 30
+
+/**
+ * Like `peekAll`, for up to 30 messages of a quorum queue, whose delivery limit is raised meanwhile.
+ *
+ * @returns `undefined` in a dry run, if a peek would drop or reorder messages, or if the queue or its messages do not allow a get
+ */
+export async function peekAtQuorumQueue(
+  client: HttpClient,
+  context: Context,
+  source: ResourceRef & DeliveryLimitPlan,
+  readyCount: number,
+): Promise<messages.ReceivedMessage[] | undefined> {
+  // Without a delivery limit, a queue requeues at its tail.
+  if (source.risk || (!source.temporaryPolicy && readyCount > maxOrderedPeek)) return undefined
+  // A peek at only some of the redelivered messages would put them behind the others.
+  const get = () => messages.get(client, source, {count: maxOrderedPeek, ackMode: 'keep', truncate: 0})
+  try {
+    const {effectiveCount} = client.changes
+    const peeked = await withPeeks(client, context, source, (peek) => peek(get))
+    // The temporary policy is gone again, so a later check may still report that nothing was changed.
+    client.changes.effectiveCount = effectiveCount
+    return peeked
+  } catch (error) {
+    const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
+    if (isRefused || error instanceof DryRunEnd || error instanceof messages.UnreadableMessages) return undefined
+    throw error
+  }
+}
+
+/** Counts how many of the first messages a filter selects. @returns `undefined` if `peekAll` does not show them all */
+export async function countSelected(
+  client: HttpClient,
+  source: ResourceRef & {type: string},
+  count: number,
+  filter: HeaderFilter,
+): Promise<number | undefined> {
+  const peeked = await peekAll(client, source, count)
+  return peeked?.length === count ? selectMessages(peeked, filter).length : undefined
 }

@@ -1,189 +1,184 @@
+import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {ToolError} from '../../../lib/errors.js'
 import {formatList, pluralize} from '../../../lib/text.js'
+import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
-import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
-import type {Risk} from '../../../model/risks/risk.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
+import {describeRisk, type Risk} from '../../../model/risks/risk.js'
 import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
-import {fromJson} from '../../../output/columns.js'
 import type {Context} from '../../../output/context.js'
-import type {Requirements} from '../../preflight.js'
-import {fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
-import {describeLastingExchanges, listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
-import {defaultChunkSize, type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
-import {findDeadLetterOrigins, findUnlikelyOrigins} from './origins.js'
-import {openRequeueRoute} from './requeue_topology.js'
-import {dataLossError, withRouteCleanup} from './route.js'
-import type {MoveSource} from './source_destination.js'
-import {StagedRoute} from './staged_route.js'
+import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
+import {type HeaderFilter, selectMessages} from './header_filter.js'
+import {createResult, type MoveOptions, moveMessages} from './move.js'
+import {Origins} from './origins.js'
+import {maxPeekedMessages, peekAll, peekAtQuorumQueue} from './peek_all.js'
+import {RequeueRoute} from './requeue_route.js'
+import {dataLossError, type MoveResult, withRouteCleanup} from './route.js'
 
-/** Dead letters are routed by the headers that name their queue. */
-export const requeueRequirements: Requirements = {
-  ...moveRequirements,
-  purpose: 'requeue messages',
-  features: ['matchingOfXHeaders', ...moveRequirements.features],
+interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal'> {
+  filter: HeaderFilter | undefined
+  isLossAllowed: boolean
+  /** Asks whether messages may go to queues for which only their headers vouch; `undefined` if they may anyway. */
+  confirm: ((queues: readonly string[]) => Promise<boolean>) | undefined
 }
 
-interface RequeueResult {
+export interface RequeueResult {
+  /** Its `moved` includes the messages that have returned to the source. */
   result: MoveResult
-  /**
-   * The number of messages that each queue received, including the source; `undefined` if the move was
-   * disrupted.
-   */
-  given?: Map<string, number> | undefined
-  /** Whether there were routes only to the origins that the messages at the head of the source had named. */
-  hasPeeked?: boolean
+  /** The number of messages that each origin has received. */
+  requeued: Map<string, number>
+  /** The number of selected messages that have stayed, because they have no origin or an unconfirmed one. */
+  unmatched: number
+  /** The origins that the user has not confirmed. */
+  unconfirmed: string[]
   /** How the messages arrive, as sentences without a full stop. */
   notes: string[]
 }
 
 /**
- * Moves dead letters back to the queues that they came from. Messages with no known origin return to the source.
+ * Moves the messages of a dead-letter or error queue back to the queues in which they have failed.
  *
- * @throws ToolError as `findDeadLetterOrigins` and `moveMessages` do, (2) if a queue may lose them, and (3) if a queue
- *   is deleted during the move
+ * @throws ToolError as `moveMessages` does; before any change, (2) if an origin may lose messages and (69) if it is
+ *   unavailable; (3) if that turns out during the move
  */
-export async function requeueDeadLetters(
+export async function requeueMessages(
   client: HttpClient,
   context: Context,
-  source: MoveSource,
-  {isLossAllowed, ...options}: Pick<MoveOptions, 'total' | 'sourceCount' | 'signal'> & {isLossAllowed: boolean},
+  options: RequeueOptions,
 ): Promise<RequeueResult> {
-  const state = await loadVhost(client, source.vhost, {queues: 'all'})
-  const allOrigins = findDeadLetterOrigins(state, source.name)
-  const {unlikely, hasPeeked} = await findUnlikelyOrigins(client, source, allOrigins, options.total)
-  const candidates = findDeadLetterOrigins(state, source.name, unlikely)
-  const incoming = {source, messages: options.total}
-  const since = clock.now()
-  // A queue that does not dead-letter to the source probably gets nothing, so it must not hold up the others.
-  const indirectQueues = candidates.queues.filter((name) => !candidates.directQueues.includes(name))
-  const indirectRisks = await measureArrivalRisks(client, state, indirectQueues, {...incoming, ifRejected: 'dropped'})
-  const omitted = indirectRisks.filter((risk) => !isExempt('move', risk)).map(({name}) => name)
-  const origins = findDeadLetterOrigins(state, source.name, [...unlikely, ...omitted])
-  if (options.total === 0 || origins.queues.length === 0) {
-    const result = {moved: options.total, rejected: 0, isStarved: false, wasDisrupted: false}
-    return {result, given: new Map([[source.name, options.total]]), notes: []}
+  const state = await loadVhost(client, options.source.vhost, {queues: 'all', exchanges: 'all'})
+  return new Requeue(client, context, state, options).run()
+}
+
+/** The size of the chunks respects this limit. */
+const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
+
+class Requeue {
+  readonly #origins: Origins
+  readonly #unconfirmed = new Set<string>()
+
+  constructor(
+    readonly client: HttpClient,
+    readonly context: Context,
+    readonly state: VhostState,
+    readonly options: RequeueOptions,
+  ) {
+    this.#origins = new Origins(state, options.source.name)
   }
-  const receivers = origins.queues
-  // The size of the chunks respects this limit.
-  const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
-  const lossyQueues = receivers.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
-  const findLossIn = async (current: VhostState, messages: number, loadedAt?: number) => {
-    const existing = origins.directQueues.filter((name) => current.findQueue(name))
-    const risks = await measureArrivalRisks(client, current, existing, {source, messages}, loadedAt)
-    return findRefusal(
-      'requeue',
-      risks.filter((risk) => !isLengthRisk(risk)),
-    )
+
+  async run(): Promise<RequeueResult> {
+    const {total, filter} = this.options
+    const {expected} = this.#origins
+    if (total === 0) return this.#leaveAll(0)
+    const peeked = await this.#peek()
+    if (!peeked) return this.#move(await this.#approve(expected.length === 1 ? expected : []))
+
+    const selected = selectMessages(peeked, filter)
+    const named = selected.flatMap((message) => this.#origins.find(getProperties(message).headers ?? {})?.queue ?? [])
+    const approved = await this.#approve([...new Set(named)])
+    const isRefused = expected.length === 0 && this.#unconfirmed.size > 0
+    if (approved.length === 0 && (peeked.length === total || isRefused)) return this.#leaveAll(selected.length)
+    return this.#move(approved)
   }
-  const reason = isLossAllowed ? undefined : await findLossIn(state, options.total, since)
-  if (reason !== undefined) throw dataLossError(reason)
-  const findLoss = async (messages: number) =>
-    isLossAllowed
-      ? undefined
-      : findLossIn(await loadVhost(client, source.vhost, {queues: origins.directQueues}), messages)
-  await checkLastingExchanges(client, state, origins.directQueues, source.name)
-  const route = new StagedRoute(client, source, {destinations: receivers, total: options.total, isLossAllowed})
-  await openRequeueRoute(client, route, origins)
-  const fetchCapacity = () => fetchMinCapacity(client, state, receivers, lossyQueues)
-  // The route checks the availability of the queues that it has messages for.
-  const moveOptions = {...options, source, route, receivers: [], fetchCapacity, findLoss, mayRequeue: false}
-  const sorted = await withRouteCleanup(route, () => moveMessages(client, context.io, moveOptions))
-  const given = new Map([...route.deliveries].map(([name, {count}]) => [name, count]))
-  const notes = [
-    ...describeLastingExchanges(route.listLastingExchanges()),
-    ...describeReplacedKeys(
-      state,
-      receivers.filter((name) => given.get(name)),
-    ),
-  ]
-  return {
-    result: withDeliveredCount(sorted, [...given.values()]),
-    given: sorted.wasDisrupted ? undefined : given,
-    hasPeeked,
-    notes,
+
+  /** Reads the first messages, so that their origins can be checked and confirmed before any change. */
+  async #peek() {
+    const {source, total, backlog, filter, confirm} = this.options
+    const {expected} = this.#origins
+    if (expected.length === 1 && !filter) return undefined
+    if (source.type === 'classic') return peekAll(this.client, source, Math.min(total, maxPeekedMessages))
+    if (!confirm || expected.length > 0) return undefined
+    return (await peekAtQuorumQueue(this.client, this.context, source, backlog.messages_ready))?.slice(0, total)
   }
-}
 
-/** A shovel also counts the messages that were rejected, and its count is an estimate if it was deleted. */
-function withDeliveredCount(sorted: MoveResult, counts: readonly number[]): MoveResult {
-  const moved = sum(counts)
-  const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.wasRejected
-  return {...sorted, moved, rejected: sorted.rejected + (isEstimate ? 0 : Math.max(0, sorted.moved - moved))}
-}
+  #leaveAll(unmatched: number): RequeueResult {
+    const result = createResult(this.options.total)
+    return {result, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed], notes: []}
+  }
 
-/** Warns of consumers that cannot republish. @throws ToolError (65) if a queue can have no lasting exchange */
-async function checkLastingExchanges(
-  client: HttpClient,
-  state: VhostState,
-  origins: readonly string[],
-  source: string,
-) {
-  const deliveries = planDeliveries(state.topology, [...origins, source]).filter(({queue}) => queue !== source)
-  for (const warning of await listPermissionWarnings(client, state.facts.vhost, deliveries)) client.warn(`${warning}.`)
-}
+  /**
+   * Returns the origins that are trusted or confirmed, and warns of their consumers that cannot republish.
+   *
+   * @throws ToolError (65) if a queue can have no lasting exchange
+   */
+  async #approve(queues: readonly string[]): Promise<string[]> {
+    const {confirm, source} = this.options
+    const untrusted = queues.filter((name) => !this.#origins.isTrusted(name) && !this.#unconfirmed.has(name))
+    if (confirm && untrusted.length > 0 && !(await confirm(untrusted)))
+      for (const name of untrusted) this.#unconfirmed.add(name)
+    const approved = queues.filter((name) => !this.#unconfirmed.has(name))
+    const deliveries = planDeliveries(this.state.topology, approved)
+    for (const warning of await listPermissionWarnings(this.client, source.vhost, deliveries))
+      this.client.warn(`${warning}.`)
+    return approved
+  }
 
-function describeReplacedKeys(state: VhostState, origins: readonly string[]): string[] {
-  const keys = origins.flatMap((name) => {
-    const {deadLetterKey: key = name} = state.retention(name)
-    return key === name ? [] : `the key '${key}' in queue '${name}'`
-  })
-  if (keys.length === 0) return []
-  return [`dead-lettering has replaced the original routing keys: the messages now have ${formatList(keys, 3)}`]
-}
+  /** Returns why one of the queues would lose messages if it got all of them, unless that is allowed. */
+  async #findLoss(state: VhostState, queues: readonly string[], messages: number, since?: number) {
+    const {source, isLossAllowed} = this.options
+    if (isLossAllowed) return undefined
+    const existing = queues.filter((name) => state.findQueue(name))
+    const risks = await measureArrivalRisks(this.client, state, existing, {source, messages}, since)
+    const isAccepted = (risk: Risk) => isExempt(this.#origins.deadLettersHere(risk.name) ? 'requeue' : 'move', risk)
+    const risk = risks.find((each) => !isLengthRisk(each) && !isAccepted(each))
+    return risk && describeRisk(risk)
+  }
 
-const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0)
+  /** Checks the origins that are known in advance. The route checks each later one when it has messages for it. */
+  async #checkOrigins(queues: readonly string[]): Promise<Pick<MoveOptions, 'findLoss' | 'fetchCapacity'>> {
+    const {client} = this
+    const {source, total, backlog} = this.options
+    const load = () => loadVhost(client, source.vhost, {queues})
+    // The user may have taken a long time to confirm a queue.
+    const state = queues.every(this.#origins.isTrusted) ? this.state : await load()
+    const records = queues.flatMap((name) => state.findQueue(name) ?? [])
+    const unavailable = records.find((queue) => !isAvailable(queue))
+    if (unavailable) throw new QueueUnavailable({...unavailable, vhost: source.vhost})
+    const reason = await this.#findLoss(state, queues, total, backlog.since)
+    if (reason !== undefined) throw dataLossError(reason)
+    const names = records.map(({name}) => name)
+    const lossyQueues = names.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
+    return {
+      findLoss: async (messages) => this.#findLoss(await load(), names, messages),
+      fetchCapacity: (since) => fetchMinCapacity(client, state, names, {lossyQueues, since}),
+    }
+  }
 
-const listRequeued = (source: ResourceRef, countsByQueue: ReadonlyMap<string, number>) =>
-  [...countsByQueue].filter(([name, count]) => name !== source.name && count > 0)
+  async #move(queues: readonly string[]): Promise<RequeueResult> {
+    const {client, options} = this
+    const checks = await this.#checkOrigins(queues)
+    const approve = (found: readonly string[]) => this.#approve(found)
+    const route = new RequeueRoute(client, options.source, {...options, origins: this.#origins, approve})
+    await route.openTo(queues)
+    // The route checks the availability of the queues that it has messages for.
+    const move = () =>
+      moveMessages(client, this.context.io, {...options, ...checks, route, receivers: [], mayRequeue: false})
+    const sorted = await withRouteCleanup(route, move).catch((error) => {
+      if (!(error instanceof ToolError) || route.delivered.size === 0) throw error
+      throw new ToolError(error.message, error.exit, {cause: error, notes: describeRequeued(route.delivered)})
+    })
+    return {
+      result: route.recount(sorted),
+      requeued: new Map([...route.delivered].sort(([a], [b]) => (a < b ? -1 : 1))),
+      unmatched: route.returned.unmatched,
+      unconfirmed: [...this.#unconfirmed],
+      notes: [...route.listNotes(), ...this.#describeReplacedKeys([...route.delivered.keys()])],
+    }
+  }
 
-/**
- * Counts how many of the `total` messages of a requeue have remained in its source. If another consumer has taken some,
- * a later chunk may have sorted those that an earlier chunk returned, so the source's own count is the upper bound.
- */
-export async function countRemaining(
-  client: HttpClient,
-  source: MoveSource,
-  {result, given, total}: {result: MoveResult; given: ReadonlyMap<string, number>; total: number},
-): Promise<number> {
-  const processed = result.isStarved ? result.moved + result.rejected : total
-  const remaining = processed - sum(listRequeued(source, given).map(([, count]) => count))
-  if (remaining <= 0) return 0
-  // The count of a quorum queue may date from when the messages were staged.
-  if (source.type === 'quorum' && total <= defaultChunkSize) return remaining
-  const depth = await fetchFreshDepth(client, source, ({messages}) => messages >= remaining).catch(
-    ignoreError(ToolError),
-  )
-  return Math.min(remaining, depth?.messages ?? remaining)
-}
-
-/**
- * Formats how many messages each queue received, as text, as an object and as rows.
- *
- * @param stayed the result of `countRemaining`
- * @param isLimited whether `--count` has limited the number of messages
- */
-export function formatRequeueResult(
-  source: ResourceRef,
-  countsByQueue: ReadonlyMap<string, number>,
-  stayed: number,
-  isLimited: boolean,
-) {
-  const requeuedCounts = listRequeued(source, countsByQueue)
-  const total = stayed + sum(requeuedCounts.map(([, count]) => count))
-  const stayedText = isLimited
-    ? `${stayed} of the ${pluralize(total, 'message')} processed`
-    : pluralize(stayed, 'message')
-  const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} requeued to '${name}'`)
-  return {
-    lines: [...lines, `${stayedText} remained in '${source.name}'`],
-    object: fromJson({queues: Object.fromEntries(requeuedCounts), remaining: stayed}),
-    rows: [...requeuedCounts, [source.name, stayed] as const].map(([queue, count]) => [
-      ['queue', queue] as const,
-      ['messages', count] as const,
-    ]),
+  #describeReplacedKeys(queues: readonly string[]): string[] {
+    const keys = queues.filter(this.#origins.deadLettersHere).flatMap((name) => {
+      const {deadLetterKey: key = name} = this.state.retention(name)
+      return key === name ? [] : `the key '${key}' in queue '${name}'`
+    })
+    if (keys.length === 0) return []
+    return [`dead-lettering has replaced the original routing keys: the messages now have ${formatList(keys, 3)}`]
   }
 }
+
+/** Returns a line for each queue that has received messages. */
+export const describeRequeued = (requeued: ReadonlyMap<string, number>): string[] =>
+  [...requeued].map(([name, count]) => `${pluralize(count, 'message')} requeued to '${name}'`)

@@ -4,17 +4,15 @@ import {pluralize, selectPlural} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
 import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
 import type {Cancellation} from './cancellation.js'
-import type {MoveResult} from './move.js'
+import type {MoveResult} from './route.js'
 import type {MoveDestination} from './source_destination.js'
 
 interface MoveReport {
   result: MoveResult
   source: ResourceRef
-  /** The number of messages that were to be moved. */
-  total: number
   cancellation: Cancellation
   /** The destination queue or exchange; `undefined` if there are several. */
-  destination?: Pick<MoveDestination, 'name' | 'queue'>
+  destination?: Pick<MoveDestination, 'name' | 'queue' | 'mayRequeue'>
 }
 
 /**
@@ -25,8 +23,8 @@ interface MoveReport {
  *   expired
  */
 export async function summarizeMove(client: HttpClient, report: MoveReport): Promise<string | undefined> {
-  const {result, source, total, cancellation, destination} = report
-  const {moved, rejected, isStarved, wasDisrupted} = result
+  const {result, source, cancellation, destination} = report
+  const {total, moved, rejected, isStarved, wasDisrupted} = result
   const {name, queue} = destination ?? {}
   const target = name === undefined ? '' : ` to '${name}'`
   if (wasDisrupted) {
@@ -42,7 +40,7 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   if (rejected > 0) {
     const reason = queue
       ? `'${name}' rejects publishes`
-      : destination
+      : destination?.mayRequeue
         ? `no binding of '${name}' matches the others, or a queue rejects publishes`
         : 'a queue rejects publishes'
     throw new ToolError(
@@ -57,6 +55,6 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   )
   if (isInterrupted) return undefined
   if (isStarved)
-    return `At most ${pluralize(moved, 'message')} moved: another consumer has taken messages from '${source.name}' too`
+    return `At most ${pluralize(moved, 'message')} moved: another client has taken messages from '${source.name}' since they were counted`
   return `${pluralize(moved, 'message')} moved`
 }

@@ -35,6 +35,16 @@ export interface ShovelOutcome {
   wasRejected?: boolean
 }
 
+export interface MoveResult extends ShovelOutcome {
+  /** The number of messages that were to be moved. */
+  total: number
+  moved: number
+  /**
+   * The number of messages left in the source because they were rejected or unroutable, or because a receiver is full.
+   */
+  rejected: number
+}
+
 export interface BindingDestination {
   name: string
   type: 'queue' | 'exchange'
@@ -54,7 +64,7 @@ export class TemporaryRoute {
   /** The queue whose lasting exchange is the entry exchange. */
   #queue: string | undefined
   readonly #declaredPolicies: string[] = []
-  readonly #declaredExchanges: string[] = []
+  readonly #declaredExchanges: ResourceRef[] = []
   readonly #declaredQueues: string[] = []
   readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
@@ -92,16 +102,43 @@ export class TemporaryRoute {
   ): Promise<TemporaryRoute> {
     const route = new TemporaryRoute(client, source, queue.vhost, name)
     await route.open(async () => {
-      if (isTemporary(queue.name))
-        await route.bind(await route.addExchange('fanout'), {name: queue.name, type: 'queue'})
+      await route.#announce()
+      if (isTemporary(queue.name)) await route.#enterInFrontOf({name: queue.name, type: 'queue'})
       else await route.#enterAtLastingExchange(queue)
     })
     return route
   }
 
-  async #enterAtLastingExchange(queue: ResourceRef): Promise<void> {
-    // This exchange routes nothing. It shows later moves that this one has not ended; see `finishEarlierMoves`.
+  /** Opens a route to an exchange, through a temporary exchange if it is internal. */
+  static async toExchange(
+    client: HttpClient,
+    source: ResourceRef,
+    exchange: ResourceRef & {internal: boolean},
+    name?: string,
+  ): Promise<TemporaryRoute> {
+    const route = new TemporaryRoute(client, source, exchange.vhost, name)
+    await route.open(async () => {
+      await route.#announce()
+      // The binding also proves that the user may write to the exchange.
+      await route.#enterInFrontOf({name: exchange.name, type: 'exchange'})
+      if (exchange.internal) return
+      await route.#deleteExchange({vhost: route.vhost, name: route.exchange})
+      route.exchange = exchange.name
+    })
+    return route
+  }
+
+  /** Declares an exchange that routes nothing, but shows later moves that this one has not ended. */
+  async #announce(): Promise<void> {
     if (this.#hasGeneratedName) await this.addExchange('fanout')
+  }
+
+  async #enterInFrontOf(destination: BindingDestination): Promise<void> {
+    this.exchange = await this.addExchange('fanout', this.#hasGeneratedName ? {suffix: 'entry'} : {})
+    await this.bind(this.exchange, destination)
+  }
+
+  async #enterAtLastingExchange(queue: ResourceRef): Promise<void> {
     this.exchange = await declareLastingExchange(this.#client, queue)
     this.#queue = queue.name
     if (!(await mayBecomeUnroutable(this.#client, queue, this.#sourceNodes))) return
@@ -134,11 +171,12 @@ export class TemporaryRoute {
    * @throws CompetingMoveError if there is another move
    */
   async #claimSource(): Promise<void> {
-    const existing = await exchanges.listNamesByPrefix(this.#client, this.vhost, movePrefix)
+    const {vhost} = this.#source
+    const existing = await exchanges.listNamesByPrefix(this.#client, vhost, movePrefix)
     const pattern = toMoveNamePattern(this.#source)
     if (existing.some((name) => name !== this.name && pattern.exec(name)?.[0] === name))
       throw new CompetingMoveError(this.#source)
-    for (const name of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
+    for (const name of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange({vhost, name})
   }
 
   /**
@@ -152,13 +190,22 @@ export class TemporaryRoute {
     {suffix, alternateExchange}: {suffix?: string; alternateExchange?: string} = {},
   ): Promise<string> {
     const name = suffix === undefined ? this.name : `${this.name}-${suffix}`
-    this.#declaredExchanges.push(name)
+    // Other moves look in the virtual host of the source, whatever their destination is.
+    const isClaim = this.#hasGeneratedName && suffix === undefined
+    const vhost = isClaim ? this.#source.vhost : this.vhost
+    this.#declaredExchanges.push({vhost, name})
     if (type === 'topic') this.#topicExchanges.add(name)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
-    await exchanges.declare(this.#client, this.vhost, name, properties)
-    if (this.#hasGeneratedName && suffix === undefined) await this.#claimSource()
+    await exchanges.declare(this.#client, vhost, name, properties)
+    if (isClaim) await this.#claimSource()
     return name
+  }
+
+  /** Declares a queue that is deleted with the route, whatever it holds. */
+  protected async addDisposableQueue(name: string, declaration: queues.QueueDeclaration): Promise<void> {
+    this.#declaredQueues.push(name)
+    await queues.declare(this.#client, this.vhost, name, declaration)
   }
 
   async bind(source: string, destination: BindingDestination, routingKey = '', args: JsonObject = {}): Promise<void> {
@@ -192,8 +239,7 @@ export class TemporaryRoute {
     const exchange = await this.addExchange('fanout', {suffix: 'reject'})
     for (const [index, node] of this.#sourceNodes.entries()) {
       const name = `${exchange}-${index}`
-      this.#declaredQueues.push(name)
-      await declareRejectingQueue(this.#client, {vhost: this.vhost, name}, node)
+      await this.addDisposableQueue(name, defineRejectingQueue(node))
       await this.#createBinding(exchange, {name, type: 'queue'})
     }
     return exchange
@@ -212,6 +258,11 @@ export class TemporaryRoute {
     return runShovel()
   }
 
+  /** Passes on the messages that the route has held back until after the last chunk. */
+  async flush(_signal: AbortSignal): Promise<{wasDisrupted: boolean}> {
+    return {wasDisrupted: false}
+  }
+
   /**
    * A shovel that publishes to a missing exchange requeues its messages until they reach their delivery limit.
    *
@@ -221,9 +272,12 @@ export class TemporaryRoute {
   async assertOpen(): Promise<void> {
     const createError = (reason: string) =>
       new ToolError(`the move stopped, because ${reason}. Run the command again.`, 'partial')
-    if (this.#hasGeneratedName && !(await exchanges.find(this.#client, this.vhost, this.name)))
+    if (this.#hasGeneratedName && !(await exchanges.find(this.#client, this.#source.vhost, this.name)))
       throw createError('its temporary exchange was deleted')
-    if (this.#queue === undefined) return
+    if (this.#queue === undefined) {
+      if (this.exchange === this.name || (await exchanges.find(this.#client, this.vhost, this.exchange))) return
+      throw createError(`the exchange '${this.exchange}' was deleted`)
+    }
     const outgoing = await bindings.listBySource(this.#client, this.vhost, this.exchange)
     if (
       outgoing.length === 0 ||
@@ -236,12 +290,12 @@ export class TemporaryRoute {
   async close(): Promise<void> {
     for (const name of this.#declaredPolicies.splice(0))
       await ignoreNotFound(policies.clear(this.#client, 'policies', this.vhost, name))
-    for (const name of this.#declaredExchanges.splice(0)) await this.#deleteExchange(name)
+    for (const exchange of this.#declaredExchanges.splice(0)) await this.#deleteExchange(exchange)
     for (const name of this.#declaredQueues.splice(0))
       await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
   }
 
-  #deleteExchange = (name: string) => ignoreNotFound(exchanges.remove(this.#client, this.vhost, name))
+  #deleteExchange = ({vhost, name}: ResourceRef) => ignoreNotFound(exchanges.remove(this.#client, vhost, name))
 }
 
 // Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms a shovel's publishes
@@ -278,10 +332,10 @@ export async function mayBecomeUnroutable(
 }
 
 /**
- * Declares, on the given node, a queue that rejects every publish. If rmqctl fails to delete it, it expires after a day
+ * Defines, on the given node, a queue that rejects every publish. If rmqctl fails to delete it, it expires after a day
  * or disappears when its node stops.
  */
-async function declareRejectingQueue(client: HttpClient, {vhost, name}: ResourceRef, node: string): Promise<void> {
+function defineRejectingQueue(node: string): queues.QueueDeclaration {
   const queueArguments = {
     'x-queue-type': 'classic',
     'x-queue-master-locator': 'client-local',
@@ -289,7 +343,7 @@ async function declareRejectingQueue(client: HttpClient, {vhost, name}: Resource
     'x-overflow': 'reject-publish',
     'x-expires': maxTemporaryAgeMs,
   }
-  await queues.declare(client, vhost, name, {node, durable: false, auto_delete: false, arguments: queueArguments})
+  return {node, durable: false, auto_delete: false, arguments: queueArguments}
 }
 
 /** The broker is unavailable, and will resume the move when it recovers. */

@@ -4,6 +4,7 @@ import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
 import {ignoreNotFound, QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
@@ -13,11 +14,13 @@ import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
 import {isTemporary} from '../../temporary.js'
-import {warnOfDeniedConsumers} from '../lasting_exchange.js'
+import {describeLastingExchanges, warnOfDeniedConsumers} from '../lasting_exchange.js'
 import {warnOfUnroutableDeadLetters} from './dead_letter_keys.js'
 import {type DeliveryLimitPlan, planDeliveryLimit} from './delivery_limit.js'
-import {dataLossError, fetchSourceNodes, mayBecomeUnroutable, TemporaryRoute} from './route.js'
+import type {HeaderFilter} from './header_filter.js'
+import {dataLossError, fetchSourceNodes, type MoveResult, mayBecomeUnroutable, TemporaryRoute} from './route.js'
 import {StagedRoute} from './staged_route.js'
+import {type Target, toQueueTarget} from './staging_queues.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 
@@ -67,27 +70,35 @@ export async function fetchMoveSource(
 export interface MoveDestination {
   name: string
   route: TemporaryRoute
-  /** The destination queue, if there is exactly one. */
+  /** The queue that the shovel publishes to, if there is exactly one. */
   queue?: ResourceRef | undefined
   /** The names of all queues that may receive messages, in the virtual host of the route. */
   receivers: readonly string[]
-  /** Returns how many messages the destination can accept now. */
-  fetchCapacity: () => Promise<number>
+  /** Returns how many messages the destination can accept, by counts from after a `clock` time or now. */
+  fetchCapacity: (since?: number) => Promise<number>
   /** Loads the receivers again. Returns why they would lose some of so many messages, unless that is allowed. */
   findLoss: (messages: number) => Promise<string | undefined>
   /** Whether messages may return to the source, because they are rejected or unroutable. */
   mayRequeue: boolean
   /** Returns how many messages the route has returned to the source so far. */
-  countUnroutable?: () => number
-  /** Lists the lasting exchanges that the move has used. */
-  listLastingExchanges: () => string[]
+  countReturned?: () => number
+  /** Corrects the result of `moveMessages` by what the route has counted. */
+  recount?: (result: MoveResult) => MoveResult
+  /** Says how the messages have arrived, in sentences without a full stop. */
+  listNotes: () => string[]
 }
 
 /** The messages that a destination is checked for. */
 export interface MoveRequest {
   source: MoveSource
-  /** The number of messages to move. For 0, no route is declared. */
+  /** The number of messages to take from the source. For 0, no route is declared. */
   total: number
+  /** Selects those of them to move. */
+  filter?: HeaderFilter | undefined
+  /** The number of messages to move, unless it is unknown how many the filter selects. */
+  selected: number | undefined
+  /** The `clock` time after which the destination must have been counted. */
+  since: number
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
   isLossAllowed: boolean
@@ -113,9 +124,40 @@ export async function openQueueDestination(
   if (total === 0) return {...destination, route: new TemporaryRoute(client, source, vhost)}
   await warnOfUnroutableDeadLetters(client, state, [name], request)
   await warnOfDeniedConsumers(client, queueRef)
+  if (request.filter) return openFilteredDestination(client, toQueueTarget(queueRef), request)
   const route = await TemporaryRoute.toQueue(client, source, queueRef)
-  return {...destination, route, listLastingExchanges: () => (isTemporary(name) ? [] : [route.exchange])}
+  return {...destination, route, listNotes: () => describeLastingExchanges(isTemporary(name) ? [] : [route.exchange])}
 }
+
+/** Stages the selected messages, so that their target is checked for their actual number. */
+async function openFilteredDestination(
+  client: HttpClient,
+  target: Target,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const route = new StagedRoute(client, request.source, request)
+  await route.openStaged({type: 'fanout', queueCount: 1}, async () => {
+    const staging = await route.addTarget({...target, routingKey: request.routingKey}, {isChecked: false})
+    await route.bind(route.sortingExchange, staging)
+  })
+  return {
+    name: target.name,
+    route,
+    receivers: [],
+    mayRequeue: false,
+    fetchCapacity: async () => Number.POSITIVE_INFINITY,
+    findLoss: async () => undefined,
+    recount: (result) => omitUnselected(route.recount(result), 'moved', route),
+    listNotes: () => route.listNotes(),
+  }
+}
+
+/** @param field the count that includes the messages which the filter has not selected */
+const omitUnselected = (result: MoveResult, field: 'moved' | 'rejected', {returned}: StagedRoute): MoveResult => ({
+  ...result,
+  total: result.total - returned.unselected,
+  [field]: Math.max(0, result[field] - returned.unselected),
+})
 
 /** A queue that dead-letters to the default exchange sends messages to the queue that their routing key names. */
 const withKeyedQueue = (names: readonly string[], {routingKey}: MoveRequest) =>
@@ -125,8 +167,8 @@ const measureMoveRisks = (
   client: HttpClient,
   state: VhostState,
   names: readonly string[],
-  {source, total, routingKey}: MoveRequest,
-) => measureArrivalRisks(client, state, names, {source, messages: total, routingKey})
+  {source, selected = 1, routingKey, since}: MoveRequest,
+) => measureArrivalRisks(client, state, names, {source, messages: selected, routingKey}, since)
 
 const describeReceivers = (
   client: HttpClient,
@@ -139,11 +181,12 @@ const describeReceivers = (
     if (request.isLossAllowed) return undefined
     const current = await loadVhost(client, state.facts.vhost, {queues: withKeyedQueue(receivers, request)})
     const existing = receivers.filter((name) => current.findQueue(name))
-    return findRefusal('move', await measureMoveRisks(client, current, existing, {...request, total}))
+    const remainder = {...request, selected: Math.min(total, request.selected ?? total), since: clock.now()}
+    return findRefusal('move', await measureMoveRisks(client, current, existing, remainder))
   },
-  fetchCapacity: () => fetchMinCapacity(client, state, receivers),
+  fetchCapacity: (since?: number) => fetchMinCapacity(client, state, receivers, {since}),
   mayRequeue: selectRejecting(state, receivers).length > 0,
-  listLastingExchanges: () => [],
+  listNotes: () => [],
 })
 
 /** @throws ToolError (2) if a move to these queues needs `--allow-data-loss` */
@@ -236,28 +279,33 @@ export async function openExchangeDestination(
     if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
     await warnOfDeadLetters()
     if (exchange.internal) warnOfTemporaryName(client, `'${name}' is internal`, 'move them to a queue')
-    else route.exchange = name
-    // The binding also proves that the user may write to the exchange, and it ends the move if that is deleted.
-    await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'exchange'}))
-    return destination
+    const entry = {vhost, name, internal: exchange.internal}
+    if (!request.filter) return {...destination, route: await TemporaryRoute.toExchange(client, source, entry)}
+    const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
+    return openFilteredDestination(client, {vhost, name, receivers, openRoute}, request)
   }
+  // A copy of the exchange delivers the messages without counting them first.
+  if (!isLossAllowed && request.selected === undefined)
+    await assertNoLoss(client, state, receivers, {...request, selected: total})
   const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
     type === 'queue' ? [] : [...routing.findReachableQueues(target)],
   )
   if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, indirectReceivers)
   await warnOfDeadLetters()
   warnOfTemporaryName(client, `'${name}' would drop unroutable messages`, 'move them to a queue, or set --routing-key')
-  const copy = new StagedRoute(client, source, {destinations: [], total, isLossAllowed})
-  await copy.openStaged(exchange.type, copy.restExchange, async () => {
+  const copy = new StagedRoute(client, source, request)
+  await copy.openStaged({type: exchange.type, alternate: 'unmatched', queueCount: 1}, async () => {
+    await copy.addReturnPath('unmatched')
     for (const {destination: target, destination_type: type, routing_key: key, arguments: args} of outgoingBindings)
-      await copy.bind(copy.name, {name: target, type}, key, args)
+      await copy.bind(copy.sortingExchange, {name: target, type}, key, args)
   })
   return {
     ...destination,
     route: copy,
     mayRequeue: true,
-    countUnroutable: () => copy.deliveries.get(source.name)?.count ?? 0,
-    listLastingExchanges: copy.listLastingExchanges,
+    countReturned: () => copy.returned.unmatched + copy.returned.unselected,
+    recount: (result) => omitUnselected(result, result.isStarved ? 'moved' : 'rejected', copy),
+    listNotes: () => copy.listNotes(),
   }
 }
 

@@ -2,11 +2,14 @@ import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {omitUndefined} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
+import {pluralize} from '../../../lib/text.js'
+import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {replicaFields} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
@@ -14,12 +17,14 @@ import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {overridePriority} from '../../temporary.js'
-import {chooseLastingExchange, declareLastingExchange} from '../lasting_exchange.js'
+import {chooseLastingExchange, declareLastingExchange, describeLastingExchanges} from '../lasting_exchange.js'
 import {raisedLimit} from './delivery_limit.js'
+import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
 import {
   type BindingDestination,
   dataLossError,
   MoveInProgressError,
+  type MoveResult,
   type ShovelOutcome,
   TemporaryRoute,
 } from './route.js'
@@ -30,75 +35,160 @@ import {
   deleteStaging,
   rollBackStaging,
   type Staging,
+  type StagingQueue,
   selectExisting,
+  type Target,
   type Transfer,
+  toQueueTarget,
   toStagingPrefix,
   transferStaged,
 } from './staging_queues.js'
 
-interface StagingOptions {
-  /** The queues other than the source that get a staging queue. */
-  destinations: readonly string[]
-  /** The number of messages to move. */
+export interface StagingOptions {
+  /** The number of messages to take from the source. */
   total: number
+  /** Selects those of them that are sorted. */
+  filter?: HeaderFilter | undefined
   isLossAllowed: boolean
 }
 
+/** Why messages return to the source: the filter has not selected them, or no binding has matched them. */
+type ReturnReason = 'unselected' | 'unmatched'
+
+interface Layout {
+  /** The type of the sorting exchange. */
+  type: string
+  /** The suffix of its alternate exchange. */
+  alternate?: string
+  /** The number of queues that the caller adds. */
+  queueCount: number
+}
+
+/** A staging queue and its target. */
+interface Lane extends Omit<Transfer, 'count'> {
+  /** Whether the target was checked for all messages before the move. Otherwise it is checked for each transfer. */
+  isChecked: boolean
+}
+
+type TransferResult = Awaited<ReturnType<typeof transferStaged>>
+
 /**
- * A route that sorts messages into a staging queue for each destination. Consumers see the exchange that a shovel
- * publishes to, so a second shovel takes each group to the lasting exchange of its queue. Messages that match no
- * binding return to the source in the same way.
+ * A route that sorts messages into a staging queue for each target. Consumers see the exchange that a shovel publishes to,
+ * so a second shovel takes each group to its target. The other messages return to the source after the last chunk: a
+ * priority queue would otherwise deliver them again, ahead of those that have not been sorted.
  */
 export class StagedRoute extends TemporaryRoute {
-  /** The number of messages that each destination has accepted, including the source, and their exchange. */
-  readonly deliveries = new Map<string, {count: number; exchange: string}>()
-  /** Takes the messages that are to return to the source. */
-  readonly restExchange = `${this.name}-rest`
+  /** The number of messages that each target has accepted, if any. */
+  readonly delivered = new Map<string, number>()
+  /** The number of messages that have returned to the source. */
+  readonly returned: Record<ReturnReason, number> = {unselected: 0, unmatched: 0}
+  /** Gets the selected messages. */
+  readonly sortingExchange: string
   readonly #client: HttpClient
   readonly #options: StagingOptions
-  /** In the order of the staging queues. */
-  readonly #destinations: readonly string[]
   readonly #staging: Staging
+  readonly #lanes: Lane[] = []
+  readonly #returnLanes = new Map<ReturnReason, Lane>()
+  readonly #lastingExchanges = new Set<string>()
   readonly #createdAt = clock.now()
-  /** Whether the staging queues all exist, and every shovel has left them empty. */
-  #isDrained = false
+  #declaration!: queues.QueueDeclaration
+  /** The `clock` time from which all staging queues can hold messages safely. */
+  #durableAt = 0
+  /** Whether a failure may have left messages in a staging queue, or a staging queue undeclared. */
+  #hasFailed = true
+  #holdsMessagesBack = false
 
   constructor(client: HttpClient, source: ResourceRef, options: StagingOptions) {
     super(client, source, source.vhost)
     this.#client = client
     this.#options = options
-    this.#destinations = [...options.destinations, source.name]
     this.#staging = {source, name: this.name, shovelName: this.name, queues: []}
+    this.sortingExchange = options.filter ? `${this.name}-selected` : this.name
   }
 
-  listLastingExchanges = (): string[] => [...this.deliveries.values()].map(({exchange}) => exchange)
-
-  /** Returns the staging queue of a destination. */
-  toStagingQueue = (destination: string): BindingDestination => ({
-    name: `${toStagingPrefix(this.name)}-${this.#destinations.indexOf(destination)}`,
-    type: 'queue',
-  })
+  /** Says how the messages have arrived, in sentences without a full stop. */
+  listNotes(): string[] {
+    const notes = describeLastingExchanges(this.#lastingExchanges)
+    const count = this.returned.unselected + this.returned.unmatched
+    const subject = pluralize(count, 'other message was', 'other messages were')
+    if (count > 0) notes.push(`${subject} republished to '${this.#staging.source.name}', which restarts any TTL`)
+    return notes
+  }
 
   /**
-   * Declares the entry exchange and the staging queues, and calls `bindAll` to complete the route.
+   * Corrects the result of a route whose messages are all staged. A shovel also counts those that were rejected, and its
+   * count is an estimate if it was deleted. `moved` includes the messages that have returned.
+   */
+  recount(sorted: MoveResult): MoveResult {
+    const moved = [...this.delivered.values(), ...Object.values(this.returned)].reduce((sum, count) => sum + count)
+    const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.wasRejected
+    return {...sorted, moved, rejected: sorted.rejected + (isEstimate ? 0 : Math.max(0, sorted.moved - moved))}
+  }
+
+  /**
+   * Declares the route up to the sorting exchange, and calls `complete` for the rest.
    *
-   * @param alternateExchange of the entry exchange
    * @throws ToolError (2) if an operator policy could make a staging queue lose messages, (69) if they exceed `max-queues`
    */
-  async openStaged(type: string, alternateExchange: string, bindAll: () => Promise<unknown>): Promise<void> {
-    const declaration = await this.#planQueues()
+  async openStaged({type, alternate, queueCount}: Layout, complete: () => Promise<unknown>): Promise<void> {
+    const {filter} = this.#options
+    this.#declaration = await this.#planQueues(queueCount + (filter ? 1 : 0))
     await this.#assertMessagesCanReturn()
+    const properties = alternate === undefined ? {} : {alternateExchange: `${this.name}-${alternate}`}
     await this.open(async () => {
       // A later move deletes the entry exchange to stop this one, so it must exist before all other objects.
-      await this.addExchange(type, {alternateExchange})
-      const durableAt = await this.#declareQueues(declaration)
-      await this.bind(
-        await this.addExchange('fanout', {suffix: 'rest'}),
-        this.toStagingQueue(this.#staging.source.name),
-      )
-      await bindAll()
-      if (durableAt > clock.now()) await clock.sleep(durableAt - clock.now())
+      if (filter) {
+        await this.addExchange('headers', {alternateExchange: `${this.name}-unselected`})
+        await this.addExchange(type, {...properties, suffix: 'selected'})
+      } else await this.addExchange(type, properties)
+      await policies.set(this.#client, 'policies', this.vhost, toStagingPrefix(this.name), this.#policy)
+      if (filter) await this.#addFilter(filter)
+      await complete()
+      await this.#waitUntilDurable()
+      this.#hasFailed = false
     })
+  }
+
+  async #addFilter(filter: HeaderFilter): Promise<void> {
+    await this.addReturnPath('unselected')
+    for (const headers of listCombinations(filter))
+      await this.bind(this.name, {name: this.sortingExchange, type: 'exchange'}, '', toMatchArguments(headers))
+  }
+
+  /** Declares the staging queue of a target, and returns it. */
+  async addTarget(to: Target, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
+    const from = await this.addStagingQueue()
+    this.#lanes.push({from, to, isChecked})
+    return {name: from.name, type: 'queue'}
+  }
+
+  /** Declares the exchange with the suffix `reason`, whose messages return to the source. */
+  async addReturnPath(reason: ReturnReason): Promise<void> {
+    const from = await this.addStagingQueue()
+    // New messages may take the room that these have left in the source.
+    this.#returnLanes.set(reason, {from, to: toQueueTarget(this.#staging.source, 'return'), isChecked: false})
+    await this.bind(await this.addExchange('fanout', {suffix: reason}), {name: from.name, type: 'queue'})
+  }
+
+  protected async addStagingQueue(): Promise<StagingQueue> {
+    const name = `${toStagingPrefix(this.name)}-${this.#staging.queues.length}`
+    const queue = {vhost: this.vhost, name, type: String(this.#declaration.arguments['x-queue-type'])}
+    this.#staging.queues.push(queue)
+    await queues.declare(this.#client, this.vhost, name, this.#declaration)
+    if (queue.type === 'quorum') this.#durableAt = clock.now() + newQuorumQueueDelayMs
+    return queue
+  }
+
+  /** Declares a classic queue for copies of staged messages. Rejecting or dead-lettering one would duplicate a message. */
+  protected async addQueueForCopies(): Promise<ResourceRef> {
+    const name = `${toStagingPrefix(this.name)}-copies`
+    const args = {'x-queue-type': 'classic', 'x-overflow': 'drop-head'}
+    await this.addDisposableQueue(name, {...this.#declaration, arguments: args})
+    return {vhost: this.vhost, name}
+  }
+
+  async #waitUntilDurable(): Promise<void> {
+    if (this.#durableAt > clock.now()) await clock.sleep(this.#durableAt - clock.now())
   }
 
   /**
@@ -110,7 +200,7 @@ export class StagedRoute extends TemporaryRoute {
     const {source} = this.#staging
     const {vhost} = this
     if (!(await canCheckPermissions(this.#client, vhost))) {
-      this.deliveries.set(source.name, {count: 0, exchange: await declareLastingExchange(this.#client, source)})
+      this.#lastingExchanges.add(await declareLastingExchange(this.#client, source))
       return
     }
     const {name} = await chooseLastingExchange(this.#client, source)
@@ -124,7 +214,7 @@ export class StagedRoute extends TemporaryRoute {
 
   /** Keeps the limits of other policies away from the staging queues. */
   get #policy() {
-    const pattern = `^${toStagingPrefix(this.name)}-\\d+$`
+    const pattern = `^${toStagingPrefix(this.name)}-\\w+$`
     return {pattern, 'apply-to': 'queues', priority: overridePriority, definition: {overflow: 'reject-publish'}}
   }
 
@@ -132,7 +222,7 @@ export class StagedRoute extends TemporaryRoute {
    * Defines and checks the staging queues. They survive the node failures that the source does, and inherit its
    * dead-lettering for messages that have a TTL of their own.
    */
-  async #planQueues(): Promise<queues.QueueDeclaration> {
+  async #planQueues(count: number): Promise<queues.QueueDeclaration> {
     const {source} = this.#staging
     const [{type, node, slave_nodes: mirrors}, state] = await Promise.all([
       queues.get(this.#client, this.vhost, source.name, replicaFields),
@@ -150,14 +240,14 @@ export class StagedRoute extends TemporaryRoute {
     const declaration = {durable: true, auto_delete: false, arguments: args}
     if (!this.#options.isLossAllowed && state.facts.rules.operatorPolicies.length > 0)
       await this.#assertQueuesKeepMessages(declaration, retention.limit('message-ttl'))
-    const additionalQueues = new Map([[this.vhost, this.#destinations.length]])
+    const additionalQueues = new Map([[this.vhost, count]])
     await preflight(this.#client, {purpose: 'stage the messages', additionalQueues})
     return isReplicated || node === undefined ? declaration : {...declaration, node}
   }
 
   async #assertQueuesKeepMessages(declaration: queues.QueueDeclaration, previousTtlMs: number): Promise<void> {
     const {source} = this.#staging
-    const {name} = this.toStagingQueue(source.name)
+    const name = `${toStagingPrefix(this.name)}-0`
     const queue = {...declaration, name, type: String(declaration.arguments['x-queue-type'])}
     const loaded = await loadVhost(this.#client, this.vhost, {declaredQueues: [queue]})
     const rules = {
@@ -173,82 +263,85 @@ export class StagedRoute extends TemporaryRoute {
     if (reason !== undefined) throw dataLossError(`an operator policy applies to the staging queues, and ${reason}`)
   }
 
-  /** @returns the `clock` time from which they can hold messages safely */
-  async #declareQueues(declaration: queues.QueueDeclaration): Promise<number> {
-    const {vhost} = this
-    const type = String(declaration.arguments['x-queue-type'])
-    await policies.set(this.#client, 'policies', vhost, toStagingPrefix(this.name), this.#policy)
-    this.#staging.queues = this.#destinations.map((each) => ({vhost, name: this.toStagingQueue(each).name, type}))
-    await mapConcurrently(this.#staging.queues, ({name}) => queues.declare(this.#client, vhost, name, declaration))
-    this.#isDrained = true
-    return type === 'quorum' ? clock.now() + newQuorumQueueDelayMs : 0
-  }
-
   /**
-   * Sorts one chunk, and delivers it. A destination that fails does not hold up the others.
+   * Sorts one chunk, and delivers it. A target that fails does not hold up the others.
    *
-   * @throws ToolError (3) if a destination is deleted or unavailable, or would lose messages after a delay
+   * @throws ToolError (3) if a target is deleted or unavailable, or would lose messages
    */
   override async carry(runShovel: () => Promise<ShovelOutcome>, signal: AbortSignal): Promise<ShovelOutcome> {
-    this.#isDrained = false
-    const outcome = await super.carry(runShovel, signal).catch(this.#explainOutage)
+    this.#hasFailed = true
+    this.#holdsMessagesBack = true
+    const outcome = await super.carry(runShovel, signal).catch(explainOutage)
+    const results = [await this.sortStaged(signal).catch(explainStop)]
     const failures: ToolError[] = []
-    for (const transfer of await this.#listTransfers()) {
+    for (const transfer of await this.#listTransfers(this.#lanes)) {
+      const {to, count} = transfer
       await this.assertOpen()
       try {
-        const {remaining, wasDisrupted} = await this.#deliver(transfer, signal)
-        outcome.wasDisrupted ||= wasDisrupted
-        outcome.wasRejected ||= remaining > 0
+        const result = await this.#deliver(transfer, signal)
+        results.push(result)
+        const accepted = count - result.remaining
+        if (accepted > 0) this.delivered.set(to.name, (this.delivered.get(to.name) ?? 0) + accepted)
       } catch (error) {
-        if (!(error instanceof ToolError) || error instanceof MoveInProgressError) this.#explainOutage(error)
-        failures.push(await this.#explainFailure(transfer.to, error))
+        if (!(error instanceof ToolError) || error instanceof MoveInProgressError) explainOutage(error)
+        failures.push(await this.#explainFailure(to, error))
       }
     }
     if (failures[0]) throw failures[0]
     // A later move may have emptied the staging queues, which would falsify the counts.
     await this.assertOpen()
-    this.#isDrained = !outcome.wasDisrupted && !outcome.wasRejected
-    return outcome
+    const wasDisrupted = outcome.wasDisrupted || results.some((result) => result?.wasDisrupted)
+    const wasRejected = results.some((result) => result && result.remaining > 0)
+    this.#hasFailed = wasDisrupted || wasRejected
+    return {...outcome, wasDisrupted, wasRejected}
   }
 
-  /** The broker finishes only the running shovel by itself. */
-  #explainOutage(error: unknown): never {
-    if (!(error instanceof MoveInProgressError)) throw error
-    const message = `messages may wait in staging queues until you run this command again: ${error.message}`
-    throw new MoveInProgressError(message, 'partial', {cause: error})
+  /** Lets a subclass sort the messages of a chunk further, before they are delivered. */
+  protected async sortStaged(_signal: AbortSignal): Promise<TransferResult | undefined> {
+    return undefined
   }
 
-  async #listTransfers(): Promise<Transfer[]> {
-    const transfers = await mapConcurrently([...this.#staging.queues.entries()], async ([index, from]) => ({
-      from,
-      to: this.#destinations[index] as string,
-      count: await countStaged(this.#client, from),
-    })).catch((error) => {
-      throw error instanceof ToolError
-        ? new ToolError(`the move stopped: ${error.message}`, 'partial', {cause: error})
-        : error
-    })
-    return transfers.filter(({count}) => count > 0)
+  /** Returns the unselected and unmatched messages to the source. @throws ToolError (3) if it would lose some */
+  override async flush(signal: AbortSignal) {
+    let wasDisrupted = false
+    for (const [reason, lane] of this.#returnLanes) {
+      const [transfer] = await this.#listTransfers([lane])
+      await this.assertOpen()
+      if (!transfer) continue
+      const result = await this.#deliver(transfer, signal).catch(explainStop)
+      this.returned[reason] = transfer.count - result.remaining
+      wasDisrupted ||= result.wasDisrupted
+      this.#hasFailed ||= result.wasDisrupted || result.remaining > 0
+    }
+    this.#holdsMessagesBack = false
+    return {wasDisrupted}
   }
 
-  async #deliver(transfer: Transfer, signal: AbortSignal) {
-    const check = async () => this.#options.isLossAllowed || assertKept(this.#client, this.#staging, transfer)
-    // The other destinations were checked before the chunk. New messages may have taken the room that it left in the source.
-    const isReturn = transfer.to === this.#staging.source.name
-    const guard = isReturn
-      ? await runCheck(this.#client, check)
-      : repeatAfterDelay(this.#client, check, this.#createdAt)
-    const result = await transferStaged(this.#client, this.#staging, transfer, {guard, signal})
-    const count = (this.deliveries.get(transfer.to)?.count ?? 0) + transfer.count - result.remaining
-    this.deliveries.set(transfer.to, {count, exchange: result.exchange})
+  async #listTransfers(lanes: readonly Lane[]): Promise<(Lane & Transfer)[]> {
+    const countLane = async (lane: Lane) => ({...lane, count: await countStaged(this.#client, lane.from)})
+    return (await mapConcurrently(lanes, countLane).catch(explainStop)).filter(({count}) => count > 0)
+  }
+
+  async #deliver(transfer: Lane & Transfer, signal: AbortSignal): Promise<TransferResult> {
+    const check = async () => this.#options.isLossAllowed || assertKept(this.#client, transfer)
+    const guard = transfer.isChecked
+      ? repeatAfterDelay(this.#client, check, this.#createdAt)
+      : await runCheck(this.#client, check)
+    const result = await this.transfer(transfer, {guard, signal})
+    if (listLastingNames(transfer.to.name).includes(result.exchange)) this.#lastingExchanges.add(result.exchange)
     return result
   }
 
-  async #explainFailure(destination: string, cause: ToolError): Promise<ToolError> {
-    const exists = await queues.exists(this.#client, this.vhost, destination).catch(() => true)
-    const summary = exists
-      ? `not all messages could be moved to '${destination}': ${cause.message}`
-      : `queue '${destination}' was deleted during the move.`
+  protected async transfer(transfer: Transfer, options: {guard?: Guard; signal: AbortSignal}): Promise<TransferResult> {
+    await this.#waitUntilDurable()
+    return transferStaged(this.#client, this.#staging, transfer, options)
+  }
+
+  async #explainFailure({vhost, name, receivers}: Target, cause: ToolError): Promise<ToolError> {
+    const isDeleted = receivers.includes(name) && !(await queues.exists(this.#client, vhost, name).catch(() => true))
+    const summary = isDeleted
+      ? `queue '${name}' was deleted during the move.`
+      : `not all messages could be moved to '${name}': ${cause.message}`
     return new ToolError(summary, 'partial', {cause})
   }
 
@@ -260,15 +353,29 @@ export class StagedRoute extends TemporaryRoute {
   /** Also returns undelivered messages to the source. @throws ToolError (3) if that fails */
   override async close(): Promise<void> {
     if (this.#staging.queues.length === 0) return super.close()
+    const isDrained = !this.#hasFailed && !this.#holdsMessagesBack
     try {
-      const wasTakenOver = !this.#isDrained && (await this.#wasTakenOver())
+      const wasTakenOver = !isDrained && (await this.#wasTakenOver())
       await super.close()
       if (wasTakenOver && (await selectExisting(this.#client, this.#staging)).queues.length > 0)
         throw new ToolError('another move seems to be returning them.', 'partial')
-      if (this.#isDrained) await deleteStaging(this.#client, this.#staging)
+      if (isDrained) await deleteStaging(this.#client, this.#staging)
       else await rollBackStaging(this.#client, await selectExisting(this.#client, this.#staging))
     } catch (error) {
       throw error instanceof ToolError ? createStagingError(this.#staging, error) : error
     }
   }
+}
+
+/** The broker finishes only the running shovel by itself. */
+function explainOutage(error: unknown): never {
+  if (!(error instanceof MoveInProgressError)) throw error
+  const message = `messages may wait in staging queues until you run this command again: ${error.message}`
+  throw new MoveInProgressError(message, 'partial', {cause: error})
+}
+
+/** Any failure after messages have left the source is a partial one. */
+function explainStop(error: unknown): never {
+  if (!(error instanceof ToolError) || error.exit === 'partial') explainOutage(error)
+  throw new ToolError(`the move stopped: ${error.message}`, 'partial', {cause: error})
 }

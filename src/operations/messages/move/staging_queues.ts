@@ -50,56 +50,74 @@ export async function countStaged(client: HttpClient, queue: StagingQueue): Prom
   return depth.messages
 }
 
-/** The messages of a staging queue, on their way to a queue in the same virtual host. */
+/** The queue or exchange to which the messages of a staging queue go. */
+export interface Target extends ResourceRef {
+  /** The queues that may receive them. */
+  receivers: readonly string[]
+  /** Replaces their routing keys. */
+  routingKey?: string | undefined
+  /** Decides which risks are accepted. `return` is for the source, whose time limits applied before the move too. */
+  operation?: 'move' | 'requeue' | 'return'
+  openRoute: (client: HttpClient, from: StagingQueue) => Promise<TemporaryRoute>
+}
+
+/** Returns the target for a queue, which messages reach through its lasting exchange. */
+export const toQueueTarget = ({vhost, name}: ResourceRef, operation: Target['operation'] = 'move'): Target => ({
+  vhost,
+  name,
+  receivers: [name],
+  operation,
+  openRoute: (client, from) => TemporaryRoute.toQueue(client, from, {vhost, name}, from.name),
+})
+
+/** The messages of a staging queue, on their way to their target. */
 export interface Transfer {
   from: StagingQueue
-  to: string
+  to: Target
   count: number
 }
 
-/**
- * Checks that the destination keeps the messages. The time limits of the source applied to them before the move too.
- *
- * @throws ToolError (3) if it would lose some
- */
-export async function assertKept(client: HttpClient, {source}: Staging, {from, to, count}: Transfer): Promise<void> {
-  const state = await loadVhost(client, from.vhost, {queues: [to]})
-  if (!state.findQueue(to)) throw queues.notFoundError(from.vhost, to)
-  const risks = await measureArrivalRisks(client, state, [to], {source: from, messages: count})
-  const reason = findRefusal('requeue', to === source.name ? risks.filter(({when}) => when === 'now') : risks)
+/** @throws ToolError (3) if the target would lose some of the messages, (65) if one of its queues does not exist */
+export async function assertKept(client: HttpClient, {from, to, count}: Transfer): Promise<void> {
+  const {vhost, receivers, routingKey, operation = 'move'} = to
+  const state = await loadVhost(client, vhost, {queues: routingKey ? [...receivers, routingKey] : receivers})
+  for (const name of receivers) if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
+  const risks = await measureArrivalRisks(client, state, receivers, {source: from, messages: count, routingKey})
+  const immediateRisks = risks.filter(({when}) => when === 'now')
+  const reason = operation === 'return' ? findRefusal('requeue', immediateRisks) : findRefusal(operation, risks)
   if (reason !== undefined) throw new ToolError(`${reason}.`, 'partial')
 }
 
 /**
- * Moves the messages of a staging queue to the lasting exchange of their destination.
+ * Moves the messages of a staging queue to their target.
  *
  * @param guard applies to the start of the first shovel
- * @returns that exchange, and the number of messages that remain because the destination has rejected them
+ * @returns the exchange through which they arrive, and the number of messages that remain because the destination has rejected them
  * @throws ToolError as `moveChunk` does, (69) if the destination is unavailable
  */
 export async function transferStaged(
   client: HttpClient,
   {shovelName}: Staging,
   {from, to, count}: Transfer,
-  {guard, signal}: {guard: Guard; signal?: AbortSignal},
+  {guard, signal}: {guard?: Guard; signal?: AbortSignal},
 ): Promise<{exchange: string; remaining: number; wasDisrupted: boolean}> {
-  await assertAvailable(client, from.vhost, [to])
-  const route = await TemporaryRoute.toQueue(client, from, {vhost: from.vhost, name: to}, from.name)
-  const guardedClient = client.withGuard(untilWritten(guard))
+  await assertAvailable(client, to.vhost, to.receivers)
+  const route = await to.openRoute(client, from)
+  const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
   return withRouteCleanup(route, async () => {
     const result = {exchange: route.exchange, remaining: count, wasDisrupted: false}
     while (result.remaining > 0) {
       const initialDepth = await fetchDepth(client, from)
       const chunk = {source: from, route, size: 'queue-length', shovelName, initialDepth, signal} as const
-      const {wasDisrupted} = await moveChunk(guardedClient, chunk)
+      const {wasDisrupted} = await moveChunk(guardedClient, {...chunk, routingKey: to.routingKey})
       result.wasDisrupted ||= wasDisrupted
       await route.assertOpen()
-      await assertAvailable(client, from.vhost, [to])
+      await assertAvailable(client, to.vhost, to.receivers)
       const remaining = await countStaged(client, from)
       if (remaining >= result.remaining) break
       // A classic queue on another node than the shovel can miss its last acknowledgements.
       if (result.remaining < count && from.type === 'classic')
-        client.warn(`some messages were sent to '${to}' a second time, so it may have duplicates.`)
+        client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
       result.remaining = remaining
     }
     return result
@@ -115,9 +133,9 @@ export async function transferStaged(
 export async function rollBackStaging(client: HttpClient, staging: Staging): Promise<void> {
   let total = 0
   for (const from of staging.queues) {
-    const transfer = {from, to: staging.source.name, count: await countStaged(client, from)}
+    const transfer = {from, to: toQueueTarget(staging.source, 'return'), count: await countStaged(client, from)}
     if (transfer.count === 0) continue
-    const guard = await runCheck(client, () => assertKept(client, staging, transfer))
+    const guard = await runCheck(client, () => assertKept(client, transfer))
     await transferStaged(client, staging, transfer, {guard})
     total += transfer.count
   }

@@ -59,6 +59,21 @@ describe.each(['move_messages failed jobs', 'move_messages failed events --to-ex
       expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
     })
 
+    it('prints each warning once, although it has started again', async () => {
+      broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['policymaker']}])
+      broker.addExchange('events', 'fanout', {internal: true})
+      broker.once(firstWrite, () => {
+        const other = startOtherMove()
+        broker.once(shovelListing, () => void broker.exchanges.delete(other))
+      })
+      expect((await move()).stderr.match(/as Celery does/g)).toHaveLength(1)
+    })
+
+    it('reports the exact number if another move has ended since it counted', async () => {
+      broker.once(firstWrite, () => void broker.addQueue('failed', deadLetters(1)))
+      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
+    })
+
     it('does not give way to a move out of another queue', async () => {
       broker.on(firstWrite, () => void startOtherMove('jobs'))
       expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^3 messages /)})
@@ -113,6 +128,14 @@ describe('a move that waits for others', () => {
     expect(broker.writes[0]).toMatch(request)
   })
 
+  it('names them when its timeout expires', async () => {
+    startOtherMove()
+    expect(await run('move_messages', 'failed', 'jobs', '--timeout', '2')).toMatchObject({
+      exitCode: 75,
+      stderr: expect.stringContaining("--timeout expired while waiting for an earlier move out of 'failed'"),
+    })
+  })
+
   it('exits with 75 if they keep starting', async () => {
     broker.on(firstWrite, () => {
       const other = startOtherMove()
@@ -124,7 +147,7 @@ describe('a move that waits for others', () => {
 })
 
 describe('a requeue beside another consumer', () => {
-  it('counts a remaining message once, even if it has sorted it twice', async () => {
+  it('counts a remaining message once', async () => {
     const {messages} = broker.addQueue('failed', createMessages(1500))
     broker.once(firstWrite, () => void messages.splice(1000))
     expect((await run('-q', 'requeue_messages', 'failed')).stdout).toBe("1000 messages remained in 'failed'\n")

@@ -22,7 +22,7 @@ let broker: FakeBroker
 beforeEach(() => {
   useFakeClock()
   broker = new FakeBroker()
-  broker.addQueue('jobs', createMessages(1), queue.arguments)
+  broker.addQueue('jobs', createMessages(1, {'x-last-death-queue': 'other'}), queue.arguments)
   broker.addQueue('other', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'jobs'})
 })
 

@@ -49,7 +49,9 @@ describe('a staging queue', () => {
 
   it('has a policy of its own from its declaration until it is empty', async () => {
     await requeue()
-    const steps = broker.writes.flatMap((request) => /^\w+ \/(policies|queues|parameters)/.exec(request)?.[0] ?? [])
+    const steps = broker.writes
+      .filter((request) => !request.endsWith('-copies'))
+      .flatMap((request) => /^\w+ \/(policies|queues|parameters)/.exec(request)?.[0] ?? [])
     expect([...new Set(steps)]).toEqual([
       'PUT /policies',
       'PUT /queues',
@@ -73,8 +75,8 @@ describe('a staging queue', () => {
   })
 
   it.each([
-    [3, 69],
-    [4, 0],
+    [5, 69],
+    [6, 0],
   ])('counts towards a max-queues of %i before any change', async (limit, exitCode) => {
     broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': limit}}]])
     expect(await requeue()).toMatchObject({exitCode})
@@ -124,12 +126,12 @@ describe('staged messages', () => {
   })
 
   it.each([
-    {arrivals: [], exitCode: 0, failed: ['m1', 'm2'], staged: []},
-    {arrivals: [{payload: 'new'}], exitCode: 3, failed: ['new'], staged: ['m1', 'm2']},
-  ])('push no new dead letter out of a limited source: $arrivals', async ({arrivals, exitCode, failed, staged}) => {
+    {arrivals: [], failed: ['m1', 'm2'], staged: []},
+    {arrivals: [{payload: 'new'}], failed: ['new'], staged: ['m1', 'm2']},
+  ])('push no new dead letter out of a limited source: $arrivals', async ({arrivals, failed, staged}) => {
     const {messages} = broker.addQueue('failed', createMessages(2), {'x-max-length': 2})
     broker.once(/^GET \/parameters\/shovel\/rmqctl/, () => void messages.push(...arrivals))
-    expect(await requeue()).toMatchObject({exitCode})
+    expect(await requeue()).toMatchObject({exitCode: 3})
     expect([contents().failed, listStaged()]).toEqual([failed, staged])
   })
 

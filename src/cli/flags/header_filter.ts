@@ -1,0 +1,37 @@
+import {UsageError} from '../../lib/errors.js'
+import {isObject, type Json} from '../../lib/json.js'
+import type {HeaderFilter} from '../../operations/messages/move/header_filter.js'
+import {repeatable} from '../parser/flags.js'
+import {parsePairs} from './pairs.js'
+
+/** For the commands that move messages. */
+export const headerFilterFlag = {
+  header: repeatable({
+    helpValue: '<name=value>',
+    exclusive: ['count'],
+    summary:
+      'Select only the messages with this header value; can be repeated. The others are republished to the source, which restarts their TTL',
+  }),
+}
+
+/**
+ * Parses `--header`. A value such as `3` or `true` matches both the text and the number or boolean, because the broker
+ * tells them apart and the user may not know which one a publisher has sent.
+ *
+ * @throws UsageError (64) for a pair without `=`, and for a name that a binding cannot match
+ */
+export async function parseHeaderFilter(assignments: readonly string[] = []): Promise<HeaderFilter | undefined> {
+  const filter = new Map<string, Json[]>()
+  for (const assignment of assignments) {
+    const [[name, value]] = Object.entries(await parsePairs('header', [assignment])) as [[string, Json]]
+    if (name === 'x-match') throw new UsageError('--header cannot select by x-match, which RabbitMQ reserves')
+    if (Buffer.byteLength(name) > 255) throw new UsageError('the name in --header must not be longer than 255 bytes')
+    const values = new Set(filter.get(name)).add(assignment.slice(name.length + 1))
+    if (value !== null && !isObject(value) && !Array.isArray(value)) values.add(value)
+    filter.set(name, [...values])
+  }
+  return filter.size > 0 ? filter : undefined
+}
+
+export const noMatchWarning =
+  'Warning: no message matches --header. Names and values must match exactly, and properties such as message_id are not headers.'

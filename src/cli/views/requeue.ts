@@ -1,0 +1,55 @@
+import {ToolError} from '../../lib/errors.js'
+import {shellJoin} from '../../lib/shell_quote.js'
+import {pluralize} from '../../lib/text.js'
+import {describeRequeued, type RequeueResult} from '../../operations/messages/move/requeue.js'
+import type {ResourceRef} from '../../operations/state/counts.js'
+import {fromJson} from '../../output/columns.js'
+
+/**
+ * Formats how many messages each queue has received, as text, as an object and as rows.
+ *
+ * @param isLimited whether `--count` has limited the number of messages
+ */
+export function formatRequeueResult(source: ResourceRef, {result, requeued}: RequeueResult, isLimited: boolean) {
+  const total = result.isStarved ? result.moved + result.rejected : result.total
+  const requeuedCount = [...requeued.values()].reduce((sum, count) => sum + count, 0)
+  const remaining = Math.max(0, total - requeuedCount)
+  const subject = isLimited
+    ? `${remaining} of the ${pluralize(total, 'message')} processed`
+    : pluralize(remaining, 'message')
+  return {
+    lines: [...describeRequeued(requeued), `${subject} remained in '${source.name}'`],
+    object: fromJson({queues: Object.fromEntries(requeued), remaining}),
+    rows: [...requeued, [source.name, remaining] as const].map(([queue, count]) => [
+      ['queue', queue] as const,
+      ['messages', count] as const,
+    ]),
+  }
+}
+
+/** Lists, as lines, the queues that the user has to confirm. */
+export const describeUntrusted = (source: string, queues: readonly string[]): string[] => [
+  `Headers, which a publisher can forge, name queues that do not dead-letter to '${source}':`,
+  ...queues.toSorted().map((name) => `  ${name}`),
+]
+
+/** Creates the error for messages without a confirmed origin: (2) if only a confirmation was missing to start, else (3). */
+export function createRemainderError(
+  {vhost, name}: ResourceRef,
+  {result, unmatched, unconfirmed}: RequeueResult,
+  connectionArgs: readonly string[],
+): ToolError {
+  const subject = pluralize(unmatched, 'message has', 'messages have')
+  if (unconfirmed.length === 0) {
+    const command = shellJoin(['rmqctl', ...connectionArgs, 'move_messages', '-p', vhost, name, 'QUEUE'])
+    const message = `${subject} no header that names a usable queue of origin in this vhost. Choose a destination with: ${command}`
+    return new ToolError(message, 'partial')
+  }
+  const notes = [
+    ...describeUntrusted(name, unconfirmed),
+    'To requeue to these and any others that are named, add --yes.',
+  ]
+  return result.moved === 0
+    ? new ToolError('nothing was moved: the queues of origin were not confirmed.', 'differs', {notes})
+    : new ToolError(`${subject} no confirmed queue of origin.`, 'partial', {notes})
+}

@@ -1,0 +1,36 @@
+import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
+import type {Context} from '../../../output/context.js'
+import {fetchDepth, fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
+import type {DeliveryLimitPlan} from './delivery_limit.js'
+import {peekAtQuorumQueue} from './peek_all.js'
+
+/** The message counts of a source before a move. */
+export interface Backlog extends QueueDepth {
+  /** The `clock` time at which counting began. The counts of the destination need not be more recent. */
+  since: number
+}
+
+/**
+ * Counts the source of a move. That takes up to one tick for a quorum queue. A move that raises the delivery limit waits for
+ * another tick at its end, so it skips this one if the last count covers the move, or if a peek confirms a single message.
+ * A peek at more would mark them all as delivered before.
+ *
+ * @param wanted the number of messages to move; `Infinity` for all
+ * @throws ToolError as `fetchDepth` does
+ */
+export async function countBacklog(
+  client: HttpClient,
+  context: Context,
+  source: ResourceRef & DeliveryLimitPlan,
+  wanted: number,
+): Promise<Backlog> {
+  const since = clock.now()
+  if (source.temporaryPolicy) {
+    const last = await fetchDepth(client, source)
+    if (last.messages_ready >= wanted) return {...last, since}
+    const isSingle = last.messages === 1 && last.messages_ready === 1
+    if (isSingle && (await peekAtQuorumQueue(client, context, source, 1))?.length === 1) return {...last, since}
+  }
+  return {...(await fetchFreshDepth(client, source)), since}
+}

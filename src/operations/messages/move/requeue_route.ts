@@ -1,0 +1,136 @@
+import * as messages from '../../../client/api/messages/index.js'
+import {getProperties} from '../../../client/api/messages/losses.js'
+import {clusterSupports} from '../../../client/api/versions.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ignoreError, TooLarge} from '../../../lib/errors.js'
+import {toCanonicalJson} from '../../../lib/json.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {toMatchArguments} from './header_filter.js'
+import {evidenceKinds, type Origin, type Origins} from './origins.js'
+import {type BindingDestination, TemporaryRoute} from './route.js'
+import {StagedRoute, type StagingOptions} from './staged_route.js'
+import {countStaged, type StagingQueue, toQueueTarget} from './staging_queues.js'
+
+interface RequeueOptions extends StagingOptions {
+  origins: Origins
+  /** Returns those of the newly found origins to which messages may return. */
+  approve: (queues: readonly string[]) => Promise<readonly string[]>
+}
+
+/** The number of copies that one request reads. */
+const pageSize = 100
+
+/**
+ * A route that sorts messages by their origin.
+ *
+ * ```text
+ * source ─┬─ dead letter of a known origin ───────────────┬─▶ staging queue of the origin
+ *         └─ other ─┬─▶ unsorted ─▶ kinds of evidence ─┬──┘
+ *                   └─▶ copies                         └────▶ back to the source
+ * ```
+ *
+ * The copies show which bindings the unsorted messages need. A peek at the messages themselves would count as a delivery
+ * in a quorum queue, and shuffle more than 32 of them (seen on 4.2.5).
+ */
+export class RequeueRoute extends StagedRoute {
+  readonly #client: HttpClient
+  readonly #options: RequeueOptions
+  readonly #stagingByOrigin = new Map<string, BindingDestination>()
+  /** The headers that have a binding, as canonical JSON. */
+  readonly #boundHeaders = new Set<string>()
+  #unsorted!: StagingQueue
+  #copies!: ResourceRef
+  #evidenceExchange: string | undefined
+
+  constructor(client: HttpClient, source: ResourceRef, options: RequeueOptions) {
+    super(client, source, options)
+    this.#client = client
+    this.#options = options
+  }
+
+  /**
+   * @param queues the origins that are known and checked in advance
+   * @throws ToolError as `openStaged` does
+   */
+  async openTo(queues: readonly string[]): Promise<void> {
+    await this.openStaged({type: 'headers', alternate: 'unsorted', queueCount: queues.length + 3}, async () => {
+      const exchange = await this.addExchange('fanout', {suffix: 'unsorted'})
+      this.#unsorted = await this.addStagingQueue()
+      this.#copies = await this.addQueueForCopies()
+      for (const {name} of [this.#unsorted, this.#copies]) await this.bind(exchange, {name, type: 'queue'})
+      await this.addReturnPath('unmatched')
+      await mapConcurrently(queues, (queue) => this.#addOrigin(queue, true))
+    })
+  }
+
+  async #addOrigin(name: string, isChecked: boolean): Promise<void> {
+    const {origins} = this.#options
+    const target = toQueueTarget({vhost: this.vhost, name}, origins.deadLettersHere(name) ? 'requeue' : 'move')
+    const staging = await this.addTarget(target, {isChecked})
+    this.#stagingByOrigin.set(name, staging)
+    const deadLetter = origins.deadLettering.includes(name) ? await this.#predictDeadLetter(name) : undefined
+    if (deadLetter) await this.bind(this.sortingExchange, staging, '', toMatchArguments(deadLetter.headers))
+  }
+
+  /** Returns the origin of a message that a queue has dead-lettered to the source. */
+  async #predictDeadLetter(queue: string): Promise<Origin | undefined> {
+    const namesLastDeath = await clusterSupports(this.#client, 'lastDeathHeaders')
+    return this.#options.origins.find({[namesLastDeath ? 'x-last-death-queue' : 'x-first-death-queue']: queue})
+  }
+
+  protected override async sortStaged(signal: AbortSignal) {
+    const from = this.#unsorted
+    const count = await countStaged(this.#client, from)
+    if (count === 0) return undefined
+    const found = await this.#readNewOrigins(count)
+    const newQueues = [...new Set(found.map(({queue}) => queue))].filter((name) => !this.#stagingByOrigin.has(name))
+    const approved = await this.#options.approve(newQueues)
+    await this.assertOpen()
+    await mapConcurrently(approved, (queue) => this.#addOrigin(queue, false))
+    this.#evidenceExchange ??= await this.#addEvidenceExchanges()
+    await mapConcurrently(found, (origin) => this.#bindEvidence(origin))
+
+    const route = new TemporaryRoute(this.#client, from, this.vhost, this.#evidenceExchange)
+    const to = {vhost: this.vhost, name: route.exchange, receivers: [], openRoute: async () => route}
+    return this.transfer({from, to, count}, {signal})
+  }
+
+  /** Removes the copies, and returns their origins that have no binding yet. */
+  async #readNewOrigins(count: number): Promise<Origin[]> {
+    const {origins} = this.#options
+    const found = new Map<string, Origin>()
+    for (let offset = 0; offset < count; offset += pageSize) {
+      const page = await messages
+        .get(this.#client, this.#copies, {count: pageSize, ackMode: 'remove', truncate: 0})
+        .catch(ignoreError(messages.UnreadableMessages))
+        .catch(ignoreError(TooLarge))
+      const pageOrigins = page
+        ? page.map((message) => origins.find(getProperties(message).headers ?? {}))
+        : await mapConcurrently(origins.deadLettering, (queue) => this.#predictDeadLetter(queue))
+      for (const origin of pageOrigins) if (origin) found.set(toCanonicalJson(origin.headers), origin)
+    }
+    return [...found].flatMap(([headers, origin]) => (this.#boundHeaders.has(headers) ? [] : origin))
+  }
+
+  /**
+   * Declares an exchange for each kind of evidence, which passes on what it cannot route. A single exchange would duplicate
+   * a message whose headers name two origins.
+   *
+   * @returns the first one
+   */
+  async #addEvidenceExchanges(): Promise<string> {
+    let next = `${this.name}-unmatched`
+    for (const suffix of evidenceKinds.toReversed())
+      next = await this.addExchange('headers', {suffix, alternateExchange: next})
+    return next
+  }
+
+  async #bindEvidence({queue, evidence, headers}: Origin): Promise<void> {
+    const staging = this.#stagingByOrigin.get(queue)
+    // A message whose origin is not approved must not follow weaker evidence.
+    const destination = staging ?? {name: `${this.name}-unmatched`, type: 'exchange'}
+    await this.bind(`${this.name}-${evidence}`, destination, '', toMatchArguments(headers))
+    this.#boundHeaders.add(toCanonicalJson(headers))
+  }
+}

@@ -1,0 +1,63 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {quorumRefreshMs} from '../../../../src/operations/state/counts.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {quorum} from '../../../helpers/replacement.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+/** When the move has waited for a tick of a quorum queue: before or after its first shovel. */
+let listWaits: () => string[]
+
+beforeEach(() => {
+  const sleepsMs = useFakeClock()
+  broker = new FakeBroker()
+  broker.addQueue('a', createMessages(2), quorum)
+  broker.addQueue('b', [], quorum)
+  const countTicks = () => Math.round(sleepsMs.splice(0).reduce((sum, ms) => sum + ms, 0) / quorumRefreshMs)
+  let before = 0
+  broker.once(/^PUT \/parameters/, () => {
+    before = countTicks()
+  })
+  listWaits = () => [...Array(before).fill('before'), ...Array(countTicks()).fill('after')]
+})
+
+const move = (...options: string[]) => run('-q', 'move_messages', 'a', 'b', ...options)
+
+describe('a move out of a quorum queue', () => {
+  it.each(['1', '2'])('waits only for the requeues if the last count covers --count %s', async (count) => {
+    await move('--count', count)
+    expect([listWaits(), broker.leftovers]).toEqual([['after'], []])
+  })
+
+  it('waits only for the requeues if the queue has a single message', async () => {
+    broker.addQueue('a', createMessages(1), quorum)
+    expect((await move()).stdout).toBe('1 message moved\n')
+    expect([listWaits(), broker.leftovers]).toEqual([['after'], []])
+  })
+
+  it.each([{'x-max-length': 100}, {'x-max-length': 100, 'x-overflow': 'reject-publish'}])(
+    'counts a destination with %j in the same tick as the source',
+    async (args) => {
+      broker.addQueue('b', [], {...quorum, ...args})
+      expect((await move()).stdout).toBe('2 messages moved\n')
+      expect(listWaits()).toEqual(['before', 'after'])
+    },
+  )
+
+  it.each([0, 1, 5])('moves the current messages although the last count is %i', async (count) => {
+    const queue = broker.addQueue('a', createMessages(3), quorum)
+    queue.overrides = {messages: count, messages_ready: count}
+    setInterval(() => (queue.overrides = {}), 4000)
+    expect((await move()).stdout).toBe('3 messages moved\n')
+  })
+
+  it('still reports that nothing was changed if a check fails after its peek', async () => {
+    broker.addQueue('a', createMessages(1), quorum)
+    broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': 2}}]])
+    expect(await move('--header', 'task=pdf')).toMatchObject({exitCode: 69})
+  })
+})

@@ -1,0 +1,109 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeBroker()
+  broker.addQueue('b')
+})
+
+const move = (...args: string[]) => run('move_messages', 'a', ...args)
+const contents = () => ['a', 'b'].map((name) => broker.getPayloads(name)?.join())
+
+describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (type) => {
+  beforeEach(() => {
+    const headers = [{task: 'mail'}, {task: 'pdf', tries: 3}, {}, {task: 'pdf', tries: '3'}, {task: 'PDF', tries: 3}]
+    const messages = headers.map((each, index) => ({
+      payload: `m${index + 1}`,
+      headers: each,
+      routingKey: `k${index + 1}`,
+    }))
+    broker.addQueue('a', messages, {'x-queue-type': type})
+  })
+
+  it.each([
+    [['task=pdf'], 'm1,m3,m5', 'm2,m4'],
+    [['tries=3'], 'm1,m3', 'm2,m4,m5'],
+    [['tries="3"'], 'm1,m2,m3,m5', 'm4'],
+    [['tries=3', 'task=PDF'], 'm1,m2,m3,m4', 'm5'],
+    [['task=mail', 'task=PDF'], 'm2,m3,m4', 'm1,m5'],
+  ])('selects by %j, and keeps the others in order', async (pairs, kept, moved) => {
+    expect(await move('b', ...pairs.flatMap((pair) => ['--header', pair]))).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(`restarts any TTL.\n${moved.split(',').length} messages? moved`),
+      stderr: '',
+    })
+    expect([contents(), broker.leftovers]).toEqual([[kept, moved], []])
+  })
+
+  it('warns if nothing matches', async () => {
+    expect(await move('b', '--header', 'task=typo')).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('0 messages moved'),
+      stderr: expect.stringContaining('no message matches'),
+    })
+    expect(broker.startedShovels.length > 0).toBe(type === 'quorum')
+  })
+
+  it('sets the routing key of the selected messages only', async () => {
+    await move('b', '--header', 'task=mail', '--routing-key', 'new')
+    expect(broker.queues.get('b')?.messages).toMatchObject([{routingKey: 'new', exchange: 'b.rmqctl'}])
+    expect(broker.queues.get('a')?.messages[0]).toMatchObject({routingKey: 'k2', exchange: 'a.rmqctl'})
+  })
+
+  it.each([
+    [2, 'm2,m4'],
+    [1, ''],
+  ])('checks a length limit of %i against the selected messages', async (limit, moved) => {
+    broker.addQueue('b', [], {'x-max-length': limit})
+    expect((await move('b', '--header', 'task=pdf')).exitCode === 0).toBe(moved !== '')
+    expect([contents()[1], broker.getPayloads('a')?.length, broker.leftovers]).toEqual([moved, moved ? 3 : 5, []])
+  })
+
+  it('reports the selected messages that the destination rejects', async () => {
+    broker.addQueue('b', [], {'x-max-length': 1, 'x-overflow': 'reject-publish'})
+    expect(await move('b', '--header', 'task=pdf')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('only 1 of 2 messages'),
+    })
+    expect(contents()).toEqual(['m1,m3,m5,m4', 'm2'])
+  })
+
+  it.each([
+    ['fanout', 'task=pdf', '2 messages moved', 'm2,m4'],
+    ['direct', 'task=pdf', 'only 1 of 2 messages', 'm4'],
+    ['direct', 'tries="3"', '1 message moved', 'm4'],
+  ])('publishes to a %s exchange by %s', async (exchangeType, pair, summary, moved) => {
+    broker.addExchange('events', exchangeType)
+    broker.bind('events', 'b', 'k4')
+    const {stdout, stderr} = await move('events', '--to-exchange', '--header', pair)
+    expect(stdout + stderr).toContain(summary)
+    expect([contents()[1], contents().join().split(',').length, broker.leftovers]).toEqual([moved, 5, []])
+  })
+})
+
+describe('--header', () => {
+  it('returns the other messages only after the last chunk, since a priority queue would put them first', async () => {
+    broker.addQueue('a', createMessages(2001))
+    await move('b', '--header', 'task=pdf')
+    expect(broker.startedShovels.map((each) => each['dest-exchange'] === 'a.rmqctl')).toEqual([
+      false,
+      false,
+      false,
+      true,
+    ])
+  })
+
+  describe.each(['move_messages a b', 'requeue_messages a'])('of %s', (command) => {
+    it.each(['a=b --count 1', 'task', '=pdf', 'x-match=any'])('refuses %s before any request', async (value) => {
+      expect(await run(...`${command} --header ${value}`.split(' '))).toMatchObject({exitCode: 64})
+      expect(broker.requests).toEqual([])
+    })
+  })
+})
