@@ -10,12 +10,14 @@ import {fromJson} from '../../output/columns.js'
  *
  * @param isLimited whether `--count` has limited the number of messages
  */
-export function formatRequeueResult(source: ResourceRef, {result, requeued}: RequeueResult, isLimited: boolean) {
-  const total = result.isStarved ? result.moved + result.rejected : result.total
-  const requeuedCount = [...requeued.values()].reduce((sum, count) => sum + count, 0)
-  const remaining = Math.max(0, total - requeuedCount)
+export function formatRequeueResult(
+  source: ResourceRef,
+  {result, requeued, returned}: RequeueResult,
+  isLimited: boolean,
+) {
+  const remaining = returned + (result.isStarved ? result.rejected : Math.max(0, result.total - result.moved))
   const subject = isLimited
-    ? `${remaining} of the ${pluralize(total, 'message')} processed`
+    ? `${remaining} of the ${pluralize(result.moved + remaining, 'message')} processed`
     : pluralize(remaining, 'message')
   return {
     lines: [...describeRequeued(requeued), `${subject} remained in '${source.name}'`],
@@ -36,7 +38,7 @@ export const describeUntrusted = (source: string, queues: readonly string[]): st
 /** Creates the error for messages without a confirmed origin: (2) if only a confirmation was missing to start, else (3). */
 export function createRemainderError(
   {vhost, name}: ResourceRef,
-  {result, unmatched, unconfirmed}: RequeueResult,
+  {result, returned, unmatched, unconfirmed}: RequeueResult,
   connectionArgs: readonly string[],
 ): ToolError {
   const subject = pluralize(unmatched, 'message has', 'messages have')
@@ -49,7 +51,7 @@ export function createRemainderError(
     ...describeUntrusted(name, unconfirmed),
     'To requeue to these and any others that are named, add --yes.',
   ]
-  return result.moved === 0
+  return result.moved + returned === 0
     ? new ToolError('nothing was moved: the queues of origin were not confirmed.', 'differs', {notes})
     : new ToolError(`${subject} no confirmed queue of origin.`, 'partial', {notes})
 }

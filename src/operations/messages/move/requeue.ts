@@ -26,8 +26,10 @@ interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog
 }
 
 export interface RequeueResult {
-  /** Its `moved` includes the messages that have returned to the source. */
+  /** Its counts omit the messages that have returned to the source. */
   result: MoveResult
+  /** The number of those. */
+  returned: number
   /** The number of messages that each origin has received. */
   requeued: Map<string, number>
   /** The number of selected messages that have stayed, because they have no origin or an unconfirmed one. */
@@ -96,7 +98,7 @@ class Requeue {
 
   #leaveAll(unmatched: number): RequeueResult {
     const result = createResult(this.options.total)
-    return {result, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed], notes: []}
+    return {result, returned: 0, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed], notes: []}
   }
 
   /**
@@ -162,6 +164,7 @@ class Requeue {
     })
     return {
       result: route.recount(sorted),
+      returned: route.returnedCount,
       requeued: new Map([...route.delivered].sort(([a], [b]) => (a < b ? -1 : 1))),
       unmatched: route.returned.unmatched,
       unconfirmed: [...this.#unconfirmed],

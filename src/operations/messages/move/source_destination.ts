@@ -147,17 +147,16 @@ async function openFilteredDestination(
     mayRequeue: false,
     fetchCapacity: async () => Number.POSITIVE_INFINITY,
     findLoss: async () => undefined,
-    recount: (result) => omitUnselected(route.recount(result), 'moved', route),
+    recount: (result) => route.recount(result),
     listNotes: () => route.listNotes(),
   }
 }
 
-/** @param field the count that includes the messages which the filter has not selected */
-const omitUnselected = (result: MoveResult, field: 'moved' | 'rejected', {returned}: StagedRoute): MoveResult => ({
-  ...result,
-  total: result.total - returned.unselected,
-  [field]: Math.max(0, result[field] - returned.unselected),
-})
+/** A move counts the messages that return to its source as rejected, unless it has only an upper bound. */
+function omitUnselected(result: MoveResult, count: number): MoveResult {
+  const field = result.isStarved ? 'moved' : 'rejected'
+  return {...result, total: result.total - count, [field]: Math.max(0, result[field] - count)}
+}
 
 /** A queue that dead-letters to the default exchange sends messages to the queue that their routing key names. */
 const withKeyedQueue = (names: readonly string[], {routingKey}: MoveRequest) =>
@@ -303,8 +302,8 @@ export async function openExchangeDestination(
     ...destination,
     route: copy,
     mayRequeue: true,
-    countReturned: () => copy.returned.unmatched + copy.returned.unselected,
-    recount: (result) => omitUnselected(result, result.isStarved ? 'moved' : 'rejected', copy),
+    countReturned: () => copy.returnedCount,
+    recount: (result) => omitUnselected(result, copy.returned.unselected),
     listNotes: () => copy.listNotes(),
   }
 }

@@ -106,10 +106,14 @@ export class StagedRoute extends TemporaryRoute {
     this.sortingExchange = options.filter ? `${this.name}-selected` : this.name
   }
 
+  get returnedCount(): number {
+    return this.returned.unselected + this.returned.unmatched
+  }
+
   /** Says how the messages have arrived, in sentences without a full stop. */
   listNotes(): string[] {
     const notes = describeLastingExchanges(this.#lastingExchanges)
-    const count = this.returned.unselected + this.returned.unmatched
+    const count = this.returnedCount
     const subject = pluralize(count, 'other message was', 'other messages were')
     if (count > 0) notes.push(`${subject} republished to '${this.#staging.source.name}', which restarts any TTL`)
     return notes
@@ -117,12 +121,13 @@ export class StagedRoute extends TemporaryRoute {
 
   /**
    * Corrects the result of a route whose messages are all staged. A shovel also counts those that were rejected, and its
-   * count is an estimate if it was deleted. `moved` includes the messages that have returned.
+   * count is an estimate if it was deleted. The new counts omit the messages that have returned.
    */
   recount(sorted: MoveResult): MoveResult {
-    const moved = [...this.delivered.values(), ...Object.values(this.returned)].reduce((sum, count) => sum + count)
+    const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
     const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.wasRejected
-    return {...sorted, moved, rejected: sorted.rejected + (isEstimate ? 0 : Math.max(0, sorted.moved - moved))}
+    const undelivered = isEstimate ? 0 : Math.max(0, sorted.moved - moved - this.returnedCount)
+    return {...sorted, total: sorted.total - this.returnedCount, moved, rejected: sorted.rejected + undelivered}
   }
 
   /**

@@ -1,8 +1,9 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+import {Io} from '../../../../src/output/io.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {run, withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
 
@@ -51,6 +52,20 @@ describe.each(['classic', 'quorum'])('a %s error queue', (type) => {
       stderr: expect.stringMatching(/\n {2}billing\n {2}sales\n.*--yes/),
     })
     expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+  })
+
+  it.each([
+    ['y', 0, ['m1', '', '']],
+    ['n', 2, ['', '', 'm1']],
+  ])('of NServiceBus is replayed at a terminal as the answer %s says', async (answer, exitCode, expected) => {
+    const spy = vi.spyOn(Io.prototype, 'canPrompt', 'get').mockReturnValue(true)
+    onTestFinished(() => spy.mockRestore())
+    broker.addQueue('error', createMessages(1, failedIn('sales')), {'x-queue-type': type})
+    expect(await withStreams({stdin: `${answer}\n`}).run('requeue_messages', 'error')).toMatchObject({
+      exitCode,
+      stderr: expect.stringContaining('  sales\nRequeue messages to these queues? [y/N]'),
+    })
+    expect(contents('error')).toEqual(expected)
   })
 
   it('of NServiceBus is replayed with --yes, also to a queue that only its last message names', async () => {
