@@ -2,6 +2,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
 import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
+import type {Risk} from '../../../model/risks/risk.js'
 import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../../../model/vhost_state.js'
 import {loadVhost} from '../../state/load.js'
 import {measureRisks} from '../../state/risks.js'
@@ -25,9 +26,44 @@ const needsNamedQueue = (state: VhostState): boolean =>
     .flatMap((queue) => (queue ? state.possibleRetentions(queue.name) : []))
     .some(({deadLetterExchange, deadLetterKey}) => deadLetterExchange === '' && deadLetterKey === undefined)
 
+/** Lists the queues that messages may reach once the queue of their route has dead-lettered them. */
+function listTargets({queue, routingKey, state}: Route): string[] {
+  const targets = new Set<string>()
+  const hops = new Map([['', {name: queue, key: routingKey}]])
+  for (const {name, key} of hops.values()) {
+    for (const retention of state.findQueue(name) ? state.possibleRetentions(name) : []) {
+      const {deadLetterExchange: exchange, deadLetterKey} = retention
+      const limits = retention.listDroppingLimits()
+      if (exchange === undefined || (limits.length === 0 && !retention.deadLettersRejections)) continue
+      // An overflow pushes out older messages, which can have any key.
+      const keys = limits.some((limit) => limit.startsWith('max-length')) ? [key, undefined] : [key]
+      for (const nextKey of keys.map((each) => deadLetterKey ?? each))
+        for (const target of state.findReceivers(exchange, {routingKey: nextKey})) {
+          targets.add(target)
+          hops.set(JSON.stringify([target, nextKey]), {name: target, key: nextKey})
+        }
+    }
+  }
+  return [...targets]
+}
+
+/** The messages for one queue whose dead letters have the same targets. */
+interface Flow {
+  queue: string
+  targets: readonly string[]
+  volume: Volume
+}
+
+/** Adds up what some flows send to a queue, and what they send elsewhere. */
+function sumIncoming(flows: readonly Flow[], queue: string): Incoming {
+  const own = flows.flatMap((flow) => (flow.queue === queue ? flow.volume : []))
+  const others = flows.flatMap((flow) => (flow.queue === queue ? [] : flow.volume))
+  return {...sumVolumes(own), elsewhere: sumVolumes(others)}
+}
+
 /** Adds up the messages that a restore sends to each queue of a virtual host, and checks that the queues keep them. */
 export class ArrivalCheck {
-  readonly #volumes = new Map<string, Volume>()
+  readonly #flows = new Map<string, Flow>()
   readonly #routes = new Map<string, Promise<Route>>()
   /** The routes in use whose dead letters could overflow a queue, by the name of that queue. */
   readonly #routesByTarget = new Map<string, Set<Route>>()
@@ -47,19 +83,31 @@ export class ArrivalCheck {
    */
   async add(queue: string, message: {routingKey: string | undefined; bytes: number}): Promise<string | undefined> {
     const route = await this.#findRoute(queue, message.routingKey)
-    const added = {messages: 1, bytes: message.bytes}
-    this.#volumes.set(queue, sumVolumes([this.#volumes.get(queue) ?? emptyVolume, added]))
+    const targets = listTargets(route)
+    const flow = getOrCompute(this.#flows, JSON.stringify([queue, targets]), () => ({
+      queue,
+      targets,
+      volume: emptyVolume,
+    }))
+    flow.volume = sumVolumes([flow.volume, {messages: 1, bytes: message.bytes}])
     for (const target of findRisks(route).flatMap(({displaced = []}) => displaced))
       getOrCompute(this.#routesByTarget, target, () => new Set<Route>()).add(route)
     // The message may take the room that those in a delay queue will need.
     const affected = [route, ...(this.#routesByTarget.get(queue) ?? [])]
-    const risks = affected.flatMap((each) => findRisks(each, this.#sumIncoming(each.queue)))
+    const risks = affected.flatMap((each) => this.#findRisksSoFar(each))
     return findRefusal('move', risks)
   }
 
-  #sumIncoming(queue: string): Incoming {
-    const others = [...this.#volumes].flatMap(([name, volume]) => (name === queue ? [] : volume))
-    return {...(this.#volumes.get(queue) ?? emptyVolume), elsewhere: sumVolumes(others)}
+  /** All messages count against the length limit of their queue, but expired ones only against the targets that they reach. */
+  #findRisksSoFar(route: Route): Risk[] {
+    const targets = new Set(listTargets(route))
+    const flows = [...this.#flows.values()]
+    const sharesTarget = (flow: Flow) => [flow.queue, ...flow.targets].some((name) => targets.has(name))
+    const related = flows.filter((flow) => flow.queue === route.queue || sharesTarget(flow))
+    const isExpiry = ({cause}: Risk) => cause === 'message-ttl'
+    return findRisks(route, sumIncoming(related, route.queue)).flatMap((risk) =>
+      isExpiry(risk) ? findRisks(route, sumIncoming(flows.filter(sharesTarget), route.queue)).filter(isExpiry) : risk,
+    )
   }
 
   /** The routing key matters only for a queue in which messages with some keys would be lost when they expire. */
@@ -68,12 +116,16 @@ export class ArrivalCheck {
     const dependsOnKey = findRisks(general).some((risk) => risk.cause === 'message-ttl' && !isExempt('move', risk))
     if (!dependsOnKey || routingKey === undefined) return general
     return getOrCompute(this.#routes, JSON.stringify([queue, routingKey]), async () =>
-      needsNamedQueue(general.state) ? this.#load(queue, routingKey) : {...general, routingKey},
+      needsNamedQueue(general.state)
+        ? this.#load(queue, routingKey, general.state.volume(queue))
+        : {...general, routingKey},
     )
   }
 
-  async #load(queue: string, routingKey?: string): Promise<Route> {
-    const loaded = await loadVhost(this.#client, this.#vhost, {queues: routingKey ? [queue, routingKey] : [queue]})
+  /** @param backlog what the queue held before the restore, whose messages a new count would include */
+  async #load(queue: string, routingKey?: string, backlog = unknownVolume): Promise<Route> {
+    const current = await loadVhost(this.#client, this.#vhost, {queues: routingKey ? [queue, routingKey] : [queue]})
+    const loaded = backlog.messages === 'unknown' ? current : current.withFacts({volumes: new Map([[queue, backlog]])})
     const {state} = await measureRisks(this.#client, loaded, (each) => findRisks({queue, routingKey, state: each}))
     return {queue, routingKey, state}
   }

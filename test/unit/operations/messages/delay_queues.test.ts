@@ -63,6 +63,25 @@ describe.each(['dlx', ''])('a delay queue that dead-letters by key to the exchan
     expect(broker.getPayloads('mails')).toHaveLength(limit - 2)
   })
 
+  it.each([
+    [['jobs', 'jobs', 'mails', 'jobs', 'mails'], 0],
+    [['mails', 'jobs', 'mails', 'mails'], 3],
+  ])('counts only the keys that lead to a target against its length limit: %j', async (keys, exitCode) => {
+    broker.addQueue('mails', [], {'x-max-length': 2})
+    expect(await restore(keys)).toMatchObject({exitCode})
+  })
+
+  if (exchange)
+    it('adds up different keys that lead to one target', async () => {
+      broker.bind('dlx', broker.addQueue('mails', [], {'x-max-length': 1}).name, 'letters')
+      expect(await restore(['mails', 'letters'])).toMatchObject({exitCode: 3})
+    })
+
+  it('counts all keys against its own length limit', async () => {
+    broker.addQueue('delay', [], {'x-message-ttl': 5000, 'x-dead-letter-exchange': exchange, 'x-max-length': 1})
+    expect(await restore(['jobs', 'mails'])).toMatchObject({exitCode: 3})
+  })
+
   it('gets moved messages with the option that the refusal names', async () => {
     const move = (...options: string[]) => run('move_messages', 'jobs', 'delay', ...options)
     expect(await move()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('use --routing-key')})
