@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {concatPayloads, countRemainingRequeues, formatMessage, toMessageRow} from '../cli/views/messages.js'
+import {concatPayloads, formatMessage, reportPeek, toMessageRow, truncatePayload} from '../cli/views/messages.js'
 import * as messages from '../client/api/messages/index.js'
 import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import * as queues from '../client/api/queues/index.js'
@@ -15,18 +15,25 @@ import {pluralize} from '../lib/text.js'
 import {describeRisk} from '../model/risks/risk.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
-import {type DeliveryLimitPlan, requeuesAtTail} from '../operations/messages/move/delivery_limit.js'
-import {findReordering, type Peek, planPeek, withPeeks} from '../operations/messages/peek.js'
+import {describeDeadLettering} from '../operations/messages/move/delivery_limit.js'
+import {type Peek, type PeekPlan, planPeek, selectExceeded, withPeeks} from '../operations/messages/peek.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
 
+/** How to fetch up to `count` messages. */
+interface Reading {
+  plan: PeekPlan
+  peek: Peek
+  count: number
+}
+
 export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Each get can count toward the delivery limit, so a temporary policy raises the limit meanwhile, which requires the policymaker tag'
+    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Each get can count toward the delivery limit, so a temporary policy raises the limit meanwhile if the user has the policymaker tag'
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
@@ -51,7 +58,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     }),
     'allow-data-loss': Flags.boolean({
       summary:
-        'Allow fetching from a quorum queue whose delivery limit cannot be raised, removing messages that cannot be restored exactly from JSON, removing from a quorum queue without a delivery limit, or rejecting while the dead-letter queue is down',
+        'Allow fetching more than 30 messages that a quorum queue may drop at its delivery limit, removing messages that cannot be restored exactly from JSON, removing messages before they are printed if a quorum queue reorders them, or rejecting while the dead-letter queue is down',
     }),
     'output-file': Flags.string({
       exclusive: ['raw', 'truncate'],
@@ -111,7 +118,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   async #getMessages(): Promise<void> {
-    const {vhost, count, remove, reject, truncate} = this.flags
+    const {vhost, count, remove, reject, 'allow-data-loss': isLossAllowed} = this.flags
     const name = this.args.queue
     if (reject) await assertSupported(this.client, ['messageRejection'])
     await queues.assertNodeRunning(this.client, vhost, name)
@@ -121,37 +128,53 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const queue = {...found, vhost, name}
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
-    const needsRoute = reject && !this.flags['allow-data-loss']
+    const needsRoute = reject && !isLossAllowed
     const guard = needsRoute && (await runCheck(this.client, () => assertDeadLettersArrive(this.client, queue)))
     const client = guard ? this.client.withGuard(guard) : this.client
     const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
-    const plan = await planPeek(this.client, queue)
-    if (plan.risk && !this.flags['allow-data-loss'])
-      throw new ToolError(
-        `nothing was fetched: ${describeRisk(plan.risk)}. To fetch them anyway, add --allow-data-loss.`,
-        'differs',
-      )
-    let received: messages.ReceivedMessage[] = []
-    await withPeeks(this.client, this.context, plan, async (peek) => {
-      if (ackMode !== 'keep') return this.#drain(client, queue, ackMode, peek)
-      received = await peek(() => messages.get(this.client, queue, {count, ackMode, truncate}))
-      await this.#printMessages(received)
+    const peekCount = ackMode !== 'keep' && this.#isChunked ? 1 : count
+    const requiredCount = isLossAllowed ? 0 : peekCount
+    const plan = await planPeek(this.client, queue, requiredCount)
+    const isCapped = requiredCount > plan.maxCount
+    // A generous --count is harmless for a short queue. The count may be stale, so the request is capped too.
+    if (isCapped && (plan.maxCount === 0 || (await this.#isLongerThan(plan.maxCount))))
+      throw new ToolError(`nothing was fetched: ${describeCap(plan)}`, 'differs')
+    if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(name, plan.deadLetterQueues)}.`)
+    const remainingCount = await withPeeks(this.client, this.context, plan, (peek) => {
+      const reading = {plan, peek, count: isCapped ? plan.maxCount : count}
+      return ackMode === 'keep' ? this.#inspect(queue, reading) : this.#drain(client, ackMode, reading)
     })
-    if (ackMode === 'keep') await this.#warnOfDeliveryLimit(queue, received, plan)
+    if (isCapped && remainingCount)
+      throw new ToolError(
+        `${pluralize(remainingCount, 'more message was', 'more messages were')} not fetched: ${describeCap(plan)}`,
+        'partial',
+      )
   }
 
-  async #warnOfDeliveryLimit(queue: queues.Queue, received: messages.ReceivedMessage[], {risk}: DeliveryLimitPlan) {
-    const {name} = queue
-    const remainingRequeues = await countRemainingRequeues(this.client, queue, received)
-    if (remainingRequeues === undefined) return
-    if (remainingRequeues < 0 && risk)
-      this.io.warn(
-        `Warning: '${name}' has dropped or dead-lettered the messages that were at its delivery limit. This output may be their only copy.`,
+  /** Whether the last known count shows more ready messages than this. */
+  async #isLongerThan(count: number): Promise<boolean> {
+    const queue = await queues.find(this.client, this.flags.vhost, this.args.queue, ['name', 'messages_ready'])
+    return Number(queue?.messages_ready) > count
+  }
+
+  /** Prints messages and requeues them. @returns the number of messages behind them */
+  async #inspect(queue: queues.Queue, {plan, peek, count}: Reading): Promise<number | undefined> {
+    const {truncate} = this.flags
+    // The response may be the only copy of a message that is at the delivery limit.
+    const request = {count, ackMode: 'keep', truncate: plan.risk ? undefined : truncate} as const
+    const received = await peek(() => messages.get(this.client, queue, request))
+    const droppedLines = await reportPeek(this.io, queue.name, plan, received)
+    if (droppedLines && !this.#file) this.io.errorVerbatim(droppedLines)
+    const exceeded = new Set(selectExceeded(plan, received))
+    await this.#printMessages(
+      received.map((each) => (truncate === undefined || exceeded.has(each) ? each : truncatePayload(each, truncate))),
+    )
+    if (droppedLines && !this.flags['allow-data-loss'])
+      throw new ToolError(
+        `${pluralize(exceeded.size, 'message is', 'messages are')} no longer in '${queue.name}'.`,
+        'partial',
       )
-    else if (remainingRequeues < 6)
-      this.io.warn(
-        `Warning: each get counts toward the delivery limit. After ${pluralize(Math.max(0, remainingRequeues), 'more requeue')}, the broker may drop or dead-letter a message from '${name}'.`,
-      )
+    return received.at(-1)?.message_count
   }
 
   /** `drain` reports what was removed. */
@@ -176,26 +199,40 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return this.flags.formatter === undefined && this.io.stdout.isTTY
   }
 
-  /** Removes messages, each of them after it was printed. */
-  async #drain(client: HttpClient, queue: queues.Queue, ackMode: 'remove' | 'reject', peek: Peek): Promise<void> {
-    const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
-    const format = this.#file ? 'json_stream' : raw || this.#isText ? 'text' : this.printer.formatterName
-    const isBackup = ackMode === 'remove' && format.startsWith('json') && !isLossy
+  get #format() {
+    if (this.#file) return 'json_stream'
+    return this.flags.raw || this.#isText ? 'text' : this.printer.formatterName
+  }
+
+  /** Whether the output can be written in several parts. */
+  get #isChunked() {
+    return ['text', 'table', 'json_stream'].includes(this.#format)
+  }
+
+  /** Prints messages and removes them. @returns the number of messages behind them */
+  async #drain(client: HttpClient, ackMode: 'remove' | 'reject', reading: Reading): Promise<number | undefined> {
+    const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
+    const isBackup = ackMode === 'remove' && this.#format.startsWith('json') && !isLossAllowed
     if (isBackup) await warnOfAmqp10Clients(this.client, vhost)
     const remainingCount = await backUpMessages(client, this.context, {
       vhost,
       name: this.args.queue,
-      count,
+      ...reading,
       ackMode,
-      isChunked: ['text', 'table', 'json_stream'].includes(format),
+      isChunked: this.#isChunked,
       isBackup,
-      isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
-      reorders: isLossy ? undefined : await findReordering(this.client, queue),
-      peek,
+      isLossAllowed,
       file: this.#file,
       print: (received) => this.#printMessages(received),
     })
     if (this.#file) this.#file.remainingCount = remainingCount
     if (this.#printedCount === 0 && (this.printer.isObjectFormat || this.#isText)) await this.#printMessages([])
+    return remainingCount
   }
+}
+
+/** Explains why a peek may not fetch more than `maxCount` messages, and what to do. */
+function describeCap({risk, maxCount}: PeekPlan): string {
+  const advice = maxCount === 0 ? 'The limit is 0. To fetch them anyway,' : `Use --count ${maxCount} or less, or`
+  return `${risk && describeRisk(risk)}. ${advice} add --allow-data-loss.`
 }

@@ -46,7 +46,7 @@ describe('get_messages', () => {
     })
     const {exitCode, stdout, stderr} = await run(...backup)
     expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 0, printed: ['m1', 'm2']})
-    expect(stderr).toContain("1 of these messages had left 'orders'")
+    expect(stderr).toContain('did not remove 1 of these messages')
   })
 
   it.each([
@@ -133,6 +133,12 @@ describe('get_messages', () => {
     },
   )
 
+  it('prints a JSON array, for which a restore names the conversion', async () => {
+    const {stdout} = await run('get_messages', 'orders', '--formatter=json')
+    const outcome = await run('publish_message', '--from', writeTemporaryFile('array.json', stdout))
+    expect(outcome).toMatchObject({exitCode: 65, stderr: expect.stringContaining('jq -c')})
+  })
+
   it('exits with 77 if the broker refuses access', async () => {
     broker.on(/^POST /, () => accessRefused)
     expect(await run('-q', 'get_messages', 'orders')).toMatchObject({exitCode: 77, stdout: ''})
@@ -150,6 +156,13 @@ describe('get_messages --output-file', () => {
     expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})
     expect(payloadsIn(readFileSync(file, 'utf8'))).toEqual(['m1', 'm2'])
     expect(broker.getPayloads('orders')).toHaveLength(3)
+  })
+
+  it('copies a message with a null header, and restores it, with warnings only', async () => {
+    broker.addQueue('orders', createMessages(1, {eta: 'undefined'}))
+    const warned = {exitCode: 0, stderr: expect.stringContaining("'eta'")}
+    expect(await run('get_messages', 'orders', '--output-file', file)).toMatchObject(warned)
+    expect(await run('publish_message', '--from', file)).toMatchObject(warned)
   })
 
   it.each(['--remove', '--formatter=json_stream'])('warns with %s if --count leaves messages out', async (flag) => {

@@ -200,16 +200,16 @@ describe.runIf(isVersionAtLeast('3.13'))('get_messages --remove from a quorum qu
     await fillQueue(broker, vhost, 'unlimited', 1000)
   })
 
-  it('removes nothing, since a full disk would lose messages', async () => {
-    const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '1000', 'unlimited'])
+  it('removes no part of it, since a full disk would lose messages', async () => {
+    const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '999', 'unlimited'])
     expect((await drainQueue(broker, vhost, 'unlimited')).sort(byNumber)).toEqual(numbers(1000))
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
   })
 
-  it('saves all messages with --allow-data-loss', async () => {
-    const args = [...backup, '2000', '--allow-data-loss', 'unlimited']
+  it.each([[[]], [['--allow-data-loss']]])('saves all messages in order with %j', async (options) => {
+    const args = [...backup, '2000', ...options, 'unlimited']
     expect(await inShell('"$@" > "$file"', args)).toMatchObject({exitCode: 0})
-    expect(payloadsIn(file).sort(byNumber)).toEqual(numbers(1000))
+    expect(payloadsIn(file)).toEqual(numbers(1000))
     expect(await drainQueue(broker, vhost, 'unlimited')).toEqual([])
   })
 })
@@ -230,6 +230,12 @@ describe('get_messages --remove from a quorum queue with redelivered messages', 
     expect(isVersionAtLeast('3.13') ? payloadsIn(file) : payloadsIn(file).sort(byNumber)).toEqual(numbers(count))
     expect((await drainQueue(broker, vhost, 'returned')).sort(byNumber)).toEqual(numbers(30).slice(count))
     expect(stderr).toMatch(count === 30 ? /^$/ : `the file omits ${30 - count} more messages`)
+  })
+
+  it('prints only the one that it removes with --allow-data-loss', async () => {
+    const outcome = await inShell('"$@" > "$file"', [...backup, '1', '--allow-data-loss', 'returned'])
+    expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
+    expect([...payloadsIn(file), ...(await drainQueue(broker, vhost, 'returned'))].sort(byNumber)).toEqual(numbers(30))
   })
 
   it('removes nothing if there are more of them than --count', async () => {

@@ -1,4 +1,5 @@
 import {once} from 'node:events'
+import {rmSync} from 'node:fs'
 import {describe, expect, vi} from 'vitest'
 
 import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
@@ -31,6 +32,14 @@ async function fillToLimit(vhost: string, args = {}): Promise<void> {
   await sendRequest(broker, 'PUT', `/queues/${segment}/to`, {durable: true})
   await fillQueue(broker, vhost, source, 100)
   await requeueHead(broker, vhost, source, 100, 1)
+}
+
+/** Restores and deletes the recovery file that a peek has named, if any. */
+async function restoreCopy(vhost: string, stderr: string): Promise<void> {
+  const [, file] = /A copy is in (\S+),/.exec(stderr) ?? []
+  if (!file) return
+  await runRmqctl(broker, ['publish_message', '-p', vhost, '--from', file], asRmqctl)
+  rmSync(file)
 }
 
 describe.concurrent('messages at the delivery limit of a quorum queue', () => {
@@ -136,34 +145,43 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
       expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toMatchObject([policy])
     })
 
-    it(`survive ${name} if an argument sets the limit`, async ({isolatedVhost: {vhost}}) => {
+    it(`are kept or saved by ${name} if an argument sets the limit`, async ({isolatedVhost: {vhost}}) => {
       await fillToLimit(vhost, {'x-delivery-limit': 1})
       const {stderr} = await runRmqctl(broker, toArgs(vhost), asRmqctl)
-      expect(await drainBoth(vhost)).toEqual(ids(100))
-      expect(stderr).toMatch(/cannot be raised.*--allow-data-loss/)
+      await restoreCopy(vhost, stderr)
+      expect([...new Set(await drainBoth(vhost))]).toEqual(ids(100))
     })
   }
 
-  it('are fetched without the policymaker tag only with --allow-data-loss', async ({isolatedVhost, onTestFinished}) => {
+  it.for([
+    ['get_messages', source, '--count=100'],
+    ['move_messages', source, 'to', '--count=10'],
+  ])('may go to a dead-letter queue during %s', async (args, {isolatedVhost: {vhost, rmqctl, declare}}) => {
+    await declare('dead')
+    await rmqctl('declare_binding', 'amq.fanout', 'dead')
+    await fillToLimit(vhost, {'x-delivery-limit': 1, 'x-dead-letter-exchange': 'amq.fanout'})
+    expect(await rmqctl(...args)).toMatchObject({exitCode: 0, stderr: expect.stringContaining("go to 'dead'")})
+    expect([...(await drainBoth(vhost)), ...(await drainQueue(broker, vhost, 'dead'))].sort()).toEqual(ids(100))
+  })
+
+  it('can be restored after a peek without the policymaker tag', async ({isolatedVhost, onTestFinished}) => {
     const {vhost, segment} = isolatedVhost
     await fillToLimit(vhost)
     await sendRequest(broker, 'PUT', '/users/peeker', {password: 's3cret', tags: 'management'})
     onTestFinished(() => sendRequest(broker, 'DELETE', '/users/peeker'))
     await sendRequest(broker, 'PUT', `/permissions/${segment}/peeker`, {configure: '', write: '', read: '.*'})
     const url = Object.assign(new URL(broker.url), {username: 'peeker', password: 's3cret'}).href
-    const get = (...flags: string[]) => isolatedVhost.rmqctl('get_messages', '--url', url, '--raw', source, ...flags)
-    const refusal = {exitCode: 2, stderr: expect.stringMatching(/needs the policymaker tag.*--allow-data-loss/)}
-    expect(await get()).toMatchObject(refusal)
-    const {stdout, stderr} = await get('--allow-data-loss')
-    expect(stderr.includes('their only copy')).toBe(isPeekCounted)
-    expect(await drainBoth(vhost)).toEqual(ids(100).filter((id) => !isPeekCounted || id !== stdout))
+    const {exitCode, stderr} = await isolatedVhost.rmqctl('get_messages', '--url', url, '--count=30', source)
+    expect(exitCode).toBe(isPeekCounted ? 3 : 0)
+    await restoreCopy(vhost, stderr)
+    expect(await drainBoth(vhost)).toEqual(ids(100))
   })
 
   it('are reported as dropped by a large peek with --allow-data-loss', async ({isolatedVhost: {vhost, rmqctl}}) => {
     await fillToLimit(vhost, {'x-delivery-limit': 1})
     const {stdout, stderr} = await rmqctl('get_messages', '--raw', '--count', '100', '--allow-data-loss', source)
     expect(stdout.trimEnd().split('\n').sort()).toEqual(ids(100))
-    expect(stderr).toContain('their only copy')
+    expect(stderr).toContain('dropped or dead-lettered')
   })
 
   it('survive a get_messages that loses its connection', async ({isolatedVhost: {vhost, rmqctl}, onTestFinished}) => {

@@ -72,6 +72,22 @@ describe('a quorum queue whose messages are at its delivery limit', () => {
     expect([exitCode, stdout]).toEqual([2, expect.stringContaining('--allow-data-loss')])
   })
 
+  it('is replaced if an argument sets the limit, and a dead-letter queue keeps them', async () => {
+    const vhost = 'dead-lettered'
+    const args = await createQueue(vhost, {
+      'x-delivery-limit': 1,
+      'x-dead-letter-exchange': '',
+      'x-dead-letter-routing-key': 'dead',
+    })
+    await sendRequest(broker, 'PUT', `/queues/${vhost}/dead`, {durable: true})
+    expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining("go to 'dead'"),
+    })
+    const kept = [...(await drainQueue(broker, vhost, 'orders')), ...(await drainQueue(broker, vhost, 'dead'))]
+    expect(kept.sort()).toEqual([...ids].sort())
+  })
+
   it('is not replaced if an argument sets the limit', async () => {
     const {exitCode, stdout} = await runRmqctl(broker, await createQueue('refused', {'x-delivery-limit': 1}), asRmqctl)
     expect([exitCode, stdout]).toEqual([2, expect.stringContaining('which cannot be raised')])

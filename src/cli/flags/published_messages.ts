@@ -1,8 +1,8 @@
-import {isUtf8} from 'node:buffer'
 import {stat} from 'node:fs/promises'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
 import {
+  encodePayload,
   type Message,
   type MessageProperties,
   omitDeliveryCounts,
@@ -104,11 +104,6 @@ async function parseProperties({header, property = [], transient}: PublishFlags)
   }
 }
 
-const encodePayload = (bytes: Buffer): Pick<Message, 'payload' | 'payload_encoding'> =>
-  isUtf8(bytes)
-    ? {payload: bytes.toString(), payload_encoding: 'string'}
-    : {payload: bytes.toString('base64'), payload_encoding: 'base64'}
-
 async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
   let lineNumber = 0
   try {
@@ -126,6 +121,8 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
 async function parseRecord(io: Io, text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
   const createError = (reason: string) => createLineError(line, reason)
   const value = await parseUserJson(text).catch(() => undefined)
+  if (Array.isArray(value) && value.some(isObject))
+    throw createError("is a JSON array: put each message on its own line, for example with jq -c '.[]'")
   if (!isObject(value) || typeof value.payload !== 'string')
     throw createError(
       /^{.*[^}]$/.test(text)

@@ -4,17 +4,19 @@ import {assertSupported} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {path} from '../../client/http/path.js'
 import {validateList, validateObject} from '../../client/http/validate.js'
+import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {pluralize} from '../../lib/text.js'
 import type {Queue} from '../../model/queue.js'
-import {describeRisk} from '../../model/risks/risk.js'
 import {RecoveryBuffer} from '../../operations/messages/backup/recovery_buffer.js'
-import {planPeek, withPeeks} from '../../operations/messages/peek.js'
+import {toRiskyPlan} from '../../operations/messages/move/delivery_limit.js'
+import {plainPeek, planPeek, withPeeks} from '../../operations/messages/peek.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import type {Context} from '../../output/context.js'
 import {flushDurably} from '../../output/delivery.js'
 import {readBytes} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
+import {reportPeek} from '../views/messages.js'
 import {expandPathTemplate, parseArgs} from './args.js'
 import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
 import {formatList, validateFormat} from './formats.js'
@@ -51,16 +53,23 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   const isRequeued = String(ackmode).endsWith('_requeue_true')
   const ackMode = isRequeued ? 'keep' : ackmode === 'ack_requeue_false' ? 'remove' : 'reject'
   const explain = (error: unknown) => Promise.reject(UnreadableMessages.from(error, queue, Number(count), ackMode))
+  let droppedLines: string | undefined
   const fetchMessages = async () => {
-    const {value, source} = await session.send(path, async (client) => {
+    return session.send(path, async (client) => {
       if (ackMode === 'reject') await assertSupported(client, ['messageRejection'])
-      // 3.6 reads `requeue`, and later versions `ackmode`.
-      const request = () => client.postAndRead(path, {...body, requeue: isRequeued}).catch(explain)
+      const request = async () => {
+        // 3.6 reads `requeue`, and later versions `ackmode`.
+        const {value, source} = await client.postAndRead(path, {...body, requeue: isRequeued}).catch(explain)
+        return validateList<JsonObject>(value, {}, source)
+      }
       if (!isRequeued) return request()
-      const plan = await planSafePeek(client, {vhost: String(body.vhost), name: queue})
-      return withPeeks(client, context, plan, (peek) => peek(request))
+      const {plan, messages} = await peekRegardless(client, context, {vhost: String(body.vhost), name: queue}, request)
+      // A rejection counts as a delivery on every version.
+      const uncounted = ackmode === 'reject_requeue_true' ? 0 : plan.uncounted
+      droppedLines = await reportPeek(context.io, queue, {...plan, uncounted}, withQueue(messages, queue))
+      if (droppedLines) context.io.errorVerbatim(droppedLines)
+      return messages
     })
-    return validateList<JsonObject>(value, {}, source)
   }
   const printMessages = async (request: FetchMessages) => {
     const messages = file ? await writePayload(String(file), request) : await request()
@@ -69,17 +78,32 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   }
   if (isRequeued) await printMessages(fetchMessages)
   else await withRecoveryFile(context, queue, fetchMessages, printMessages)
+  if (droppedLines) throw new AdminCommandError(`Not all messages have returned to '${queue}'.`)
 }
 
-/** @throws AdminCommandError if the queue may drop the messages. rabbitmqadmin has no option to allow that. */
-async function planSafePeek(client: HttpClient, queueRef: ResourceRef) {
-  const queue = await client.get<Queue>(path`/queues/${queueRef.vhost}/${queueRef.name}`, {columns: 'type,arguments'})
-  const plan = await planPeek(client, {...queue, ...queueRef})
-  if (!plan.risk) return plan
-  throw new AdminCommandError(
-    `${describeRisk(plan.risk)}. To fetch them anyway, run rmqctl get_messages --allow-data-loss.`,
-  )
+/** Raises the delivery limit if possible. Otherwise sends the request all the same, as rabbitmqadmin does. */
+async function peekRegardless(client: HttpClient, context: Context, queueRef: ResourceRef, request: FetchMessages) {
+  let plan = plainPeek
+  let isSent = false
+  const send = () => {
+    isSent = true
+    return request()
+  }
+  try {
+    const queue = await client.get<Queue>(path`/queues/${queueRef.vhost}/${queueRef.name}`, {columns: 'type,arguments'})
+    plan = await planPeek(client, {...queue, ...queueRef})
+    return {plan, messages: await withPeeks(client, context, plan, (peek) => peek(send))}
+  } catch (error) {
+    const isRefusal =
+      error instanceof HttpError || (error instanceof ToolError && ['dataError', 'noPermission'].includes(error.exit))
+    if (isSent || !isRefusal) throw error
+    if (plan.temporaryPolicy) plan = {...plan, ...toRiskyPlan(queueRef, 'which could not be raised')}
+    return {plan, messages: await request()}
+  }
 }
+
+const withQueue = (messages: readonly JsonObject[], queue: string) =>
+  messages.map((message) => ({...message, queue}) as ReceivedMessage)
 
 type FetchMessages = () => Promise<JsonObject[]>
 
@@ -113,7 +137,7 @@ async function withRecoveryFile(
 async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promise<JsonObject[]>): Promise<void> {
   const messages = (await removalRequest?.catch(() => undefined)) ?? []
   const recoveryBuffer = new RecoveryBuffer()
-  recoveryBuffer.add(messages.map((message) => ({...message, queue}) as ReceivedMessage))
+  recoveryBuffer.add(withQueue(messages, queue))
   const saved = await recoveryBuffer.writeToFile()
   if (!saved) return
   const {count, file, lines} = saved

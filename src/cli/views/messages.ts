@@ -1,14 +1,13 @@
 import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import {encodePayload} from '../../client/api/messages/index.js'
 import {getProperties} from '../../client/api/messages/losses.js'
-import * as overview from '../../client/api/overview.js'
-import type {HttpClient} from '../../client/http/client.js'
 import type {Row} from '../../lib/erlang/term.js'
 import {maxOf} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
-import {supports} from '../../model/capabilities.js'
-import type {Queue} from '../../model/queue.js'
-import {fetchPossibleDeliveryLimits} from '../../operations/messages/move/delivery_limit.js'
+import {RecoveryBuffer} from '../../operations/messages/backup/recovery_buffer.js'
+import {countRequeues, type PeekPlan, selectExceeded} from '../../operations/messages/peek.js'
 import {fromJson} from '../../output/columns.js'
+import type {Io} from '../../output/io.js'
 import {alignColumns} from '../../output/layout.js'
 import {joinLines} from '../../output/terminal.js'
 
@@ -48,24 +47,49 @@ export const concatPayloads = (messages: readonly ReceivedMessage[], terminator:
     ]),
   )
 
-/** From RabbitMQ 4.3, about this many messages of a get are requeued without counting toward the limit (4.3.6). */
-const uncountedMessages = 30
+/** Shortens a payload to a number of bytes, as the broker does. */
+export const truncatePayload = (message: ReceivedMessage, bytes: number): ReceivedMessage => ({
+  ...message,
+  ...encodePayload(concatPayloads([message], '').subarray(0, bytes)),
+})
+
+/** Where a peek cannot drop a message itself, only fewer remaining requeues than this deserve a warning. */
+const fewRequeues = 6
 
 /**
- * Returns how many more times the most-delivered message can be requeued before the broker drops it, or `undefined` if
- * no delivery limit applies, or the get has not counted toward it.
+ * Reports the deliveries that a peek has used up, and saves the messages that it has taken past the delivery limit to a
+ * recovery file. Call it before printing them, which may end the process.
+ *
+ * @param peeked with whole payloads if the plan has a risk
+ * @returns the messages that no queue is known to have any more, as JSON Lines, if there are any
  */
-export async function countRemainingRequeues(
-  client: HttpClient,
-  queue: Queue,
-  messages: readonly ReceivedMessage[],
-): Promise<number | undefined> {
-  if (queue.type !== 'quorum' || messages.length === 0) return undefined
-  const {rabbitmq_version: version} = await overview.get(client)
-  const counted = supports(version, 'uncountedRequeues') ? messages.slice(uncountedMessages) : messages
+export async function reportPeek(
+  io: Io,
+  name: string,
+  plan: PeekPlan,
+  peeked: readonly ReceivedMessage[],
+): Promise<string | undefined> {
+  const isDeadLettered = plan.deadLetterQueues.length > 0
+  const recoveryBuffer = new RecoveryBuffer()
+  // Dead letters are saved too, because their routing keys were only inferred.
+  recoveryBuffer.add(selectExceeded(plan, peeked))
+  const saved = await recoveryBuffer.writeToFile()
+  if (saved) {
+    const outcome = `${plan.uncounted > 0 ? 'probably ' : ''}${isDeadLettered ? '' : 'dropped or '}dead-lettered`
+    const copy = saved.file
+      ? `A copy is in ${saved.file}, which rmqctl publish_message --from restores.`
+      : 'A recovery file could not be written, so this output may be the only copy.'
+    const warning = `Warning: '${name}' has ${outcome} ${pluralize(saved.count, 'message')} at its delivery limit. ${copy}`
+    if (isDeadLettered) io.warn(warning)
+    else io.alert(warning)
+    return isDeadLettered ? undefined : saved.lines
+  }
+  const counted = peeked.slice(plan.uncounted)
   if (counted.length === 0) return undefined
-  const limit = Math.min(...new Set(await fetchPossibleDeliveryLimits(client, queue)))
-  if (!Number.isFinite(limit)) return undefined
-  const deliveryCounts = counted.map((message) => Number(getProperties(message).headers?.['x-delivery-count'] ?? 0))
-  return limit - maxOf(deliveryCounts) - 1
+  const remaining = Math.max(0, plan.limit - maxOf(counted.map(countRequeues)) - 1)
+  if (remaining < fewRequeues || (plan.risk && !isDeadLettered))
+    io.warn(
+      `Warning: each get counts toward the delivery limit. After ${pluralize(remaining, 'more requeue')}, the broker may drop or dead-letter a message from '${name}'.`,
+    )
+  return undefined
 }

@@ -29,7 +29,8 @@ interface Path {
 
 const maxExaminedQueues = 50
 
-const startPath = (name: string): Path => ({
+/** Returns the path of dead letters that have only left their own queue, in unknown numbers. */
+export const startPath = (name: string): Path => ({
   queues: [name],
   budget: {queues: maxExaminedQueues},
   volume: unknownVolume,

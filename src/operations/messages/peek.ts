@@ -1,14 +1,19 @@
-import {nodeSupports} from '../../client/api/versions.js'
+import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import {getProperties} from '../../client/api/messages/losses.js'
+import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
+import {supports} from '../../model/capabilities.js'
 import type {Queue} from '../../model/queue.js'
 import type {Context} from '../../output/context.js'
 import {checkTag} from '../preflight.js'
 import {
   clearTemporaryPolicy,
   type DeliveryLimitPlan,
-  planDeliveryLimit,
+  fetchDeadLetterQueues,
+  listPermanentRetentions,
   raiseDeliveryLimit,
+  toDeliveryLimitPlan,
   toRiskyPlan,
 } from './move/delivery_limit.js'
 import {withRouteCleanup} from './move/route.js'
@@ -19,18 +24,71 @@ import {withRouteCleanup} from './move/route.js'
 /** Sends a request that requeues messages. */
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
-/** Determines how to keep a queue from dropping the messages of a peek. Changes nothing. */
-export async function planPeek(client: HttpClient, queue: Queue): Promise<DeliveryLimitPlan> {
-  const plan = await planDeliveryLimit(client, queue)
-  const reason = plan.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
-  return reason ? toRiskyPlan(queue, `and ${reason}`) : plan
+/** From RabbitMQ 4.3, this many messages of a get are requeued without counting toward the limit (seen on 4.3.6). */
+const smallPeekCount = 30
+
+/** What a peek does to the messages of a queue. */
+export interface PeekPlan extends DeliveryLimitPlan {
+  /** The lowest delivery limit that may apply without the temporary policy; `Infinity` if there is none. */
+  limit: number
+  /** The number of messages at the start of a peek for which it does not count as a delivery. */
+  uncounted: number
+  /** The most messages that one peek may fetch without `--allow-data-loss`. */
+  maxCount: number
+  /** If the limit cannot be raised, the queues that keep the messages which exceed it. */
+  deadLetterQueues: readonly string[]
+  /**
+   * A quorum queue puts requeued messages behind the other redelivered ones (`redelivered`; seen on 3.10.8 to 4.3.6). On
+   * 3.10.8 it also shuffles them (`requeued`). Later versions put them at the tail if there is no delivery limit (`all`).
+   */
+  reorders?: 'redelivered' | 'requeued' | 'all' | undefined
 }
 
-/** Returns which messages a peek reorders; see `DrainOptions.reorders`. */
-export async function findReordering(client: HttpClient, {type}: Queue) {
-  if (type !== 'quorum') return undefined
-  return (await nodeSupports(client, 'requeueAtTail')) ? 'redelivered' : 'requeued'
+/** The plan for a queue that has no delivery limit and keeps its order. */
+export const plainPeek: PeekPlan = {
+  limit: Number.POSITIVE_INFINITY,
+  uncounted: 0,
+  maxCount: Number.POSITIVE_INFINITY,
+  deadLetterQueues: [],
 }
+
+/**
+ * Determines how to keep a queue from dropping the messages of a peek. Changes nothing.
+ *
+ * @param requiredCount the `maxCount` that the caller needs, which may take seconds to establish
+ */
+export async function planPeek(client: HttpClient, queue: Queue, requiredCount = 0): Promise<PeekPlan> {
+  if (queue.type !== 'quorum') return plainPeek
+  const rules = await fetchPolicyRules(client, queue.vhost)
+  const limits = listPermanentRetentions(queue, rules).map((each) => each.limit('delivery-limit'))
+  const raising = toDeliveryLimitPlan(queue, rules)
+  const reason =
+    raising.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
+  const plan: PeekPlan = {
+    ...plainPeek,
+    ...(reason ? toRiskyPlan(queue, `and ${reason}`) : raising),
+    limit: Math.min(...new Set(limits)),
+    uncounted: supports(rules.version, 'uncountedRequeues') ? smallPeekCount : 0,
+    reorders: findReordering(rules.version, limits),
+  }
+  if (!plan.risk) return plan
+  const maxCount = plan.limit === 0 ? 0 : smallPeekCount
+  const deadLetterQueues = await fetchDeadLetterQueues(client, queue, {mayWait: requiredCount > maxCount})
+  return deadLetterQueues.length > 0 ? {...plan, deadLetterQueues} : {...plan, maxCount}
+}
+
+function findReordering(version: string, limits: readonly number[]): PeekPlan['reorders'] {
+  if (!supports(version, 'requeueAtTail')) return 'requeued'
+  return limits.every(Number.isFinite) ? 'redelivered' : 'all'
+}
+
+/** Returns how often a message was requeued before. On its first delivery, the header stems from another queue. */
+export const countRequeues = (message: ReceivedMessage): number =>
+  message.redelivered ? Number(getProperties(message).headers?.['x-delivery-count']) || 0 : 0
+
+/** Selects the messages that the queue has dropped or dead-lettered after a peek. From 4.3, that is only probable. */
+export const selectExceeded = ({risk, limit, uncounted}: PeekPlan, peeked: readonly ReceivedMessage[]) =>
+  risk ? peeked.slice(uncounted).filter((message) => countRequeues(message) >= limit) : []
 
 /** The broker requeues messages before it responds, but may hold those of an abandoned request indefinitely. */
 function mayHoldMessages(error: unknown): boolean {

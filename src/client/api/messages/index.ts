@@ -1,3 +1,4 @@
+import {isUtf8} from 'node:buffer'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
@@ -28,6 +29,12 @@ export type Message = {
   payload: string
   payload_encoding: 'string' | 'base64'
 }
+
+/** Encodes a payload as text if it is UTF-8, and otherwise in Base64. */
+export const encodePayload = (bytes: Buffer): Pick<Message, 'payload' | 'payload_encoding'> =>
+  isUtf8(bytes)
+    ? {payload: bytes.toString(), payload_encoding: 'string'}
+    : {payload: bytes.toString('base64'), payload_encoding: 'base64'}
 
 /** A message fetched from a queue. */
 export type ReceivedMessage = Message & {

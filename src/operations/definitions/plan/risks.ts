@@ -10,6 +10,7 @@ import {countOf} from '../../../model/queue_counts.js'
 import {findArrivalRisks, hasRoom} from '../../../model/risks/arrivals.js'
 import {findChangeRisks} from '../../../model/risks/changes.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
+import {followExceededLimit, inferContents} from '../../../model/risks/requeues.js'
 import {type Hazard, type Risk, type RiskObject, toQueueRisks, toRisk, toRiskKey} from '../../../model/risks/risk.js'
 import {findExchangeRisks} from '../../../model/risks/routes.js'
 import {emptyVolume, type QueueRecord, type VhostState} from '../../../model/vhost_state.js'
@@ -204,6 +205,16 @@ function findReplacementRisks(before: VhostState, after: VhostState, changes: re
     declaredQueues: oldQueues.map(({name}) => toTemporaryQueue(name, emptied.retention(name))),
   })
 
+  let withOldQueues: VhostState | undefined
+  const keepsDeadLetters = (name: string) => {
+    withOldQueues ??= predictState(
+      before,
+      changes.filter((change) => !replacesQueue(change)),
+    )
+    const {deadLetterQueues} = followExceededLimit(withOldQueues, name, inferContents(before, name))
+    return deadLetterQueues.length > 0 && oldQueues.every((each) => !deadLetterQueues.includes(each.name))
+  }
+
   const findBacklogHazards = (change: Change, live: QueueRecord): Hazard[] => {
     const {name} = live
     const volume = keepsMessages(change) ? before.volume(name) : emptyVolume
@@ -215,7 +226,8 @@ function findReplacementRisks(before: VhostState, after: VhostState, changes: re
     const whileMoved = needsTemporaryQueue
       ? findArrivalRisks(withTemporaryQueues, temporaryName, {...volume, mustFit: true})
       : []
-    const {risk: atLimit} = planReplacementLimits({...live, vhost: vhostName}, rules)
+    const {risk: limitRisk, mayDeadLetter} = planReplacementLimits({...live, vhost: vhostName}, rules)
+    const atLimit = mayDeadLetter && keepsDeadLetters(name) ? undefined : limitRisk
     return [
       ...whileBlocked
         .filter(({cause}) => cause === 'expires')

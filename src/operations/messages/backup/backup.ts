@@ -15,23 +15,18 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile'
   file?: BackupFile | undefined
   /** Whether to stop at the first message that could not be restored from the output. */
   isBackup: boolean
-  /**
-   * Whether the queue requeues at its tail. If so, stops at a message that is not the last one, because later messages
-   * would be removed in its place.
-   */
-  isOrderUnsafe: boolean
 }
 
 /**
  * Prints messages and then removes them from the queue. If the process is interrupted, reports how many were removed.
  *
  * @returns the number of messages that were ready in the queue after the last removal
- * @throws ToolError (65) at a message that `isBackup` or `isOrderUnsafe` excludes; see also `Drain.run`
+ * @throws ToolError (65) at a message that `isBackup` excludes; see also `Drain.run`
  */
 export async function backUpMessages(
   client: HttpClient,
   context: Context,
-  {print, file, isBackup, isOrderUnsafe, ...options}: BackupOptions,
+  {print, file, isBackup, ...options}: BackupOptions,
 ): Promise<number | undefined> {
   const {io, shutdown} = context
   const {name} = options
@@ -40,8 +35,6 @@ export async function backUpMessages(
     save: (batch) => (file ? file.append(batch) : print(batch).then(() => flushDurably(context))),
     savesToFile: file !== undefined,
     findBlocker: async (message) => {
-      if (isOrderUnsafe && message.message_count > 0)
-        return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit policy, or add --allow-data-loss.`
       const reason = isBackup && (await findRestoreBlocker(message, async () => (await session.whoami(client)).name))
       return reason
         ? `the next message of '${name}' could not be restored: ${reason}. Use move_messages to keep it intact, or add --allow-data-loss.`
@@ -57,12 +50,21 @@ export async function backUpMessages(
     throw error
   } finally {
     removeShutdownHook()
+    warnOfDifferences(io, drain, name)
   }
-  if (drain.missedCount > 0)
-    io.warn(
-      `Warning: ${drain.missedCount} of these messages had left '${name}' before they could be removed, so another consumer may also have received them.`,
-    )
   return drain.remainingCount
+}
+
+/** Reports the printed messages that no request to remove them has returned. */
+function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: string): void {
+  if (exceededCount > 0)
+    io.warn(
+      `Warning: '${name}' has itself dropped or dead-lettered ${exceededCount} of these messages, at its delivery limit.`,
+    )
+  if (missedCount > 0)
+    io.warn(
+      `Warning: this command did not remove ${missedCount} of these messages, because the head of '${name}' changed after they were read. They may still be in the queue.`,
+    )
 }
 
 /** Reports what was removed before a signal or an output failure ended the process. */

@@ -5,8 +5,10 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
+import {shellQuote} from '../../../lib/shell_quote.js'
 import {pluralize} from '../../../lib/text.js'
-import type {Peek} from '../peek.js'
+import {type Peek, type PeekPlan, selectExceeded} from '../peek.js'
+import {BackupFileError} from './backup_file.js'
 import {RecoveryBuffer} from './recovery_buffer.js'
 
 type Received = messages.ReceivedMessage
@@ -24,11 +26,9 @@ export interface DrainOptions {
   savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
-  /**
-   * A quorum queue puts requeued messages behind the other redelivered ones (`redelivered`; seen on 3.10.8 to 4.3.6). On
-   * 3.10.8 it also shuffles them (`requeued`).
-   */
-  reorders?: 'redelivered' | 'requeued' | undefined
+  /** Whether to remove messages before saving them, where no peek can tell which ones a removal would take. */
+  isLossAllowed: boolean
+  plan: PeekPlan
   peek: Peek
 }
 
@@ -39,6 +39,9 @@ interface PeekResult {
 }
 
 const chunkLimits = {messages: 100, bytes: 8_000_000}
+
+/** The longest queue that is read in one request because it requeues at its tail. The broker holds it in memory. */
+const maxWholeQueue = 1000
 
 /**
  * Removes messages from a queue in chunks. The HTTP API cannot fetch messages and acknowledge them in a later request,
@@ -51,6 +54,14 @@ export class Drain {
   removed = 0
   /** The number of messages that were ready in the queue after the last removal. */
   remainingCount: number | undefined
+  /** The number of messages that were saved, but that no removal up to the last completed one has returned. */
+  missedCount = 0
+  /** The number of `removed` messages that a peek has taken past the delivery limit. */
+  exceededCount = 0
+  /** The messages that have left the queue and are not saved yet. */
+  #unsaved: Received[] = []
+  /** Whether messages are removed without a peek; see `isLossAllowed`. */
+  #removesFirst: boolean
   /** The number of messages that are saved but not yet removed, by fingerprint. */
   readonly #pendingRemoval = new Map<string, number>()
   readonly recoveryBuffer = new RecoveryBuffer()
@@ -63,11 +74,15 @@ export class Drain {
   constructor(client: HttpClient, options: DrainOptions) {
     this.#client = client
     this.#options = options
+    const {isLossAllowed, isChunked, count, plan} = options
+    const isPeekUseless =
+      plan.reorders === 'all' || (plan.risk && plan.limit === 0) || (!isChunked && count > plan.maxCount)
+    this.#removesFirst = isLossAllowed && isPeekUseless
   }
 
-  /** The number of messages that were saved but then taken by another consumer. */
-  get missedCount(): number {
-    return [...this.#pendingRemoval.values()].reduce((sum, count) => sum + count, 0)
+  /** The number of messages that are still to be removed. */
+  get #wantedCount(): number {
+    return this.#options.count - this.removed
   }
 
   /**
@@ -83,42 +98,43 @@ export class Drain {
   async run(): Promise<void> {
     const {count, isChunked} = this.#options
     let chunkSize = isChunked ? 1 : count
-    while (this.removed < count) {
-      const peeked = await this.#peek(Math.min(chunkSize, count - this.removed))
+    while (this.#wantedCount > 0) {
+      const peeked = this.#removesFirst ? undefined : await this.#peek(chunkSize)
       if (peeked === 'too large') {
         chunkSize = 1
         continue
       }
-      const {chunk, blocker} = peeked
-      await this.#save(chunk)
+      if (peeked) await this.#save(peeked.chunk)
+      else this.#removesFirst = true
       if (this.#isStopped) await new Promise(() => {})
-      const removedCount = chunk.length > 0 ? await this.#remove(chunk.length) : 0
+      const size = peeked?.chunk.length ?? Math.min(chunkSize, this.#wantedCount)
+      const removed = size > 0 ? await this.#remove(size).finally(() => this.#save([])) : []
       // Another peek would count toward the delivery limit of messages that are not saved.
-      if (blocker) throw this.#addProgressToError(new ToolError(blocker, 'dataError'))
-      if (removedCount === 0) return
-      chunkSize = isChunked ? nextChunkSize(chunkSize, chunk) : count
+      if (peeked?.blocker) throw this.#addProgressToError(new ToolError(peeked.blocker, 'dataError'))
+      if (removed.length === 0 || !isChunked) break
+      chunkSize = nextChunkSize(chunkSize, removed)
     }
+    await this.#save([])
   }
 
-  /** Fetches and requeues messages. */
-  async #peek(count: number): Promise<PeekResult | 'too large'> {
-    const {name, isChunked, findBlocker, reorders} = this.#options
+  /** Fetches and requeues the next messages. @returns `undefined` if they have to be removed first */
+  async #peek(count: number): Promise<PeekResult | 'too large' | undefined> {
+    const {isChunked, isLossAllowed, findBlocker, plan} = this.#options
     try {
       const firstSeen = new Map<string, number>()
-      const peeked = await this.#peekAtHead(count, firstSeen)
-      if (!peeked)
-        return {
-          chunk: [],
-          blocker: `the quorum queue '${name}' has more redelivered messages than --count, and reorders them, so others would be removed before they are printed. Raise --count, move them to a classic queue with move_messages, or add --allow-data-loss.`,
-        }
+      const peeked = await (plan.reorders === 'all' ? this.#peekAtWholeQueue() : this.#peekAtHead(count, firstSeen))
+      if (!peeked) return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#options)}
+      const isOrderKept = plan.reorders === undefined || plan.reorders === 'redelivered'
       for (const [index, message] of peeked.entries()) {
         const blocker = await findBlocker(message)
-        if (blocker) return {chunk: reorders === 'requeued' ? [] : peeked.slice(0, index), blocker}
+        if (blocker) return {chunk: isOrderKept ? peeked.slice(0, index) : [], blocker}
       }
       if (firstSeen.size === 0) return {chunk: peeked}
       const ranks = new Map(peeked.map((each) => [each, firstSeen.get(fingerprintMessage(each)) ?? firstSeen.size]))
       return {chunk: peeked.toSorted((a, b) => Number(ranks.get(a)) - Number(ranks.get(b)))}
     } catch (error) {
+      if (error instanceof BackupFileError) throw error
+      await this.#save([])
       if (error instanceof TooLarge && isChunked && count > 1) return 'too large'
       throw this.#addProgressToError(error)
     }
@@ -129,57 +145,93 @@ export class Drain {
    * larger, until one covers them all.
    *
    * @param firstSeen gets the original position of each reordered message, by fingerprint
-   * @returns `undefined` if there are more of them than are to be removed
+   * @returns `undefined` if there are more of them than may be fetched
    */
   async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
-    const {reorders, peek} = this.#options
-    const maxCount = this.#options.count - this.removed
-    const get = (count: number) => peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
-    let peeked = await get(initialCount)
+    const {reorders, maxCount} = this.#options.plan
+    let peeked = await this.#fetchAndRequeue(initialCount)
     while (reorders && peeked.at(-1)?.redelivered && peeked.at(-1)?.message_count !== 0) {
-      const next = await get(Math.min(2 * peeked.length, maxCount))
+      const {exceededCount} = this
+      const next = await this.#fetchAndRequeue(2 * peeked.length)
       const fingerprints = peeked.map(fingerprintMessage)
       const repeated = next.slice(0, peeked.length).map(fingerprintMessage)
       // The same messages come first again only if no other redelivered one was behind them.
       if (repeated.sort().join() === fingerprints.toSorted().join()) return next
-      if (peeked.length === maxCount) return undefined
+      const isLargest = peeked.length >= Math.min(this.#wantedCount, maxCount)
+      if (isLargest && exceededCount === this.exceededCount) return undefined
       for (const fingerprint of fingerprints) getOrCompute(firstSeen, fingerprint, () => firstSeen.size)
       peeked = next
     }
     return peeked
   }
 
+  /** Peeks at all messages of a queue that requeues at its tail. @returns `undefined` if there are too many */
+  async #peekAtWholeQueue(): Promise<Received[] | undefined> {
+    const [head] = await this.#fetchAndRequeue(1)
+    if (!head?.message_count) return head ? [head] : []
+    if (head.message_count >= Math.min(this.#wantedCount, maxWholeQueue)) return undefined
+    const peeked = await this.#fetchAndRequeue(head.message_count + 1)
+    if (peeked.at(-1)?.message_count !== 0) return undefined
+    // The first peek has put the head at the tail.
+    return [...peeked.slice(-1), ...peeked.slice(0, -1)]
+  }
+
+  /** Returns the messages that are back in the queue. Those that have exceeded its delivery limit count as removed. */
+  async #fetchAndRequeue(maxCount: number): Promise<Received[]> {
+    const {plan, peek, isChunked} = this.#options
+    while (this.#wantedCount > 0) {
+      if (this.#isStopped) await new Promise(() => {})
+      const count = Math.min(maxCount, this.#wantedCount, plan.maxCount)
+      const peeked = await peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
+      // From 4.3, the delivery count does not prove that a message has left.
+      const exceeded = new Set(plan.uncounted === 0 ? selectExceeded(plan, peeked) : [])
+      if (exceeded.size === 0) return peeked
+      this.exceededCount += exceeded.size
+      this.#recordRemoval([...exceeded])
+      if (isChunked) await this.#save([])
+      if (exceeded.size < peeked.length) return peeked.filter((message) => !exceeded.has(message))
+    }
+    return []
+  }
+
   /**
-   * Saves a chunk, skipping messages that were saved earlier and that another consumer has since taken and requeued.
+   * Saves the messages that have left the queue unsaved, and a chunk that is about to be removed. Skips messages that were
+   * saved earlier and have returned to the head of the queue.
    */
   async #save(chunk: readonly Received[]): Promise<void> {
     const alreadySaved = new Map(this.#pendingRemoval)
-    const unsaved = chunk.filter((message) => !decrement(alreadySaved, fingerprintMessage(message)))
-    if (unsaved.length > 0) await this.#options.save(unsaved)
-    for (const message of unsaved) increment(this.#pendingRemoval, fingerprintMessage(message))
+    const upcoming = chunk.filter((message) => !decrement(alreadySaved, fingerprintMessage(message)))
+    const batch = [...this.#unsaved, ...upcoming]
+    if (batch.length > 0) await this.#options.save(batch)
+    this.#unsaved = []
+    for (const message of upcoming) increment(this.#pendingRemoval, fingerprintMessage(message))
+    if (this.#options.savesToFile) this.recoveryBuffer.clear()
+    else this.recoveryBuffer.trim()
   }
 
-  /** @returns the number of messages removed */
-  async #remove(count: number): Promise<number> {
+  async #remove(count: number): Promise<Received[]> {
     const {name, ackMode} = this.#options
     this.#removalRequest = messages.get(this.#client, this.#options, {count, ackMode})
     const removedMessages = await this.#removalRequest.catch((error) => {
       const isOutcomeUnknown = UnknownOutcome.findInCauses(error) || (error instanceof HttpError && error.status >= 500)
       if (!isOutcomeUnknown) throw this.#addProgressToError(error)
       const {message, exit} = (UnknownOutcome.findInCauses(error)?.cause ?? error) as ToolError
-      throw new ToolError(
-        `${message} The last ${count === 1 ? 'message' : pluralize(count, 'message')} of the output may still be in '${name}' too: check for duplicates before you restore them.`,
-        exit,
-      )
+      const consequence = this.#removesFirst
+        ? `Up to ${pluralize(count, 'message')} may have been removed from '${name}' without being printed.`
+        : `The last ${count === 1 ? 'message' : pluralize(count, 'message')} of the output may still be in '${name}' too: check for duplicates before you restore them.`
+      throw new ToolError(`${message} ${consequence}`, exit)
     })
-    this.removed += removedMessages.length
-    this.remainingCount = removedMessages.at(-1)?.message_count
-    this.recoveryBuffer.add(removedMessages)
-    const unsaved = removedMessages.filter((message) => !decrement(this.#pendingRemoval, fingerprintMessage(message)))
-    if (unsaved.length > 0) await this.#options.save(unsaved)
-    if (this.#options.savesToFile) this.recoveryBuffer.clear()
-    else this.recoveryBuffer.trim()
-    return removedMessages.length
+    this.#recordRemoval(removedMessages)
+    return removedMessages
+  }
+
+  #recordRemoval(removed: readonly Received[]): void {
+    this.removed += removed.length
+    this.remainingCount = removed.at(-1)?.message_count
+    this.recoveryBuffer.add(removed)
+    for (const message of removed)
+      if (!decrement(this.#pendingRemoval, fingerprintMessage(message))) this.#unsaved.push(message)
+    this.missedCount = [...this.#pendingRemoval.values()].reduce((sum, count) => sum + count, 0)
   }
 
   #addProgressToError(error: unknown): unknown {
@@ -187,6 +239,15 @@ export class Drain {
     const removed = pluralize(this.removed, 'message was', 'messages were')
     return new ToolError(`${removed} removed, then: ${error.message}`, error.exit, {cause: error})
   }
+}
+
+/** Explains why no peek can tell which messages a removal would take, and what to do instead. */
+function describeReordering({vhost, name, plan: {reorders, maxCount}}: DrainOptions): string {
+  const cause =
+    reorders === 'all'
+      ? `has no delivery limit, so it requeues messages at its tail, and --count must cover them all (at most ${maxWholeQueue})`
+      : `has redelivered messages and reorders them, so --count must cover them all${Number.isFinite(maxCount) ? ` (at most ${maxCount})` : ''}`
+  return `the quorum queue '${name}' ${cause}. To set one message aside, declare a classic queue and run: rmqctl move_messages ${vhost === '/' ? '' : `-p ${shellQuote(vhost)} `}${shellQuote(name)} ASIDE --header NAME=VALUE. Without a unique header, move all messages, and inspect and remove them there. --allow-data-loss removes whichever messages come next, and prints them afterwards.`
 }
 
 /** Doubles the chunk size up to `chunkLimits`, assuming that later messages are no larger than those of this chunk. */

@@ -3,16 +3,20 @@ import * as policies from '../../../client/api/policies/index.js'
 import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
 import * as queues from '../../../client/api/queues/index.js'
 import * as shovels from '../../../client/api/shovels.js'
-import {nodeSupports} from '../../../client/api/versions.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {formatList} from '../../../lib/text.js'
 import {toExactPattern} from '../../../model/byte_pattern.js'
 import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
 import {Retention} from '../../../model/retention.js'
+import {followExceededLimit, inferContents} from '../../../model/risks/requeues.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import {fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
+import {loadVhost, loadWholeVhost, withoutTemporaryPolicies} from '../../state/load.js'
+import {measureRisks} from '../../state/risks.js'
 import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} from '../../temporary.js'
 
 // A shovel requeues the messages that it has prefetched when it ends or fails, and those that the destination rejects.
@@ -27,7 +31,7 @@ type QueueDefinition = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
   temporaryPolicy?: NamedPolicy
-  /** Set if the queue may drop requeued messages, because no policy can raise its limit. */
+  /** Set if the queue may drop or dead-letter requeued messages, because no policy can raise its limit. */
   risk?: Risk
 }
 
@@ -44,27 +48,46 @@ const listPermanentPolicies = (queue: QueueDefinition, rules: PolicyRules) =>
   rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
 
 /**
- * Returns whether a requeued message goes to the tail of the queue, so that the next get returns a different one. This
- * applies to quorum queues without a delivery limit (seen on 3.13.7, and on 4.0.5 and 4.2.5 with a limit of -1; not on
- * 3.10.8).
+ * Returns the settings of a queue under each permanent policy that may apply. Its `effective_policy_definition` would lag
+ * by up to one statistics interval.
  */
-export async function requeuesAtTail(client: HttpClient, queue: QueueDefinition): Promise<boolean> {
-  if (queue.type !== 'quorum') return false
-  const limits = (await nodeSupports(client, 'requeueAtTail')) ? await fetchPossibleDeliveryLimits(client, queue) : []
-  return !limits.every(Number.isFinite)
+export function listPermanentRetentions(queue: QueueDefinition, rules: PolicyRules): Retention[] {
+  const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
+  return resolvePossiblePolicies({queue: queue.name, type: queue.type}, permanentRules).map(
+    (policy) => new Retention(queue, policy, rules.version),
+  )
 }
 
 /**
- * Returns the delivery limit of a quorum queue under each policy that may apply, with `Infinity` for no limit. Reads the
- * policies, because the queue's `effective_policy_definition` lags by up to one statistics interval.
+ * Returns the queues that keep the messages which exceed the delivery limit of a queue; none if some may be lost.
+ *
+ * @param mayWait whether to measure the room in a queue with a length limit, which takes seconds; see `measureRisks`
  */
-export async function fetchPossibleDeliveryLimits(client: HttpClient, queue: QueueDefinition): Promise<number[]> {
-  const rules = await fetchPolicyRules(client, queue.vhost)
-  const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
-  return resolvePossiblePolicies({queue: queue.name, type: queue.type}, permanentRules).map((policy) =>
-    new Retention(queue, policy, rules.version).limit('delivery-limit'),
-  )
+export async function fetchDeadLetterQueues(
+  client: HttpClient,
+  queue: QueueDefinition,
+  {mayWait}: {mayWait: boolean},
+): Promise<string[]> {
+  const {vhost, name} = queue
+  const retentions = listPermanentRetentions(queue, await fetchPolicyRules(client, vhost))
+  const exchanges = retentions.flatMap((each) => each.deadLetterExchange ?? [])
+  if (exchanges.length < retentions.length) return []
+  const keys = retentions.flatMap((each) => each.deadLetterKey ?? [])
+  const needs = {queues: [name, ...keys.filter(Boolean)], exchanges}
+  const routes = withoutTemporaryPolicies(await loadVhost(client, vhost, needs))
+  if (!routes.findQueue(name)) return []
+  const dependsOnKeys = keys.length < retentions.length && followExceededLimit(routes, name).risks.length > 0
+  const loaded = dependsOnKeys && !routes.facts.hasAllQueues ? await loadWholeVhost(client, vhost) : routes
+  if (!loaded.findQueue(name)) return []
+  const contents = dependsOnKeys ? inferContents(loaded, name) : undefined
+  const follow = (state: VhostState) => followExceededLimit(state, name, contents)
+  const measured = mayWait ? (await measureRisks(client, loaded, (state) => follow(state).risks)).state : loaded
+  return follow(measured).deadLetterQueues
 }
+
+/** Tells the user where requeued messages may go, as a clause. */
+export const describeDeadLettering = (name: string, deadLetterQueues: readonly string[]): string =>
+  `messages that reach the delivery limit of '${name}' meanwhile go to ${formatList(deadLetterQueues.map((each) => `'${each}'`))}`
 
 /**
  * Determines how to keep a queue from dropping requeued messages. Changes nothing.

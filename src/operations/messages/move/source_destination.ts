@@ -16,7 +16,12 @@ import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../stat
 import {isTemporary} from '../../temporary.js'
 import {describeLastingExchanges, warnOfDeniedConsumers} from '../lasting_exchange.js'
 import {warnOfUnroutableDeadLetters} from './dead_letter_keys.js'
-import {type DeliveryLimitPlan, planDeliveryLimit} from './delivery_limit.js'
+import {
+  type DeliveryLimitPlan,
+  describeDeadLettering,
+  fetchDeadLetterQueues,
+  planDeliveryLimit,
+} from './delivery_limit.js'
 import type {HeaderFilter} from './header_filter.js'
 import {dataLossError, fetchSourceNodes, type MoveResult, mayBecomeUnroutable, TemporaryRoute} from './route.js'
 import {StagedRoute} from './staged_route.js'
@@ -62,7 +67,12 @@ export async function fetchMoveSource(
       'unavailable',
     )
   const plan = await planDeliveryLimit(client, {...queue, ...queueRef})
-  if (plan.risk && !isLossAllowed) throw dataLossError(describeRisk(plan.risk))
+  if (plan.risk && !isLossAllowed) {
+    const targets = await fetchDeadLetterQueues(client, {...queue, ...queueRef}, {mayWait: true})
+    if (targets.length === 0)
+      throw dataLossError(`${describeRisk(plan.risk)}, and no dead-letter queue is certain to keep them`)
+    client.warn(`${describeDeadLettering(queueRef.name, targets)}.`)
+  }
   return {...queueRef, type, ...plan}
 }
 

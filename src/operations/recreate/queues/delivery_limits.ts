@@ -11,7 +11,13 @@ import type {Queue} from '../../../model/queue.js'
 import {Retention} from '../../../model/retention.js'
 import {describeRisk} from '../../../model/risks/risk.js'
 import {computeChecksum} from '../../checksums.js'
-import {type DeliveryLimitPlan, toDeliveryLimitPlan, toRiskyPlan} from '../../messages/move/delivery_limit.js'
+import {
+  type DeliveryLimitPlan,
+  describeDeadLettering,
+  fetchDeadLetterQueues,
+  toDeliveryLimitPlan,
+  toRiskyPlan,
+} from '../../messages/move/delivery_limit.js'
 import {fetchCountIfKnown} from '../../state/counts.js'
 import {type ItemRef, temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
@@ -23,16 +29,22 @@ import {definitionFields, deliveryLimit} from './definition.js'
 /** Keeps a pattern of names with 255 bytes within the size limit of PCRE. */
 const maxQueuesPerPolicy = 100
 
-/** Like `planDeliveryLimit`, for a queue of any type that is to be replaced, and for its temporary queue. */
+/**
+ * Like `planDeliveryLimit`, for a queue of any type that is to be replaced, and for its temporary queue.
+ *
+ * @returns with `mayDeadLetter` if the only risk is in the old queue, so that its dead-letter queues can avert it
+ */
 export function planReplacementLimits(
   queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
   rules: PolicyRules,
-): DeliveryLimitPlan {
+): DeliveryLimitPlan & {mayDeadLetter?: boolean} {
   const {name, type} = queue
   if (type === 'stream') return {}
   const plan = type === 'quorum' ? toDeliveryLimitPlan(queue, rules) : {}
   const reason = 'because an operator policy with a delivery-limit also matches rmqctl-queue-*, its temporary queue'
-  return limitsTemporaryQueue(name, rules) ? {...toRiskyPlan(queue, reason), ...plan} : plan
+  return limitsTemporaryQueue(name, rules)
+    ? {...toRiskyPlan(queue, reason), ...plan}
+    : {...plan, mayDeadLetter: plan.risk !== undefined}
 }
 
 /** Whether an operator policy may lower the delivery limit of the temporary queue of a queue. */
@@ -48,7 +60,7 @@ export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean 
  * Raises the delivery limits of the old quorum queues among some items, with copies of their policies. They are
  * deleted with the journal. Idempotent.
  *
- * @throws ToolError (2) before any change, if a queue may have messages and a limit that no policy can raise
+ * @throws ToolError (2) before any change, if a queue may lose messages at a limit that no policy can raise
  */
 export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: readonly ItemRef[]): Promise<void> {
   const {client, journal} = run
@@ -62,9 +74,12 @@ export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: rea
   await consumeConcurrently(items, async (item) => {
     const queue = liveQueues.get(item.name)
     if (!queue) return
-    const {temporaryPolicy, risk} = planReplacementLimits({...queue, vhost}, rules)
+    const {temporaryPolicy, risk, mayDeadLetter} = planReplacementLimits({...queue, vhost}, rules)
     if (temporaryPolicy) copies.push(temporaryPolicy)
-    if (risk && !item.allowsLoss && (await fetchCountIfKnown(client, item)) !== 0)
+    if (!risk || item.allowsLoss) return
+    const targets = mayDeadLetter ? await fetchDeadLetterQueues(client, {...queue, vhost}, {mayWait: true}) : []
+    if (targets.length > 0) client.warn(`${describeDeadLettering(item.name, targets)}.`)
+    else if ((await fetchCountIfKnown(client, item)) !== 0)
       throw new ToolError(`${describeRisk(risk)}. To replace it anyway, add --allow-data-loss.`, 'differs')
   })
   // Queues share a policy, because the broker matches all queues again whenever one is set.

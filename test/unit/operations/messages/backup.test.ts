@@ -8,6 +8,7 @@ import {backUpMessages} from '../../../../src/operations/messages/backup/backup.
 import {BackupFile, BackupFileError} from '../../../../src/operations/messages/backup/backup_file.js'
 import {Drain, type DrainOptions} from '../../../../src/operations/messages/backup/drain.js'
 import {MessageRestorer} from '../../../../src/operations/messages/backup/restore.js'
+import {plainPeek} from '../../../../src/operations/messages/peek.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createSilentContext, createTestContext} from '../../../helpers/context.js'
 import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.js'
@@ -53,7 +54,8 @@ describe('a backup to a file', () => {
       ackMode: 'remove',
       isChunked: true,
       isBackup: true,
-      isOrderUnsafe: false,
+      isLossAllowed: false,
+      plan: plainPeek,
       peek: (request) => request(),
       print,
     })
@@ -68,9 +70,11 @@ const removal = {
   count: 2,
   ackMode: 'remove',
   isChunked: true,
+  isLossAllowed: false,
+  plan: plainPeek,
   peek: <T>(request: () => Promise<T>) => request(),
 } as const
-const backup = {...removal, isBackup: true, isOrderUnsafe: false, print: async () => {}}
+const backup = {...removal, isBackup: true, print: async () => {}}
 
 /** Makes the spies on `fs` apply to its named exports, until the test ends. */
 function applyFileSpies(): void {
@@ -160,7 +164,7 @@ describe('a drain', () => {
       broker.addQueue('orders', createMessages(2))
       const drain = createDrain({
         isChunked: false,
-        reorders,
+        plan: {...plainPeek, reorders},
         findBlocker: async ({payload}) => (payload === 'm2' ? 'blocked' : undefined),
       })
       await expect(drain.run()).rejects.toThrow('blocked')

@@ -8,7 +8,8 @@ import {withPeeks} from '../../../../src/operations/messages/peek.js'
 import {generateMoveName, maxTemporaryAgeMs} from '../../../../src/operations/temporary.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
-import {captureShutdownHooks} from '../../../helpers/early_exit.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
+import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -50,10 +51,11 @@ describe.each([
     expect(broker.leftovers).toEqual([])
   })
 
-  it('writes nothing if the limit cannot be raised', async () => {
-    broker.addQueue('jobs', createMessages(1), {...queue.arguments, 'x-delivery-limit': 3})
+  it(`exits with ${exitCode} if a limit of 0 cannot be raised`, async () => {
+    captureRecoveryFiles()
+    broker.addQueue('jobs', createMessages(1), {...queue.arguments, 'x-delivery-limit': 0})
     expect(await runAs(program, {}, ...line.split(' '))).toMatchObject({exitCode})
-    expect(broker.writes).toEqual([])
+    expect(broker.writes).toEqual(program === 'rabbitmqadmin' ? ['POST /queues/jobs/get'] : [])
   })
 })
 
@@ -61,11 +63,6 @@ describe('a delivery limit', () => {
   it('cannot be raised if two policies may apply', async () => {
     for (const name of ['one', 'two']) addPolicy(name, {'dead-letter-exchange': name})
     expect(await plan()).toEqual({risk: expect.anything()})
-  })
-
-  it('cannot be raised for a peek without the policymaker tag', async () => {
-    broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['management']}])
-    expect(await run('get_messages', 'jobs')).toMatchObject({exitCode: 2})
   })
 
   it('is raised although the policy of another move, which may end, has raised it', async () => {
@@ -77,6 +74,84 @@ describe('a delivery limit', () => {
     broker.addQueue('jobs', createMessages(1001), {...queue.arguments, 'x-delivery-limit': 3})
     await run('move_messages', 'jobs', 'other', '--count', '1001', '--allow-data-loss')
     expect(broker.startedShovels).toHaveLength(1)
+  })
+})
+
+describe('a queue with x-delivery-limit', () => {
+  const limited = {...queue.arguments, 'x-delivery-limit': 3}
+  const notice = "delivery limit of 'jobs' meanwhile go to 'dead'"
+
+  function addRoute(type: string, key: string | undefined, boundKey: string, deadArguments = {}) {
+    const args = {...limited, 'x-dead-letter-exchange': type && 'dlx', ...(key && {'x-dead-letter-routing-key': key})}
+    broker.addQueue('jobs', createMessages(40), args)
+    broker.addQueue('dead', [], deadArguments)
+    broker.addExchange('events', 'topic')
+    broker.bind('events', 'jobs', type === 'topic' ? 'job.*' : 'job')
+    broker.addExchange('dlx', type || 'direct')
+    broker.bind('dlx', 'dead', boundKey)
+    return args
+  }
+
+  it.each(['move_messages jobs other', 'requeue_messages jobs'])(
+    'allows %s if a queue keeps its dead letters',
+    async (line) => {
+      addRoute('fanout', undefined, '')
+      broker.queues
+        .get('jobs')
+        ?.messages.splice(
+          0,
+          40,
+          ...createMessages(1, {'x-last-death-reason': 'rejected', 'x-last-death-queue': 'other'}),
+        )
+      expect(await run(...line.split(' '))).toMatchObject({exitCode: 0, stderr: expect.stringContaining(notice)})
+      expect(broker.getPayloads('other')).toEqual(['m1'])
+    },
+  )
+
+  describe('allows a large peek', () => {
+    it.each([
+      [true, 'fanout', undefined, '', {}],
+      [true, 'direct', 'failed', 'failed', {}],
+      [true, 'direct', undefined, 'job', {}],
+      [true, 'topic', undefined, 'job.#', {}],
+      [true, '', 'dead', '', {}],
+      [true, 'fanout', undefined, '', {'x-max-length': 40}],
+      [true, 'fanout', undefined, '', {'x-max-length': 40, 'x-overflow': 'reject-publish'}],
+      [true, 'fanout', undefined, '', {'x-message-ttl': 1_000_000_000}],
+      [false, 'direct', 'failed', 'typo', {}],
+      [false, 'direct', undefined, 'jobs', {}],
+      [false, 'topic', undefined, 'job.new', {}],
+      [false, '', 'typo', '', {}],
+      [false, '', undefined, '', {}],
+      [false, 'fanout', undefined, '', {'x-max-length': 39}],
+      [false, 'fanout', undefined, '', {'x-message-ttl': 1000}],
+    ])(
+      '%s, if it dead-letters to a %j exchange with key %s, bound by %j to %j',
+      async (isKept, type, key, boundKey, args) => {
+        addRoute(type, key, boundKey, args)
+        const {exitCode, stderr} = await run('get_messages', 'jobs', '--count=40')
+        expect([exitCode, stderr.includes(notice), broker.writes.length > 0]).toEqual([isKept ? 0 : 2, isKept, isKept])
+      },
+    )
+  })
+
+  it('is not moved if its dead letters would push messages out of a second queue', async () => {
+    addRoute('fanout', undefined, '')
+    broker.bind('dlx', broker.addQueue('full', createMessages(1), {'x-max-length': 1}).name)
+    expect(await run('move_messages', 'jobs', 'other')).toMatchObject({exitCode: 2})
+  })
+
+  it.each([
+    ['job', [], 0],
+    ['typo', [], 2],
+    ['job', [{name: 'dead', arguments: {'x-max-priority': 2}}], 2],
+  ])('is replaced only if an unchanged queue keeps its dead letters: %s, %j', async (key, others, exitCode) => {
+    broker.deleteQueue('other')
+    const changed = {name: 'jobs', arguments: {...addRoute('direct', undefined, key), 'x-delivery-limit': 5}}
+    const queues = [changed, ...others].map((each) => ({...each, vhost: '/', durable: true}))
+    const outcome = await run('apply', '--replace', '--yes', writeDefinitionsFile(JSON.stringify({queues})))
+    expect(outcome).toMatchObject({exitCode})
+    expect(outcome.stderr.includes(notice)).toBe(exitCode === 0)
   })
 })
 

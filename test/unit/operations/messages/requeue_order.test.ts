@@ -89,8 +89,8 @@ describe('get_messages --remove from a quorum queue', () => {
     expect(ackModes).toEqual(readAndRemoved)
   })
 
-  it.each(['4.2.5', '4.3.6'])('fetches nothing on %s if an argument sets the limit', async (version) => {
-    const ackModes = mockQueue(version, {arguments: {'x-delivery-limit': 20}})
+  it.each(['4.2.5', '4.3.6'])('fetches nothing on %s if an argument sets a limit of 0', async (version) => {
+    const ackModes = mockQueue(version, {arguments: {'x-delivery-limit': 0}})
     expect(await remove()).toEqual({exitCode: 2, stdout: '', stderr: expect.stringContaining('cannot be raised')})
     expect(ackModes).toEqual([])
   })
@@ -110,6 +110,6 @@ describe('get_messages --remove from a quorum queue', () => {
   it('removes a message without a delivery limit with --allow-data-loss', async () => {
     const ackModes = mockQueue('3.13.7', {})
     expect(await remove('--allow-data-loss')).toMatchObject({exitCode: 0})
-    expect(ackModes).toEqual(readAndRemoved)
+    expect(ackModes).toEqual(['ack_requeue_false'])
   })
 })
