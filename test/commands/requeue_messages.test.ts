@@ -56,8 +56,6 @@ describe('requeue_messages', () => {
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
     expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([['from orders'], []])
     expect(broker.requests.length).toBeLessThan(200)
-    // A peek would count toward the delivery limit.
-    if (type === 'quorum') expect(broker.writes).not.toContain('POST /queues/failed/get')
   })
 
   it.each(['classic', 'quorum'])('is not held up by a queue that no message in a %s queue names', async (type) => {
@@ -76,6 +74,12 @@ describe('requeue_messages', () => {
       stderr: expect.stringMatching(/moved to 'orders'.*\n1 message requeued to 'mails'/),
     })
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
+  })
+
+  it('does not peek at the dead letters in a quorum queue, which would count as deliveries', async () => {
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(broker.writes).not.toContain('POST /queues/failed/get')
   })
 
   it('returns dead letters that the API cannot read', async () => {

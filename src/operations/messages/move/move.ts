@@ -58,7 +58,7 @@ export const createResult = (total: number): MoveResult => ({
  * The number of messages that one shovel moves, even if the command is interrupted. A shovel that restarts after a node
  * or connection failure resets its count, so it may move up to this many extra messages.
  */
-export const defaultChunkSize = 1000
+const defaultChunkSize = 1000
 
 /**
  * A classic queue on another node than the shovel can miss the shovel's last acknowledgements, and requeues those
