@@ -203,7 +203,10 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     const {exitCode, stderr} = await rmqctl('requeue_messages', '-p', 'requeued', 'failed')
     expect(stderr).toContain(`queue 'orders' in vhost 'requeued' is down on node ${third.node}`)
     expect(exitCode).toBe(69)
-    expect(await rmqctl('requeue_messages', '-p', 'requeued', 'unrelated')).toMatchObject({exitCode: 0})
+    expect(await rmqctl('requeue_messages', '-p', 'requeued', 'unrelated')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('have no header'),
+    })
     for (const name of ['failed', 'unrelated']) expect(await peek('requeued', name)).toEqual(ids)
   })
 

@@ -32,7 +32,8 @@ async function prepare(vhost: string, type: string): Promise<void> {
 /** Requeues to the end, checks every message and deletes the virtual host. @returns the number of write requests */
 async function finish(vhost: string): Promise<number> {
   const {exitCode, stderr} = await runRmqctl(broker, [...toArgs(vhost), '--trace-http'], asRmqctl)
-  expect(exitCode, `${vhost}: ${stderr.slice(-1000)}`).toBe(0)
+  expect(exitCode, `${vhost}: ${stderr.slice(-1000)}`).toBe(3)
+  expect(stderr, vhost).toContain('Error: 3 messages have no header')
   for (const [name, count] of Object.entries(counts))
     expect(await drainQueue(broker, vhost, name), `${vhost}: ${name}`).toEqual(numbers(count))
   for (const kind of ['queues', 'exchanges', 'policies', 'parameters/shovel'])

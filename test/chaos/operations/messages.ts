@@ -57,9 +57,16 @@ export async function requeueMessages(round: Round): Promise<void> {
   await round.startClients()
   tested.moves = Object.fromEntries(origins.map(({name}) => [name, 'q2']))
   await round.runUnderFault({
-    args: await round.withUrls('requeue_messages', '--vhost', tested.vhost, 'q2'),
+    args: await round.withUrls(
+      'requeue_messages',
+      '--vhost',
+      tested.vhost,
+      'q2',
+      '--header',
+      'x-first-death-reason=rejected',
+    ),
     // The first writes only declare the temporary exchanges.
-    isTrigger: atWrite({position: Math.sqrt(plan.fault.position)}, 16 + 8 * origins.length),
+    isTrigger: atWrite({position: Math.sqrt(plan.fault.position)}, 40 + 8 * origins.length),
     ...checkMove(round, definitions, new Map(origins.map(({name}) => [name, tested.backlogOf(name)]))),
   })
 }

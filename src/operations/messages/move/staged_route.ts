@@ -184,10 +184,13 @@ export class StagedRoute extends TemporaryRoute {
     return queue
   }
 
-  /** Declares a classic queue for copies of staged messages. Rejecting or dead-lettering one would duplicate a message. */
+  /**
+   * Declares a queue for copies of staged messages. It survives the same node failures as they do, and has no dead-letter
+   * exchange: rejecting or dead-lettering a copy would duplicate its message.
+   */
   protected async addQueueForCopies(): Promise<ResourceRef> {
     const name = `${toStagingPrefix(this.name)}-copies`
-    const args = {'x-queue-type': 'classic', 'x-overflow': 'drop-head'}
+    const args = {'x-queue-type': String(this.#declaration.arguments['x-queue-type'])}
     await this.addDisposableQueue(name, {...this.#declaration, arguments: args})
     return {vhost: this.vhost, name}
   }

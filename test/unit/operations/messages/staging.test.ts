@@ -38,6 +38,14 @@ describe('a staging queue', () => {
     expect(declarations).toEqual([{durable: true, auto_delete: false, ...expected}])
   })
 
+  it('has its copies in a queue of the same type that does not dead-letter them', async () => {
+    broker.addQueue('failed', deadLetters(), {...quorum, 'x-dead-letter-exchange': 'amq.fanout'})
+    const declared: unknown[] = []
+    broker.on(/^PUT \/queues.*-copies/, (body) => void declared.push(body.arguments))
+    await requeue()
+    expect(declared).toEqual([quorum])
+  })
+
   it('gets no message while it is too new to survive a crash', async () => {
     broker.addQueue('failed', deadLetters(), quorum)
     const times: number[] = []
