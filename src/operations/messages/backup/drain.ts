@@ -110,7 +110,8 @@ export class Drain {
       const size = peeked?.chunk.length ?? Math.min(chunkSize, this.#wantedCount)
       const removed = size > 0 ? await this.#remove(size).finally(() => this.#save([])) : []
       // Another peek would count toward the delivery limit of messages that are not saved.
-      if (peeked?.blocker) throw this.#addProgressToError(new ToolError(peeked.blocker, 'dataError'))
+      if (peeked?.blocker)
+        throw this.#addProgressToError(new ToolError(`${peeked.blocker}${this.#describeAttempt()}`, 'dataError'))
       if (removed.length === 0 || !isChunked) break
       chunkSize = nextChunkSize(chunkSize, removed)
     }
@@ -189,6 +190,7 @@ export class Drain {
       this.exceededCount += exceeded.size
       this.#recordRemoval([...exceeded])
       if (isChunked) await this.#save([])
+      await this.#assertRestorable(exceeded)
       if (exceeded.size < peeked.length) return peeked.filter((message) => !exceeded.has(message))
     }
     return []
@@ -232,6 +234,21 @@ export class Drain {
     for (const message of removed)
       if (!decrement(this.#pendingRemoval, fingerprintMessage(message))) this.#unsaved.push(message)
     this.missedCount = [...this.#pendingRemoval.values()].reduce((sum, count) => sum + count, 0)
+  }
+
+  /** @throws ToolError (3) if the queue has dropped a message that should have stayed in it */
+  async #assertRestorable(exceeded: Iterable<Received>): Promise<void> {
+    const {name, findBlocker} = this.#options
+    for (const message of exceeded)
+      if (await findBlocker(message))
+        throw new ToolError(`a message has left '${name}' at its delivery limit, and its copy is not exact.`, 'partial')
+  }
+
+  /** Says what the peeks before a refusal have done to the queue, as a sentence after a space. */
+  #describeAttempt(): string {
+    const {risk, uncounted, limit, reorders} = this.#options.plan
+    if (risk && uncounted === 0) return ` Each attempt counts toward the delivery limit of ${limit}.`
+    return reorders === 'all' ? ' This attempt has put the first message at the tail.' : ''
   }
 
   #addProgressToError(error: unknown): unknown {

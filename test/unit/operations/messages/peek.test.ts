@@ -147,3 +147,17 @@ describe('a removal from a quorum queue', () => {
     expect(broker.getPayloads('jobs')).toHaveLength(length)
   })
 })
+
+describe('a backup that stops at a message which cannot be restored', () => {
+  it.each([
+    [1, 65, 'Each attempt counts toward the delivery limit of 20.'],
+    [20, 3, 'its copy is not exact'],
+  ])('says what it has done to one with %i requeues', async (requeues, exitCode, text) => {
+    const {messages} = addQuorumQueue(1, {requeues: [requeues]})
+    for (const message of messages) message.headers = {eta: null}
+    expect(await get('--remove', '--formatter', 'json_stream')).toMatchObject({
+      exitCode,
+      stderr: expect.stringContaining(text),
+    })
+  })
+})
