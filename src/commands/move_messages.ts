@@ -119,7 +119,9 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       const options = {source, total, backlog, routingKey: filter ? undefined : routingKey, signal: cancellation.signal}
       const counted = await withRouteCleanup(destination.route, () =>
         moveMessages(client, this.io, {...options, ...destination}),
-      )
+      ).catch((error) => {
+        throw destination.explainFailure?.(error) ?? error
+      })
       const result = destination.recount?.(counted) ?? counted
       this.printer.printNotes(destination.listNotes())
       if (filter && ready > 0 && result.total === 0) this.io.warn(noMatchWarning)

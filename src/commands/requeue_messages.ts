@@ -85,6 +85,8 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     const total = Math.min(backlog.messages_ready, count)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     else await assertNoOtherMove(this.client, source)
+    if (this.isDryRun && total > 0)
+      this.printer.printNotes(['a dry run reads no message, so it does not check the queues that headers name'])
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {signal} = cancellation
       const confirm = yes ? undefined : (queues: readonly string[]) => this.#confirm(queues, signal)

@@ -268,7 +268,9 @@ export class FakeBroker {
         this.addExchange(name, String(body.type), body)
         return [201]
       case 'DELETE exchanges':
-        this.bindings = this.bindings.filter(({source, destination}) => source !== name && destination !== name)
+        this.bindings = this.bindings.filter(
+          (each) => each.source !== name && (each.destination !== name || each.destination_type === 'queue'),
+        )
         return this.exchanges.delete(name) ? [204] : [404, notFound]
       case 'POST exchanges': {
         const message = {payload: String(body.payload)}

@@ -1,7 +1,8 @@
 import {ToolError} from '../../lib/errors.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {pluralize} from '../../lib/text.js'
-import {describeRequeued, type RequeueResult} from '../../operations/messages/move/requeue.js'
+import type {RequeueResult} from '../../operations/messages/move/requeue.js'
+import {describeDeliveries} from '../../operations/messages/move/staged_route.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {fromJson} from '../../output/columns.js'
 
@@ -20,7 +21,7 @@ export function formatRequeueResult(
     ? `${remaining} of the ${pluralize(result.moved + remaining, 'message')} processed`
     : pluralize(remaining, 'message')
   return {
-    lines: [...describeRequeued(requeued), `${subject} remained in '${source.name}'`],
+    lines: [...describeDeliveries(requeued, 'requeued'), `${subject} remained in '${source.name}'`],
     object: fromJson({queues: Object.fromEntries(requeued), remaining}),
     rows: [...requeued, [source.name, remaining] as const].map(([queue, count]) => [
       ['queue', queue] as const,

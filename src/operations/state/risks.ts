@@ -63,15 +63,15 @@ export async function measureArrivalRisks(
   client: HttpClient,
   state: VhostState,
   names: readonly string[],
-  {source, ...incoming}: Omit<Incoming, 'bytes'> & {source: ResourceRef},
+  {source, ...incoming}: Omit<Incoming, 'bytes'> & {source: ResourceRef; bytes?: number},
   since = clock.now(),
 ): Promise<Risk[]> {
   const findRisks = (each: VhostState, bytes: Count) => {
     const elsewhere = sumVolumes(names.slice(1).map(() => ({messages: incoming.messages, bytes})))
     return names.flatMap((name) => findArrivalRisks(each, name, {elsewhere, ...incoming, bytes}))
   }
-  let bytes: Count = incoming.messages === 0 ? 0 : 'unknown'
-  if (bytes !== 0 && findRisks(state, bytes).some((risk) => dependsOnSize(state, risk)))
+  let bytes: Count = incoming.messages === 0 ? 0 : (incoming.bytes ?? 'unknown')
+  if (bytes === 'unknown' && findRisks(state, bytes).some((risk) => dependsOnSize(state, risk)))
     bytes = await fetchMessageBytes(client, source, since)
   return (await measureRisks(client, state, (each) => findRisks(each, bytes), since)).risks
 }

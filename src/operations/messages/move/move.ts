@@ -205,7 +205,7 @@ class Move {
     const rejectedCount = options.mayRequeue
       ? await fetchRejectedCount(this.client, {source, destination: queue, size: result.moved}, this.initial)
       : 0
-    const requeued = Math.min(result.moved, Math.max(rejectedCount, options.countReturned?.() ?? 0))
+    const requeued = Math.min(result.moved, Math.max(rejectedCount, options.countUnroutable?.() ?? 0))
     result.moved -= requeued
     result.rejected = isFull ? result.total - result.moved : requeued
   }

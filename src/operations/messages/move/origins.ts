@@ -11,7 +11,8 @@ export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', '
 
 /** The queue in which a message has failed. */
 export interface Origin {
-  queue: string
+  /** `undefined` if the headers name no eligible queue. */
+  queue: string | undefined
   evidence: (typeof evidenceKinds)[number]
   /** The headers that name the queue. */
   headers: JsonObject
@@ -46,17 +47,14 @@ export class Origins {
   /** Whether messages may return to a queue without the user's confirmation. */
   isTrusted = (queue: string): boolean => this.deadLettersHere(queue) || this.expected.includes(queue)
 
-  /** @returns `undefined` if the strongest evidence names no eligible queue, or if there is none */
+  /** Evaluates the strongest evidence in the headers of a message. @returns `undefined` if there is none */
   find(headers: JsonObject): Origin | undefined {
     const read = (name: string) => (typeof headers[name] === 'string' ? headers[name] : undefined)
-    const toOrigin = (queue: string | undefined, evidence: Origin['evidence'], ...names: string[]) =>
-      queue !== undefined && this.#isEligible(queue)
-        ? {
-            queue,
-            evidence,
-            headers: Object.fromEntries(Object.entries(headers).filter(([name]) => names.includes(name))),
-          }
-        : undefined
+    const toOrigin = (queue: string | undefined, evidence: Origin['evidence'], ...names: string[]) => ({
+      queue: queue !== undefined && this.#isEligible(queue) ? queue : undefined,
+      evidence,
+      headers: Object.fromEntries(Object.entries(headers).filter(([name]) => names.includes(name))),
+    })
 
     const lastDeath = read('x-last-death-queue')
     if (lastDeath && this.deadLettering.includes(lastDeath)) return toOrigin(lastDeath, 'death', 'x-last-death-queue')
@@ -68,7 +66,7 @@ export class Origins {
     if (address) return toOrigin(parseAddress(address, this.#state.facts.vhost), 'masstransit', 'MT-Fault-InputAddress')
 
     const [exchange, key] = [read('x-original-exchange'), read('x-original-routingKey')]
-    if (exchange !== undefined && this.deadLettering.length === 1)
+    if (exchange && this.deadLettering.length === 1)
       return toOrigin(this.deadLettering[0], 'spring', 'x-original-exchange')
     if (exchange !== undefined && key !== undefined)
       return toOrigin(this.#findReceiver(exchange, key), 'spring', 'x-original-exchange', 'x-original-routingKey')

@@ -1,7 +1,6 @@
 import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
-import {formatList, pluralize} from '../../../lib/text.js'
+import {formatList} from '../../../lib/text.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
@@ -11,7 +10,7 @@ import type {Context} from '../../../output/context.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
-import {type HeaderFilter, selectMessages} from './header_filter.js'
+import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
 import {createResult, type MoveOptions, moveMessages} from './move.js'
 import {Origins} from './origins.js'
 import {maxPeekedMessages, peekAll, peekAtQuorumQueue} from './peek_all.js'
@@ -120,10 +119,11 @@ class Requeue {
 
   /** Returns why one of the queues would lose messages if it got all of them, unless that is allowed. */
   async #findLoss(state: VhostState, queues: readonly string[], messages: number, since?: number) {
-    const {source, isLossAllowed} = this.options
+    const {source, filter, isLossAllowed} = this.options
     if (isLossAllowed) return undefined
     const existing = queues.filter((name) => state.findQueue(name))
-    const risks = await measureArrivalRisks(this.client, state, existing, {source, messages}, since)
+    const volume = filter ? smallestSelection : {messages}
+    const risks = await measureArrivalRisks(this.client, state, existing, {source, ...volume}, since)
     const isAccepted = (risk: Risk) => isExempt(this.#origins.deadLettersHere(risk.name) ? 'requeue' : 'move', risk)
     const risk = risks.find((each) => !isLengthRisk(each) && !isAccepted(each))
     return risk && describeRisk(risk)
@@ -132,7 +132,7 @@ class Requeue {
   /** Checks the origins that are known in advance. The route checks each later one when it has messages for it. */
   async #checkOrigins(queues: readonly string[]): Promise<Pick<MoveOptions, 'findLoss' | 'fetchCapacity'>> {
     const {client} = this
-    const {source, total, backlog} = this.options
+    const {source, total, backlog, filter} = this.options
     const load = () => loadVhost(client, source.vhost, {queues})
     // The user may have taken a long time to confirm a queue.
     const state = queues.every(this.#origins.isTrusted) ? this.state : await load()
@@ -145,7 +145,7 @@ class Requeue {
     const lossyQueues = names.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
     return {
       findLoss: async (messages) => this.#findLoss(await load(), names, messages),
-      fetchCapacity: (since) => fetchMinCapacity(client, state, names, {lossyQueues, since}),
+      fetchCapacity: (since) => fetchMinCapacity(client, state, filter ? [] : names, {lossyQueues, since}),
     }
   }
 
@@ -159,8 +159,7 @@ class Requeue {
     const move = () =>
       moveMessages(client, this.context.io, {...options, ...checks, route, receivers: [], mayRequeue: false})
     const sorted = await withRouteCleanup(route, move).catch((error) => {
-      if (!(error instanceof ToolError) || route.delivered.size === 0) throw error
-      throw new ToolError(error.message, error.exit, {cause: error, notes: describeRequeued(route.delivered)})
+      throw route.withDeliveries(error, 'requeued')
     })
     return {
       result: route.recount(sorted),
@@ -168,11 +167,12 @@ class Requeue {
       requeued: new Map([...route.delivered].sort(([a], [b]) => (a < b ? -1 : 1))),
       unmatched: route.returned.unmatched,
       unconfirmed: [...this.#unconfirmed],
-      notes: [...route.listNotes(), ...this.#describeReplacedKeys([...route.delivered.keys()])],
+      notes: [...route.listNotes(), ...this.#describeReplacedKeys(route)],
     }
   }
 
-  #describeReplacedKeys(queues: readonly string[]): string[] {
+  #describeReplacedKeys({delivered, frameworkOrigins}: RequeueRoute): string[] {
+    const queues = [...delivered.keys()].filter((name) => !frameworkOrigins.has(name))
     const keys = queues.filter(this.#origins.deadLettersHere).flatMap((name) => {
       const {deadLetterKey: key = name} = this.state.retention(name)
       return key === name ? [] : `the key '${key}' in queue '${name}'`
@@ -181,7 +181,3 @@ class Requeue {
     return [`dead-lettering has replaced the original routing keys: the messages now have ${formatList(keys, 3)}`]
   }
 }
-
-/** Returns a line for each queue that has received messages. */
-export const describeRequeued = (requeued: ReadonlyMap<string, number>): string[] =>
-  [...requeued].map(([name, count]) => `${pluralize(count, 'message')} requeued to '${name}'`)

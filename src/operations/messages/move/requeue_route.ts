@@ -8,9 +8,9 @@ import {mapConcurrently} from '../../../lib/parallel.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {toMatchArguments} from './header_filter.js'
 import {evidenceKinds, type Origin, type Origins} from './origins.js'
-import {type BindingDestination, TemporaryRoute} from './route.js'
+import type {BindingDestination} from './route.js'
 import {StagedRoute, type StagingOptions} from './staged_route.js'
-import {countStaged, type StagingQueue, toQueueTarget} from './staging_queues.js'
+import {countStaged, type StagingQueue, toExchangeTarget, toQueueTarget} from './staging_queues.js'
 
 interface RequeueOptions extends StagingOptions {
   origins: Origins
@@ -18,8 +18,8 @@ interface RequeueOptions extends StagingOptions {
   approve: (queues: readonly string[]) => Promise<readonly string[]>
 }
 
-/** The number of copies that one request reads. */
-const pageSize = 100
+/** The most copies that one request reads. Pages start small, because one unreadable message spoils its page. */
+const maxPageSize = 100
 
 /**
  * A route that sorts messages by their origin.
@@ -34,6 +34,8 @@ const pageSize = 100
  * in a quorum queue, and shuffle more than 32 of them (seen on 4.2.5).
  */
 export class RequeueRoute extends StagedRoute {
+  /** The origins that a framework has named, rather than the broker. */
+  readonly frameworkOrigins = new Set<string>()
   readonly #client: HttpClient
   readonly #options: RequeueOptions
   readonly #stagingByOrigin = new Map<string, BindingDestination>()
@@ -60,7 +62,7 @@ export class RequeueRoute extends StagedRoute {
       this.#copies = await this.addQueueForCopies()
       for (const {name} of [this.#unsorted, this.#copies]) await this.bind(exchange, {name, type: 'queue'})
       await this.addReturnPath('unmatched')
-      await mapConcurrently(queues, (queue) => this.#addOrigin(queue, true))
+      await mapConcurrently(queues, (queue) => this.#addOrigin(queue, !this.#options.filter))
     })
   }
 
@@ -70,7 +72,7 @@ export class RequeueRoute extends StagedRoute {
     const staging = await this.addTarget(target, {isChecked})
     this.#stagingByOrigin.set(name, staging)
     const deadLetter = origins.deadLettering.includes(name) ? await this.#predictDeadLetter(name) : undefined
-    if (deadLetter) await this.bind(this.sortingExchange, staging, '', toMatchArguments(deadLetter.headers))
+    if (deadLetter?.queue) await this.bind(this.sortingExchange, staging, '', toMatchArguments(deadLetter.headers))
   }
 
   /** Returns the origin of a message that a queue has dead-lettered to the source. */
@@ -84,33 +86,41 @@ export class RequeueRoute extends StagedRoute {
     const count = await countStaged(this.#client, from)
     if (count === 0) return undefined
     const found = await this.#readNewOrigins(count)
-    const newQueues = [...new Set(found.map(({queue}) => queue))].filter((name) => !this.#stagingByOrigin.has(name))
+    const newQueues = [...new Set(found.flatMap(({queue}) => queue ?? []))].filter(
+      (name) => !this.#stagingByOrigin.has(name),
+    )
     const approved = await this.#options.approve(newQueues)
     await this.assertOpen()
     await mapConcurrently(approved, (queue) => this.#addOrigin(queue, false))
     this.#evidenceExchange ??= await this.#addEvidenceExchanges()
     await mapConcurrently(found, (origin) => this.#bindEvidence(origin))
 
-    const route = new TemporaryRoute(this.#client, from, this.vhost, this.#evidenceExchange)
-    const to = {vhost: this.vhost, name: route.exchange, receivers: [], openRoute: async () => route}
+    const to = toExchangeTarget({vhost: this.vhost, name: this.#evidenceExchange}, [])
     return this.transfer({from, to, count}, {signal})
   }
 
   /** Removes the copies, and returns their origins that have no binding yet. */
   async #readNewOrigins(count: number): Promise<Origin[]> {
-    const {origins} = this.#options
     const found = new Map<string, Origin>()
-    for (let offset = 0; offset < count; offset += pageSize) {
-      const page = await messages
-        .get(this.#client, this.#copies, {count: pageSize, ackMode: 'remove', truncate: 0})
-        .catch(ignoreError(messages.UnreadableMessages))
-        .catch(ignoreError(TooLarge))
-      const pageOrigins = page
-        ? page.map((message) => origins.find(getProperties(message).headers ?? {}))
-        : await mapConcurrently(origins.deadLettering, (queue) => this.#predictDeadLetter(queue))
-      for (const origin of pageOrigins) if (origin) found.set(toCanonicalJson(origin.headers), origin)
+    for (let offset = 0; offset < count; ) {
+      const size = Math.min(offset + 1, maxPageSize)
+      for (const origin of await this.#readPage(size)) if (origin) found.set(toCanonicalJson(origin.headers), origin)
+      offset += size
     }
     return [...found].flatMap(([headers, origin]) => (this.#boundHeaders.has(headers) ? [] : origin))
+  }
+
+  async #readPage(count: number): Promise<(Origin | undefined)[]> {
+    const {origins} = this.#options
+    const page = await messages
+      .get(this.#client, this.#copies, {count, ackMode: 'remove', truncate: 0})
+      .catch(ignoreError(messages.UnreadableMessages))
+      .catch(ignoreError(TooLarge))
+    if (page) return page.map((message) => origins.find(getProperties(message).headers ?? {}))
+    this.#client.warn(
+      'the API cannot show the headers of some messages, for example because a property is not UTF-8, so their origin may not be found.',
+    )
+    return mapConcurrently(origins.deadLettering, (queue) => this.#predictDeadLetter(queue))
   }
 
   /**
@@ -127,8 +137,9 @@ export class RequeueRoute extends StagedRoute {
   }
 
   async #bindEvidence({queue, evidence, headers}: Origin): Promise<void> {
-    const staging = this.#stagingByOrigin.get(queue)
-    // A message whose origin is not approved must not follow weaker evidence.
+    const staging = queue === undefined ? undefined : this.#stagingByOrigin.get(queue)
+    if (queue !== undefined && !evidence.endsWith('death')) this.frameworkOrigins.add(queue)
+    // A message whose origin is missing or not approved must not follow weaker evidence.
     const destination = staging ?? {name: `${this.name}-unmatched`, type: 'exchange'}
     await this.bind(`${this.name}-${evidence}`, destination, '', toMatchArguments(headers))
     this.#boundHeaders.add(toCanonicalJson(headers))

@@ -12,7 +12,7 @@ interface MoveReport {
   source: ResourceRef
   cancellation: Cancellation
   /** The destination queue or exchange; `undefined` if there are several. */
-  destination?: Pick<MoveDestination, 'name' | 'queue' | 'mayRequeue'>
+  destination?: Pick<MoveDestination, 'name' | 'queue' | 'countUnroutable'>
 }
 
 /**
@@ -40,7 +40,7 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   if (rejected > 0) {
     const reason = queue
       ? `'${name}' rejects publishes`
-      : destination?.mayRequeue
+      : destination?.countUnroutable
         ? `no binding of '${name}' matches the others, or a queue rejects publishes`
         : 'a queue rejects publishes'
     throw new ToolError(

@@ -23,9 +23,10 @@ import {
   planDeliveryLimit,
 } from './delivery_limit.js'
 import type {HeaderFilter} from './header_filter.js'
+import {smallestSelection} from './header_filter.js'
 import {dataLossError, fetchSourceNodes, type MoveResult, mayBecomeUnroutable, TemporaryRoute} from './route.js'
 import {StagedRoute} from './staged_route.js'
-import {type Target, toQueueTarget} from './staging_queues.js'
+import {type Target, toExchangeTarget, toQueueTarget} from './staging_queues.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 
@@ -88,12 +89,14 @@ export interface MoveDestination {
   fetchCapacity: (since?: number) => Promise<number>
   /** Loads the receivers again. Returns why they would lose some of so many messages, unless that is allowed. */
   findLoss: (messages: number) => Promise<string | undefined>
-  /** Whether messages may return to the source, because they are rejected or unroutable. */
+  /** Whether messages may return to the source, because they are rejected. */
   mayRequeue: boolean
   /** Returns how many messages the route has returned to the source so far. */
-  countReturned?: () => number
+  countUnroutable?: () => number
   /** Corrects the result of `moveMessages` by what the route has counted. */
   recount?: (result: MoveResult) => MoveResult
+  /** Adds what the route has counted to the error of a failed move. */
+  explainFailure?: (error: unknown) => unknown
   /** Says how the messages have arrived, in sentences without a full stop. */
   listNotes: () => string[]
 }
@@ -105,8 +108,8 @@ export interface MoveRequest {
   total: number
   /** Selects those of them to move. */
   filter?: HeaderFilter | undefined
-  /** The number of messages to move, unless it is unknown how many the filter selects. */
-  selected: number | undefined
+  /** The number of messages that the filter selects, if it is known. */
+  selected?: number | undefined
   /** The `clock` time after which the destination must have been counted. */
   since: number
   /** Replaces the routing keys of the messages. */
@@ -149,35 +152,33 @@ async function openFilteredDestination(
   await route.openStaged({type: 'fanout', queueCount: 1}, async () => {
     const staging = await route.addTarget({...target, routingKey: request.routingKey}, {isChecked: false})
     await route.bind(route.sortingExchange, staging)
+    // This proves the permissions on the target before any message leaves the source.
+    await (await target.openRoute(client, {vhost: route.vhost, name: staging.name})).close()
   })
-  return {
-    name: target.name,
-    route,
-    receivers: [],
-    mayRequeue: false,
-    fetchCapacity: async () => Number.POSITIVE_INFINITY,
-    findLoss: async () => undefined,
-    recount: (result) => route.recount(result),
-    listNotes: () => route.listNotes(),
-  }
+  return {...describeStaged(target.name, route), explainFailure: (error) => route.withDeliveries(error, 'moved')}
 }
 
-/** A move counts the messages that return to its source as rejected, unless it has only an upper bound. */
-function omitUnselected(result: MoveResult, count: number): MoveResult {
-  const field = result.isStarved ? 'moved' : 'rejected'
-  return {...result, total: result.total - count, [field]: Math.max(0, result[field] - count)}
-}
+/** The route checks its targets itself. */
+const describeStaged = (name: string, route: StagedRoute): MoveDestination => ({
+  name,
+  route,
+  receivers: [],
+  mayRequeue: false,
+  fetchCapacity: async () => Number.POSITIVE_INFINITY,
+  findLoss: async () => undefined,
+  recount: (result) => route.recount(result),
+  listNotes: () => route.listNotes(),
+})
 
 /** A queue that dead-letters to the default exchange sends messages to the queue that their routing key names. */
 const withKeyedQueue = (names: readonly string[], {routingKey}: MoveRequest) =>
   routingKey ? [...names, routingKey] : names
 
-const measureMoveRisks = (
-  client: HttpClient,
-  state: VhostState,
-  names: readonly string[],
-  {source, selected = 1, routingKey, since}: MoveRequest,
-) => measureArrivalRisks(client, state, names, {source, messages: selected, routingKey}, since)
+function measureMoveRisks(client: HttpClient, state: VhostState, names: readonly string[], request: MoveRequest) {
+  const {source, total, filter, selected, routingKey, since} = request
+  const volume = filter ? {...smallestSelection, messages: selected ?? 1} : {messages: total}
+  return measureArrivalRisks(client, state, names, {source, routingKey, ...volume}, since)
+}
 
 const describeReceivers = (
   client: HttpClient,
@@ -190,7 +191,7 @@ const describeReceivers = (
     if (request.isLossAllowed) return undefined
     const current = await loadVhost(client, state.facts.vhost, {queues: withKeyedQueue(receivers, request)})
     const existing = receivers.filter((name) => current.findQueue(name))
-    const remainder = {...request, selected: Math.min(total, request.selected ?? total), since: clock.now()}
+    const remainder = {...request, total, since: clock.now()}
     return findRefusal('move', await measureMoveRisks(client, current, existing, remainder))
   },
   fetchCapacity: (since?: number) => fetchMinCapacity(client, state, receivers, {since}),
@@ -293,29 +294,48 @@ export async function openExchangeDestination(
     const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
     return openFilteredDestination(client, {vhost, name, receivers, openRoute}, request)
   }
-  // A copy of the exchange delivers the messages without counting them first.
-  if (!isLossAllowed && request.selected === undefined)
-    await assertNoLoss(client, state, receivers, {...request, selected: total})
   const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
     type === 'queue' ? [] : [...routing.findReachableQueues(target)],
   )
   if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, indirectReceivers)
   await warnOfDeadLetters()
   warnOfTemporaryName(client, `'${name}' would drop unroutable messages`, 'move them to a queue, or set --routing-key')
-  const copy = new StagedRoute(client, source, request)
-  await copy.openStaged({type: exchange.type, alternate: 'unmatched', queueCount: 1}, async () => {
-    await copy.addReturnPath('unmatched')
-    for (const {destination: target, destination_type: type, routing_key: key, arguments: args} of outgoingBindings)
-      await copy.bind(copy.sortingExchange, {name: target, type}, key, args)
-  })
-  return {
-    ...destination,
-    route: copy,
-    mayRequeue: true,
-    countReturned: () => copy.returnedCount,
-    recount: (result) => omitUnselected(result, copy.returned.unselected),
-    listNotes: () => copy.listNotes(),
+  return openExchangeCopy(client, {type: exchange.type, bindings: outgoingBindings}, destination, request)
+}
+
+/** Routes through a copy of an exchange, whose alternate exchange returns unroutable messages to the source. */
+async function openExchangeCopy(
+  client: HttpClient,
+  {type, bindings}: {type: string; bindings: VhostState['topology']['bindings']},
+  destination: MoveDestination,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const route = new StagedRoute(client, request.source, request)
+  const copyBindings = async (copy: string) => {
+    await route.addReturnPath('unmatched')
+    for (const each of bindings)
+      await route.bind(copy, {name: each.destination, type: each.destination_type}, each.routing_key, each.arguments)
   }
+  const countUnroutable = () => route.returned.unmatched
+  if (!request.filter) {
+    await route.openStaged({type, alternate: 'unmatched', queueCount: 1}, () => copyBindings(route.sortingExchange))
+    return {...destination, route, countUnroutable, listNotes: () => route.listNotes()}
+  }
+  const {name, receivers} = destination
+  await route.openStaged({type: 'fanout', queueCount: 2}, async () => {
+    const copy = await route.addExchange(type, {suffix: 'copy', alternateExchange: `${route.name}-unmatched`})
+    await copyBindings(copy)
+    const target = {...toExchangeTarget({vhost: route.vhost, name: copy}, receivers), name}
+    await route.bind(route.sortingExchange, await route.addTarget(target, {isChecked: false}))
+  })
+  // The copy accepts unroutable messages too, so the route counts them as both delivered and returned.
+  const recount = (result: MoveResult) => {
+    const moved = (route.delivered.get(name) ?? 0) - countUnroutable()
+    const total = result.total - route.returned.unselected
+    const undelivered = result.wasRejected ? total - moved : countUnroutable()
+    return {...result, total, moved, rejected: undelivered}
+  }
+  return {...describeStaged(name, route), countUnroutable, recount}
 }
 
 const warnOfTemporaryName = (client: HttpClient, reason: string, advice: string) =>

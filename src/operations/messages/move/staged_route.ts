@@ -42,6 +42,7 @@ import {
   toQueueTarget,
   toStagingPrefix,
   transferStaged,
+  WouldLoseMessages,
 } from './staging_queues.js'
 
 export interface StagingOptions {
@@ -108,6 +109,12 @@ export class StagedRoute extends TemporaryRoute {
 
   get returnedCount(): number {
     return this.returned.unselected + this.returned.unmatched
+  }
+
+  /** Adds what each target has received to the error of a failed move. */
+  withDeliveries(error: unknown, verb: 'moved' | 'requeued'): unknown {
+    if (!(error instanceof ToolError) || this.delivered.size === 0) return error
+    return new ToolError(error.message, error.exit, {cause: error, notes: describeDeliveries(this.delivered, verb)})
   }
 
   /** Says how the messages have arrived, in sentences without a full stop. */
@@ -309,17 +316,19 @@ export class StagedRoute extends TemporaryRoute {
     return undefined
   }
 
-  /** Returns the unselected and unmatched messages to the source. @throws ToolError (3) if it would lose some */
+  /** Returns the unselected and unmatched messages to the source. If that fails, `close` tries again and reports it. */
   override async flush(signal: AbortSignal) {
     let wasDisrupted = false
     for (const [reason, lane] of this.#returnLanes) {
       const [transfer] = await this.#listTransfers([lane])
       await this.assertOpen()
       if (!transfer) continue
-      const result = await this.#deliver(transfer, signal).catch(explainStop)
-      this.returned[reason] = transfer.count - result.remaining
-      wasDisrupted ||= result.wasDisrupted
-      this.#hasFailed ||= result.wasDisrupted || result.remaining > 0
+      this.returned[reason] = transfer.count
+      const result = await this.#deliver(transfer, signal).catch((error) => {
+        if (!(error instanceof WouldLoseMessages)) explainStop(error)
+      })
+      wasDisrupted ||= result?.wasDisrupted ?? false
+      this.#hasFailed ||= wasDisrupted || result?.remaining !== 0
     }
     this.#holdsMessagesBack = false
     return {wasDisrupted}
@@ -387,3 +396,7 @@ function explainStop(error: unknown): never {
   if (!(error instanceof ToolError) || error.exit === 'partial') explainOutage(error)
   throw new ToolError(`the move stopped: ${error.message}`, 'partial', {cause: error})
 }
+
+/** Returns a line for each target that has received messages. */
+export const describeDeliveries = (delivered: ReadonlyMap<string, number>, verb: 'moved' | 'requeued'): string[] =>
+  [...delivered].map(([name, count]) => `${pluralize(count, 'message')} ${verb} to '${name}'`)

@@ -14,7 +14,7 @@ import {pluralize} from '../../../lib/text.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {countReady, fetchDepth, quorumRefreshMs, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
-import {measureArrivalRisks} from '../../state/risks.js'
+import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {StagedMessagesError, TemporaryRoute, withRouteCleanup} from './route.js'
 import {moveChunk} from './shovel.js'
 
@@ -58,7 +58,7 @@ export interface Target extends ResourceRef {
   routingKey?: string | undefined
   /** Decides which risks are accepted. `return` is for the source, whose time limits applied before the move too. */
   operation?: 'move' | 'requeue' | 'return'
-  openRoute: (client: HttpClient, from: StagingQueue) => Promise<TemporaryRoute>
+  openRoute: (client: HttpClient, from: ResourceRef) => Promise<TemporaryRoute>
 }
 
 /** Returns the target for a queue, which messages reach through its lasting exchange. */
@@ -70,6 +70,14 @@ export const toQueueTarget = ({vhost, name}: ResourceRef, operation: Target['ope
   openRoute: (client, from) => TemporaryRoute.toQueue(client, from, {vhost, name}, from.name),
 })
 
+/** Returns the target for an exchange that belongs to the route of the move. */
+export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly string[]): Target => ({
+  vhost,
+  name,
+  receivers,
+  openRoute: async (client, from) => new TemporaryRoute(client, from, vhost, name),
+})
+
 /** The messages of a staging queue, on their way to their target. */
 export interface Transfer {
   from: StagingQueue
@@ -77,7 +85,10 @@ export interface Transfer {
   count: number
 }
 
-/** @throws ToolError (3) if the target would lose some of the messages, (65) if one of its queues does not exist */
+/** The check of a target has failed, and no message was sent to it. */
+export class WouldLoseMessages extends ToolError {}
+
+/** @throws WouldLoseMessages (3), or ToolError (65) if one of its queues does not exist */
 export async function assertKept(client: HttpClient, {from, to, count}: Transfer): Promise<void> {
   const {vhost, receivers, routingKey, operation = 'move'} = to
   const state = await loadVhost(client, vhost, {queues: routingKey ? [...receivers, routingKey] : receivers})
@@ -85,7 +96,21 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
   const risks = await measureArrivalRisks(client, state, receivers, {source: from, messages: count, routingKey})
   const immediateRisks = risks.filter(({when}) => when === 'now')
   const reason = operation === 'return' ? findRefusal('requeue', immediateRisks) : findRefusal(operation, risks)
-  if (reason !== undefined) throw new ToolError(`${reason}.`, 'partial')
+  if (reason !== undefined) throw new WouldLoseMessages(`${reason}.`, 'partial')
+}
+
+/**
+ * Returns how many messages a target can take before a rejection duplicates one: the staging queue keeps a rejected message,
+ * although another receiver, or the dead-letter queue of `reject-publish-dlx`, has it too.
+ */
+async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: Target): Promise<number> {
+  if (receivers.length === 0) return Number.POSITIVE_INFINITY
+  const state = await loadVhost(client, vhost, {queues: receivers})
+  const existing = receivers.filter((name) => state.findQueue(name))
+  const duplicating = existing.filter(
+    (name) => existing.length > 1 || state.possibleRetentions(name).some((each) => each.deadLettersRejections),
+  )
+  return fetchMinCapacity(client, state, duplicating)
 }
 
 /**
@@ -106,18 +131,24 @@ export async function transferStaged(
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
   return withRouteCleanup(route, async () => {
     const result = {exchange: route.exchange, remaining: count, wasDisrupted: false}
+    let isRepeating = false
     while (result.remaining > 0) {
+      const capacity = await fetchSafeCapacity(client, to)
+      if (capacity === 0) break
+      const size = capacity < result.remaining ? capacity : 'queue-length'
       const initialDepth = await fetchDepth(client, from)
-      const chunk = {source: from, route, size: 'queue-length', shovelName, initialDepth, signal} as const
+      const chunk = {source: from, route, size, shovelName, initialDepth, signal} as const
       const {wasDisrupted} = await moveChunk(guardedClient, {...chunk, routingKey: to.routingKey})
       result.wasDisrupted ||= wasDisrupted
       await route.assertOpen()
       await assertAvailable(client, to.vhost, to.receivers)
-      const remaining = await countStaged(client, from)
+      const unsent = Math.max(0, result.remaining - capacity)
+      const remaining = Math.max(unsent, await countStaged(client, from))
       if (remaining >= result.remaining) break
       // A classic queue on another node than the shovel can miss its last acknowledgements.
-      if (result.remaining < count && from.type === 'classic')
+      if (isRepeating && from.type === 'classic')
         client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
+      isRepeating = remaining > unsent
       result.remaining = remaining
     }
     return result
@@ -136,7 +167,8 @@ export async function rollBackStaging(client: HttpClient, staging: Staging): Pro
     const transfer = {from, to: toQueueTarget(staging.source, 'return'), count: await countStaged(client, from)}
     if (transfer.count === 0) continue
     const guard = await runCheck(client, () => assertKept(client, transfer))
-    await transferStaged(client, staging, transfer, {guard})
+    const {remaining} = await transferStaged(client, staging, transfer, {guard})
+    if (remaining > 0) throw new ToolError(`'${staging.source.name}' is full and rejects them.`, 'partial')
     total += transfer.count
   }
   // Only the lagging count of a quorum queue includes the messages that a failed shovel has yet to requeue.

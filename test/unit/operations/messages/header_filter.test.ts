@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
@@ -64,6 +64,48 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
     broker.addQueue('b', [], {'x-max-length': limit})
     expect((await move('b', '--header', 'task=pdf')).exitCode === 0).toBe(moved !== '')
     expect([contents()[1], broker.getPayloads('a')?.length, broker.leftovers]).toEqual([moved, moved ? 3 : 5, []])
+  })
+
+  it.each([{'x-max-length': 1}, {'x-max-length-bytes': 2}])(
+    'needs room under %j behind an exchange only for them',
+    async (args) => {
+      broker.addQueue('b', [], args)
+      broker.addExchange('events', 'direct')
+      broker.bind('events', 'b', 'k1')
+      expect(await move('events', '--to-exchange', '--header', 'task=mail')).toMatchObject({exitCode: 0})
+    },
+  )
+
+  it('sends no message that one of two queues would reject, which would duplicate it', async () => {
+    broker.addQueue('short', [], {'x-max-length': 1, 'x-overflow': 'reject-publish'})
+    broker.addExchange('events', 'fanout')
+    for (const name of ['b', 'short']) broker.bind('events', name)
+    expect(await move('events', '--to-exchange', '--header', 'task=pdf')).toMatchObject({exitCode: 3})
+    expect(contents()).toEqual(['m1,m3,m5,m4', 'm2'])
+  })
+
+  it('sends no message that its queue would both reject and dead-letter', async () => {
+    broker.addQueue('dead')
+    const deadLettering = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
+    broker.addQueue('b', [], {'x-max-length': 1, 'x-overflow': 'reject-publish-dlx', ...deadLettering})
+    expect(await move('b', '--header', 'task=pdf')).toMatchObject({exitCode: 3})
+    expect(contents()).toEqual(['m1,m3,m5,m4', 'm2'])
+  })
+
+  it.each([[['--header', 'task=mail']], [['--count', '1']]])(
+    'takes no new message for unroutable with %j',
+    async (options) => {
+      broker.addExchange('events', 'direct')
+      broker.bind('events', 'b', 'k1')
+      broker.once(/^PUT \/parameters/, () => void broker.queues.get('a')?.messages.push({payload: 'new'}))
+      expect(await move('events', '--to-exchange', ...options)).toMatchObject({exitCode: 0})
+    },
+  )
+
+  it('touches no message without the permissions on the destination', async () => {
+    broker.on(/^PUT \/exchanges\/b\./, () => accessRefused)
+    expect(await move('b', '--header', 'task=pdf')).toMatchObject({exitCode: 77})
+    expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
   })
 
   it('reports the selected messages that the destination rejects', async () => {

@@ -114,6 +114,35 @@ describe.each(['classic', 'quorum'])('a %s error queue', (type) => {
     expect(contents('error')).toEqual(['m1', 'm2', ''])
   })
 
+  it('does not follow a weaker header if the strongest names a deleted queue', async () => {
+    const death = {'x-last-death-queue': 'sales'}
+    await replay('error', [{...failedIn('deleted'), ...death}, death], '--yes')
+    expect(contents('error')).toEqual(['m2', '', 'm1'])
+  })
+
+  it('of Spring does not send the message of another queue to the one that dead-letters to it', async () => {
+    broker.addQueue('sales', [], deadLetterTo('error'))
+    await replay('error', [{'x-original-exchange': '', 'x-original-routingKey': 'billing'}], '--yes')
+    expect(contents('error')).toEqual(['', 'm1', ''])
+  })
+
+  it('is replayed although the API cannot show one of its messages', async () => {
+    broker.once(/^POST .*-copies\/get/, () => [500])
+    const {stderr} = await replay('sales_error', ['sales', 'sales'].map(failedIn))
+    expect(stderr).toContain('cannot show the headers')
+    expect(contents('sales_error')).toEqual(['m1,m2', '', ''])
+  })
+
+  it.each([{'x-max-length': 1}, {'x-max-length-bytes': 2}])(
+    'needs room under %j only for what --header selects',
+    async (args) => {
+      broker.addQueue('sales', [], args)
+      const headers = [1, 2, 3].map((id) => ({...failedIn('sales'), id}))
+      expect(await replay('sales_error', headers, '--header', 'id=1')).toMatchObject({exitCode: 0})
+      expect(contents('sales_error')).toEqual(['m1', '', 'm2,m3'])
+    },
+  )
+
   it('does not duplicate a message that names two queues', async () => {
     const billing = faultedAt('rabbitmq://mq/billing')
     await replay('error', [{...failedIn('sales'), ...billing}, billing], '--yes')

@@ -73,7 +73,7 @@ describe('a route to an exchange', () => {
     openExchangeDestination(
       connectToMock(),
       {vhost: '/', name: 'events'},
-      {source: from, total: 3, selected: 3, since: 0, isLossAllowed: false},
+      {source: from, total: 3, since: 0, isLossAllowed: false},
     )
   const withAlternate = {arguments: {'alternate-exchange': 'rest'}}
 
@@ -123,15 +123,15 @@ describe('a route to an exchange', () => {
   it.each([
     ['direct', true],
     ['fanout', false],
-  ])('returns unroutable messages despite a %s alternate exchange: %s', async (type, mayRequeue) => {
+  ])('returns unroutable messages despite a %s alternate exchange: %s', async (type, isStaged) => {
     addBoundExchange('rest', type)
     addBoundExchange('events', 'direct', withAlternate)
-    expect(await open()).toMatchObject({mayRequeue})
+    expect('countUnroutable' in (await open())).toBe(isStaged)
   })
 
   it('returns unroutable messages if its only queue is auto-delete', async () => {
     addBoundExchange('events', 'fanout')
     broker.addQueue('b').overrides = {auto_delete: true}
-    expect(await open()).toMatchObject({mayRequeue: true})
+    expect(await open()).toHaveProperty('countUnroutable')
   })
 })
