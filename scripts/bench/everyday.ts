@@ -1,4 +1,5 @@
-import {execFileSync} from 'node:child_process'
+import {execFileSync, fork} from 'node:child_process'
+import {once} from 'node:events'
 import {setTimeout as sleep} from 'node:timers/promises'
 
 import {statisticsDelayMs} from '../../src/client/data_sources.js'
@@ -28,6 +29,8 @@ const commands: [rmqctl: string, rabbitmqadmin: string, createdPath?: string][] 
   ['list_queues', 'queues list'],
   ['list_exchanges', 'exchanges list'],
   ['list_connections', 'connections list'],
+  ['list_connections name user', 'connections list'],
+  ['list_channels', 'channels list'],
   ['status', 'show overview'],
   ['cluster_status', 'nodes list'],
   ['diagnostics check_local_alarms', 'health_check local_alarms'],
@@ -89,7 +92,7 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
     )
     const [adminTime = 'not installed'] = buildAdminArgvs(broker, adminLine).map(getSeconds).map(formatAsMs)
     return [
-      `\`${args.find((arg) => arg !== 'diagnostics')}\``,
+      `\`${line.startsWith('list_') ? line : args.find((arg) => arg !== 'diagnostics')}\``,
       formatAsMs(rabbitmqctlSeconds),
       ...times,
       memory,
@@ -98,6 +101,25 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
   })
   const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, 'Ratio to rabbitmqctl'])
   return formatTable(['Command', 'rabbitmqctl', ...header, 'Peak memory', 'rabbitmqadmin v2'], rows)
+}
+
+/** Like `measureEveryday`, while the clients of `workload.ts` use the broker. */
+export async function measureEverydayUnderLoad(broker: Broker, runtime: NodejsRuntime): Promise<string> {
+  // hyperfine blocks this process, so the clients need their own.
+  const workload = fork(new URL('workload.ts', import.meta.url), [`${broker.amqpPort}`])
+  const exit = once(workload, 'exit').then(() => Promise.reject(new Error('The workload has ended early.')))
+  const describeWorkload = async () => {
+    workload.send('describe')
+    return String(await Promise.race([once(workload, 'message'), exit]))
+  }
+  try {
+    await describeWorkload()
+    await sleep(statisticsDelayMs)
+    const table = await measureEveryday(broker, [runtime])
+    return `${await describeWorkload()}\n\n${table}`
+  } finally {
+    workload.kill()
+  }
 }
 
 /** Measures `describe_queue` for a queue that has a dead-letter queue, among few and among many other queues. */

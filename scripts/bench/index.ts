@@ -6,9 +6,9 @@ import {type Broker, startBroker} from '../../test/helpers/broker/index.js'
 import {measureChanges} from './changes.js'
 import {measureConversion} from './conversion.js'
 import {measureDefinitions} from './definitions.js'
-import {measureDescribeQueue, measureEveryday} from './everyday.js'
+import {measureDescribeQueue, measureEveryday, measureEverydayUnderLoad} from './everyday.js'
 import {getHyperfineVersion} from './hyperfine.js'
-import {measureListing, measureStubListing} from './listing.js'
+import {measureListing, measureListingOverhead, measureStubListing} from './listing.js'
 import {locateRuntime, majorVersion, type NodejsRuntime} from './runtimes.js'
 import {measureScale} from './scale.js'
 import {measureStartup} from './startup.js'
@@ -38,11 +38,19 @@ export async function bench(filters: readonly string[]): Promise<number> {
       () => measureOnDedicatedBroker((dedicated) => measureEveryday(dedicated, runtimes.slice(0, -1))),
     ],
     [
+      'Everyday commands on a busy broker',
+      () => measureOnDedicatedBroker((dedicated) => measureEverydayUnderLoad(dedicated, oldestRuntime)),
+    ],
+    [
       `describe_queue, Node.js ${majorVersion(defaultRuntime)}`,
       () => measureOnDedicatedBroker((dedicated) => measureDescribeQueue(dedicated, defaultRuntime)),
     ],
     [`Changes, Node.js ${majorVersion(oldestRuntime)}`, () => measureChanges(broker, oldestRuntime.file)],
     ['Lists', () => measureListing(broker, runtimes, [100, 1000, 10_000])],
+    [
+      `Overhead over curl for 10,000 queues, Node.js ${majorVersion(oldestRuntime)}`,
+      () => measureOnDedicatedBroker((dedicated) => measureListingOverhead(dedicated, oldestRuntime, 10_000), '3.10.8'),
+    ],
     [
       'Definitions with 10,000 queues and 10,000 bindings',
       () => measureDefinitions(broker, defaultRuntime.file, 10_000),
@@ -74,8 +82,11 @@ export async function bench(filters: readonly string[]): Promise<number> {
 }
 
 /** For sections that run rabbitmqadmin v2, or leave objects behind. */
-async function measureOnDedicatedBroker(measure: (broker: Broker) => Promise<string>): Promise<string> {
-  const broker = await startBroker({version: '4.2.5', hasDefaultIntervals: true})
+async function measureOnDedicatedBroker(
+  measure: (broker: Broker) => Promise<string>,
+  version = '4.2.5',
+): Promise<string> {
+  const broker = await startBroker({version, hasDefaultIntervals: true})
   return `RabbitMQ ${broker.version}.\n\n${await measure(broker).finally(() => broker.stop())}`
 }
 

@@ -1,5 +1,7 @@
 import {fork} from 'node:child_process'
+import {setTimeout as sleep} from 'node:timers/promises'
 
+import {statisticsDelayMs} from '../../src/client/data_sources.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
 import {measurePeakMemoryMb} from './peak_memory.js'
@@ -45,6 +47,30 @@ export async function measureListing(
   }
   const ratios = ['rmqctl : curl', 'rmqctl : rabbitmqctl', 'curl : rabbitmqctl']
   return formatTable(['Queues', 'Node.js', 'rmqctl', 'curl', 'rabbitmqctl', ...ratios, 'rmqctl memory'], rows)
+}
+
+/** Measures `list_queues` against its lower bound: curl, plus the time that rmqctl takes to list one queue. */
+export async function measureListingOverhead(broker: Broker, {file}: NodejsRuntime, size: number): Promise<string> {
+  const options = {runs: 10, env: buildEnv(broker.url, broker.directory)}
+  const argv = [file, program, ...listArgs]
+  await declareQueues(broker, 0, 1)
+  const {startup} = timeCommands({startup: argv}, options)
+  for (let from = 1; from < size; from += 500) await declareQueues(broker, from, Math.min(from + 500, size))
+  await sleep(statisticsDelayMs)
+  const narrowPath = listQueuesPath.replace(/columns=[^&]*/, 'columns=name,messages')
+  const {rmqctl, same, narrow} = timeCommands(
+    {rmqctl: argv, same: buildCurlArgv(broker), narrow: buildCurlArgv(broker, narrowPath)},
+    options,
+  )
+  const toRow = (request: string, curl: Timing) => [
+    request,
+    ...[curl, startup, rmqctl].map(({median}) => formatAsMs(median)),
+    formatRatio(rmqctl.median, curl.median + startup.median),
+  ]
+  return formatTable(
+    ['Request of curl', 'curl', 'Start-up', 'rmqctl', 'rmqctl : (curl + start-up)'],
+    [toRow('That of rmqctl', same), toRow('Only `name` and `messages`', narrow)],
+  )
 }
 
 /**

@@ -53,14 +53,17 @@ main()
   return file
 }
 
-/** Builds a curl command line that sends the same request. */
-export const buildCurlArgv = ({url, ...credentials}: Pick<Broker, 'url'> & Credentials): string[] => [
+/** Builds a curl command line that sends the same request, or another. */
+export const buildCurlArgv = (
+  {url, ...credentials}: Pick<Broker, 'url'> & Credentials,
+  path = listQueuesPath,
+): string[] => [
   'curl',
   '--silent',
   '--fail',
   '--header',
   `authorization: ${formatAuthorization(credentials)}`,
-  `${url}${listQueuesPath}`,
+  `${url}${path}`,
 ]
 
 /** Builds a command line for hyperfine that runs the broker's rabbitmqctl, or rabbitmq-diagnostics for that topic. */
