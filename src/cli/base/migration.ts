@@ -124,23 +124,25 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   /**
    * Compares all virtual hosts, unless --vhost names one. Objects that exist on the new cluster may have another owner
    * and are left unchanged, except that a user whom an interrupted run has copied gets its missing limits.
+   *
+   * @returns also `closingNotes`, those of the notes that still matter when the migration ends
    */
   protected async compare() {
     const {'queue-type': type} = this.flags
-    const {definitions, notes, queues} = await translateDefinitions(this.clients, this.explicitVhost, type)
+    const {definitions, notes, leftBehind, queues} = await translateDefinitions(this.clients, this.explicitVhost, type)
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind, differences}: Change) =>
       action !== 'create' && (kind === user ? differences.some((each) => 'from' in each) : kind !== vhosts || !type)
     const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
     const comparison = await compare(this.client, {...desired, notes}, {isExcluded, findMigratedQueue})
-    for (const change of comparison.excludedChanges) comparison.notes.push(formatExclusionNote(change))
+    const differences = comparison.excludedChanges.map(formatExclusionNote)
     if (this.step.createsQueues) {
       const linkedVhosts = [...desired.present.values()].flatMap(({kind, item}) =>
         kind === queue ? String(item.vhost) : [],
       )
       await assertShovelsVisible(this.client, linkedVhosts, comparison.plan.changes)
     }
-    return comparison
+    return {...comparison, notes: [...comparison.notes, ...differences], closingNotes: [...leftBehind, ...differences]}
   }
 }
 

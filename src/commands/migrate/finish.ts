@@ -35,7 +35,8 @@ export default class Finish extends MigrationCommand<typeof Finish> {
         `a client published to '${refilled.name}' in vhost '${refilled.vhost}' on ${old.name} during cleanup: run migrate start, switch and finish again.`,
         'partial',
       )
-    const comparison = await this.planRunner.plan()
+    const comparison = await this.compare()
+    for (const note of comparison.closingNotes) this.io.warn(`Note: ${note}.`)
     if (comparison.plan.changes.length > 0) await this.planRunner.print(comparison)
     const scope = explicitVhost === undefined ? '' : ` in vhost '${explicitVhost}'`
     this.printConclusion(`Migration finished${scope}. ${old.name} has no messages and no clients${scope && ' there'}.`)

@@ -64,6 +64,8 @@ export interface TranslatedDefinitions {
   definitions: JsonObject
   /** What is omitted or changed for the new cluster, as sentences without a full stop. */
   notes: string[]
+  /** Those of the notes that still matter at the end: the exchanges, parameters and messages that only the old cluster has. */
+  leftBehind: string[]
   /** See `PreservedBehaviour`. */
   queues: PreservedBehaviour['queues']
 }
@@ -123,11 +125,16 @@ export async function translateDefinitions(
   queueType?: string,
 ): Promise<TranslatedDefinitions> {
   const notes: string[] = []
+  const leftBehind: string[] = []
   const allItems = await fetchOldItems(clusters.old, selectedVhost)
   const target = await fetchTarget(clusters.new, allItems, queueType)
   const items = allItems.flatMap(({kind, item}) => {
     const {item: translated, note} = translators.get(kind)?.(item, target) ?? {item}
-    if (note !== undefined) notes.push(`${describeItemWithVhost({kind, item})} ${note}`)
+    if (note !== undefined) {
+      const sentence = `${describeItemWithVhost({kind, item})} ${note}`
+      notes.push(sentence)
+      if (!translated && (kind === exchange || kind === parameter)) leftBehind.push(sentence)
+    }
     return translated ? [{kind, item: translated}] : []
   })
   const translatedVhosts = groupByVhost(items, target)
@@ -139,15 +146,18 @@ export async function translateDefinitions(
   }
   const policies = preserved.flatMap((each) => each.policies)
   const policyItems = policies.map((item) => ({kind: policy, item}))
+  const limitations = await listLimitations(clusters, allItems)
   return {
     definitions: toExport(target.version, [...items, ...policyItems]),
     notes: [
       ...notes,
       ...describePreservingPolicies(policies),
       ...listShovelNotes(translatedVhosts, target.version),
-      ...(await listLimitations(clusters, allItems)),
+      ...limitations.leftBehind,
+      ...limitations.blocking,
       ...(await listAmqp10Notes(clusters.old, selectedVhost, clusters.new)),
     ],
+    leftBehind: [...leftBehind, ...limitations.leftBehind],
     queues: new Map(preserved.flatMap(({queues}) => [...queues])),
   }
 }

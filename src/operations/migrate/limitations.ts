@@ -18,29 +18,31 @@ const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {
  * Lists the messages that shovels cannot move, apart from those in streams, as sentences without a full stop.
  *
  * @param oldItems the definitions of the old cluster
+ * @returns those that stay on the old cluster unnoticed, and those that would block a shovel
  */
 export async function listLimitations(
   clusters: ClusterClients,
   oldItems: readonly DefinitionItem[],
-): Promise<string[]> {
+): Promise<{leftBehind: string[]; blocking: string[]}> {
   const [listeners = [], oldLimit, newLimit] = await Promise.all([
     findListeners(clusters.old),
     fetchMaxMessageBytes(clusters.old),
     fetchMaxMessageBytes(clusters.new),
   ])
-  const notes = oldItems.flatMap(({kind, item}) => {
+  const leftBehind = oldItems.flatMap(({kind, item}) => {
     const limitation = kind === exchange ? storingExchangeTypes[String(item.type)] : undefined
     return limitation ? [`${describeItemWithVhost({kind, item})} is of type ${item.type}: ${limitation}`] : []
   })
   if (listeners.some(({protocol}) => protocol.includes('mqtt')))
-    notes.push(
+    leftBehind.push(
       'retained MQTT messages stay on the old cluster, and the API does not show them: publish them again on the new one',
     )
+  const blocking: string[] = []
   if (newLimit < oldLimit)
-    notes.push(
+    blocking.push(
       `the new cluster rejects messages above ${formatLimit(newLimit)}, and such a message blocks its queue: if you have any, raise max_message_size to the ${formatLimit(oldLimit)} of the old cluster`,
     )
-  return notes
+  return {leftBehind, blocking}
 }
 
 /**

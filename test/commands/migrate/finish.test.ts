@@ -21,6 +21,18 @@ describe('migrate finish', () => {
     })
   })
 
+  it('names what stays on the old cluster, without repeating the other notes of the plan', async () => {
+    useFakeClock()
+    const overview = {cluster_name: 'blue', rabbitmq_version: '3.13.7', listeners: [{protocol: 'mqtt'}]}
+    mockClusters({blue: {'/api/overview': overview}, green: {}})
+    recordWrites()
+    expect((await runMigrate('plan')).stderr).toContain('max_message_size')
+    expect(await runMigrate('finish')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/^Note: retained MQTT messages stay.*\n$/),
+    })
+  })
+
   it.each([
     [
       'a queue that is active there',
