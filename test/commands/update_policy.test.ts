@@ -135,3 +135,42 @@ describe('update_policy', () => {
     expect(broker.writes).toEqual([])
   })
 })
+
+describe('update_policy among many queues', () => {
+  const addUnrelatedQueues = () => {
+    for (let index = 0; index < 30; index++) broker.addQueue(`other.${index}`, createMessages(1))
+  }
+  const deadLetterTo = (queue: string) => ({'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue})
+
+  it('lists the queues twice, and queries only those that match', async () => {
+    addUnrelatedQueues()
+    broker.addQueue('orders', createMessages(3))
+    expect(await update('max-length=200')).toMatchObject({exitCode: 0})
+    const requests = broker.requests.filter((request) => request.startsWith('GET /queues'))
+    expect(requests).toEqual(['GET /queues', 'GET /queues/orders', 'GET /queues', 'GET /queues/orders'])
+  })
+
+  it('refuses if messages arrive after the plan', async () => {
+    addUnrelatedQueues()
+    const {messages} = broker.addQueue('orders')
+    beforeRequest(/^GET \/queues$/, 2, () => messages.push(...createMessages(3)))
+    expect(await update('max-length=1')).toMatchObject({exitCode: 2})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['has room', 0, 'max-length=1', {}, {}],
+    ['is full', 2, 'max-length=1', {'x-max-length': 2}, {}],
+    ['is down', 2, 'max-length=1', {}, {state: 'down'}],
+    ['gets nothing, and a source is rejected', 2, 'max-length=1 overflow=reject-publish', {}, {}],
+  ])('plans as among few if the dead-letter queue %s', async (_, exitCode, change, args, overrides) => {
+    useFakeClock()
+    broker.addQueue('source', createMessages(4), {...deadLetterTo('orders'), 'x-message-ttl': 5000})
+    broker.addQueue('orders', createMessages(3), deadLetterTo('dead'))
+    broker.addQueue('dead', createMessages(2), args).overrides = overrides
+    const plan = () => update(...change.split(' '), '--dry-run', '--formatter', 'json')
+    const expected = await plan()
+    addUnrelatedQueues()
+    expect(await plan()).toEqual({...expected, exitCode})
+  })
+})

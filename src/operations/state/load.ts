@@ -29,9 +29,13 @@ export interface Needs {
   exchanges?: readonly string[] | 'all'
   /** Queues that are about to be declared. In the state, they replace the existing ones. */
   declaredQueues?: readonly QueueDefinition[]
+  /** All queues with their `definitionFields`, if the caller has just listed them. Their counts are then unknown. */
+  listedQueues?: readonly Queue[] | undefined
 }
 
-const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages']
+/** The fields of a queue in a state that the broker has without querying the queue. */
+export const definitionFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
+const queueFields = [...definitionFields, 'messages']
 
 /**
  * Reads the policies of a virtual host and the objects that `needs` names, with the dead-letter routes and consumer counts
@@ -52,13 +56,19 @@ export async function loadVhost(client: HttpClient, vhost: string, needs: Needs)
     )
     if (state) return state
   }
-  return (await loadAll(client, empty, queueNames !== 'all' || exchangeNames.length > 0)).withChanges({declaredQueues})
+  const listed = needs.listedQueues ?? (await queues.list(client, vhost, queueFields))
+  const needsRoutes = queueNames !== 'all' || exchangeNames.length > 0
+  return (await loadAll(client, empty, listed, needsRoutes)).withChanges({declaredQueues})
 }
 
 /** Unless `needsRoutes` is set, routes and consumers are loaded only if a queue or a policy refers to a route. */
-async function loadAll(client: HttpClient, empty: VhostState, needsRoutes: boolean): Promise<VhostState> {
+async function loadAll(
+  client: HttpClient,
+  empty: VhostState,
+  listed: readonly Queue[],
+  needsRoutes: boolean,
+): Promise<VhostState> {
   const {vhost, rules} = empty.facts
-  const listed = await queues.list(client, vhost, queueFields)
   const state = empty.withFacts({
     queues: new Map(listed.map((each) => [each.name, toRecord(each)])),
     hasAllQueues: true,

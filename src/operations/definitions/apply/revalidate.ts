@@ -13,11 +13,12 @@ import {parameter, vhost} from '../kinds/index.js'
 import {fetchItems, keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
+import {loadAffectedState} from '../plan/affected_state.js'
 import {fetchLinkRisks} from '../plan/links.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
-import {findPlanRisks, loadPlanState, mayAffectObjects, needsState, predictState} from '../plan/risks.js'
+import {findPlanRisks, needsState, predictState} from '../plan/risks.js'
 
 /** One run of a plan. */
 export interface Execution {
@@ -101,8 +102,7 @@ export const checkRisks: Check = async (execution, changes) => {
       return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
     }
     const findRisks = (state: VhostState) => findRemainingRisks(state, planned, outcomes).filter(isRefused)
-    const load = async () => (await mayAffectObjects(client, name, planned)) && loadPlanState(client, name, planned)
-    const state = await load().catch((error) => {
+    const state = await loadAffectedState(client, name, planned).catch((error) => {
       if (!(error instanceof VhostNotFound) || group.some(({action}) => action !== 'delete')) throw error
       for (const change of group) outcomes.complete(change)
     })

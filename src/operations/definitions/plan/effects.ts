@@ -32,6 +32,7 @@ import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vho
 import {keyOf, nameOf} from '../kinds/kind.js'
 import {isPluginQueue} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
+import {loadAffectedState} from './affected_state.js'
 import {fetchLinkRisks} from './links.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
 import {
@@ -46,15 +47,7 @@ import {
   vhostNameOf,
   withEffects,
 } from './plan.js'
-import {
-  duringReplacement,
-  findPlanRisks,
-  loadPlanState,
-  mayAffectObjects,
-  needsState,
-  predictState,
-  toRiskObject,
-} from './risks.js'
+import {duringReplacement, findPlanRisks, needsState, predictState, toRiskObject} from './risks.js'
 import {withDefaultTypeBlockers} from './untyped_queues.js'
 
 interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
@@ -86,9 +79,9 @@ export async function analyseChanges(
     if (group.some(({kind, action}) => kind === vhost && action === 'create'))
       return {changes: await withDefaultTypeBlockers(client, name, group), risks: []}
     const known = loaded?.get(name)
-    const isAnalysed = known ? group.some(needsState) : await mayAffectObjects(client, name, group)
-    const analysis = isAnalysed
-      ? await analyseVhost(client, group, since, known)
+    const state = known ? group.some(needsState) && known.state : await loadAffectedState(client, name, group)
+    const analysis = state
+      ? await analyseVhost(client, group, since, {...known, state})
       : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
     const described = await withDefaultTypeEffects(client, analysis.changes, known)
     const checked = await withDefaultTypeBlockers(client, name, described)
@@ -105,16 +98,16 @@ async function analyseVhost(
   client: HttpClient,
   planned: [Change, ...Change[]],
   since: number,
-  loaded: LoadedVhost | undefined,
+  loaded: Partial<LoadedVhost> & {state: VhostState},
 ): Promise<Analysis> {
   const name = vhostNameOf(planned[0])
-  const before = await ignorePendingDeletions(client, loaded?.state ?? (await loadPlanState(client, name, planned)))
+  const before = await ignorePendingDeletions(client, loaded.state)
   const after = predictState(before, planned)
   const caller = await session.whoami(client)
   const findStateEffects = indexStateEffects(before, after)
   // Without statistics, the plan can be shown, and its preflight refuses the replacements.
   const findClientEffects = planned.some(replacesQueue)
-    ? await fetchClientEffects(client, before, after, planned, loaded?.clients).catch(ignoreError(StatisticsDisabled))
+    ? await fetchClientEffects(client, before, after, planned, loaded.clients).catch(ignoreError(StatisticsDisabled))
     : undefined
   const replacesQuorumQueue = (change: Change) => keepsMessages(change) && change.live?.type === 'quorum'
   const downNodes = planned.some(replacesQuorumQueue) ? await listDownNodes(client) : []

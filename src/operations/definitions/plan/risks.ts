@@ -1,8 +1,6 @@
-import * as exchanges from '../../../client/api/exchanges/index.js'
-import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
-import {type JsonObject, omitFields} from '../../../lib/json.js'
+import {omitFields} from '../../../lib/json.js'
 import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {affectsRoutes} from '../../../model/policy.js'
@@ -18,7 +16,7 @@ import {temporaryObjectName} from '../../recreate/item.js'
 import {toTemporaryQueue} from '../../recreate/queues/definition.js'
 import {planReplacementLimits} from '../../recreate/queues/delivery_limits.js'
 import {temporaryQueuePolicy} from '../../recreate/queues/temporary_policy.js'
-import {loadVhost, withoutTemporaryPolicies} from '../../state/load.js'
+import {loadVhost, type Needs, withoutTemporaryPolicies} from '../../state/load.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {type Kind, keyOf} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
@@ -28,36 +26,12 @@ import {type Change, isPolicyKind, keepsMessages, movesMessages, replacesQueue, 
 
 type Step = Pick<Change, 'kind' | 'action' | 'item'>
 
-const removesObject = ({kind, action}: Step): boolean =>
+/** Whether a change deletes or replaces a queue, an exchange, a binding or a virtual host. */
+export const removesObject = ({kind, action}: Step): boolean =>
   [queue, exchange, binding, vhost].includes(kind) && (action === 'replace' || action === 'delete')
 
 /** Whether a change can make its virtual host lose messages. */
 export const needsState = (change: Step): boolean => isPolicyKind(change.kind) || removesObject(change)
-
-/**
- * Whether the changes of a virtual host can make it lose messages. A policy cannot if neither its old nor its new pattern
- * matches anything, which the names tell without querying any queue: `GET /api/queues/{vhost}` and
- * `GET /api/exchanges/{vhost}`.
- */
-export async function mayAffectObjects(client: HttpClient, name: string, changes: readonly Change[]): Promise<boolean> {
-  if (changes.some(removesObject)) return true
-  const policies = changes.filter(({kind}) => isPolicyKind(kind)).flatMap(({item, live = item}) => [item, live])
-  const hasMatch = async (selected: JsonObject[], list: typeof queues.list | typeof exchanges.list) => {
-    const names = selected.length > 0 ? (await list(client, name, ['name'])).map((each) => each.name) : []
-    return selected.some(({pattern}) => mayMatch(String(pattern), names))
-  }
-  const matches = await Promise.all([
-    hasMatch(
-      policies.filter((each) => each['apply-to'] !== 'exchanges'),
-      queues.list,
-    ),
-    hasMatch(
-      policies.filter((each) => ['exchanges', 'all'].includes(String(each['apply-to']))),
-      exchanges.list,
-    ),
-  ])
-  return matches.includes(true)
-}
 
 /** Whether the pattern of a policy matches one of some names, or cannot be evaluated. */
 export function mayMatch(pattern: string, names: readonly string[]): boolean {
@@ -69,10 +43,15 @@ export function mayMatch(pattern: string, names: readonly string[]): boolean {
 }
 
 /** Loads what `findPlanRisks` needs for the changes of a virtual host. */
-export async function loadPlanState(client: HttpClient, name: string, changes: readonly Step[]): Promise<VhostState> {
+export async function loadPlanState(
+  client: HttpClient,
+  name: string,
+  changes: readonly Step[],
+  listedQueues?: Needs['listedQueues'],
+): Promise<VhostState> {
   const setsRoute = ({item}: Step) => affectsRoutes(toMap(item.definition))
   const routes = changes.some((change) => removesObject(change) || setsRoute(change)) ? 'all' : []
-  return withoutTemporaryPolicies(await loadVhost(client, name, {queues: 'all', exchanges: routes}))
+  return withoutTemporaryPolicies(await loadVhost(client, name, {queues: 'all', exchanges: routes, listedQueues}))
 }
 
 /** Predicts a virtual host after changes. The creation of an object that exists has no effect. */

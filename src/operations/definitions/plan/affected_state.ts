@@ -1,0 +1,120 @@
+import * as exchanges from '../../../client/api/exchanges/index.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {listNamed} from '../../../client/api/queues/listing.js'
+import {maxNamedObjects} from '../../../client/api/queues/single.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {getOrCompute} from '../../../lib/collections.js'
+import {InvalidName, ignoreError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {compileBytePattern} from '../../../model/byte_pattern.js'
+import type {Queue} from '../../../model/queue.js'
+import {isAvailable} from '../../../model/queue_counts.js'
+import type {VhostState} from '../../../model/vhost_state.js'
+import {definitionFields} from '../../state/load.js'
+import {type Change, isPolicyKind} from './plan.js'
+import {loadPlanState, predictState, removesObject} from './risks.js'
+
+/**
+ * Like `loadPlanState`, but first finds out what the old and new patterns of policies match, without querying any queue:
+ * `GET /api/queues/{vhost}` and `GET /api/exchanges/{vhost}`. If only policies change, and they concern a few among many
+ * queues, the counts of the other queues stay unknown.
+ *
+ * @returns `undefined` if the changes cannot make the virtual host lose messages
+ */
+export async function loadAffectedState(
+  client: HttpClient,
+  vhost: string,
+  changes: readonly Change[],
+): Promise<VhostState | undefined> {
+  if (changes.some(removesObject)) return loadPlanState(client, vhost, changes)
+  const policies = changes.filter(({kind}) => isPolicyKind(kind)).flatMap(({item, live = item}) => [item, live])
+  const queuePolicies = policies.filter((each) => each['apply-to'] !== 'exchanges')
+  const exchangePolicies = policies.filter((each) => ['exchanges', 'all'].includes(String(each['apply-to'])))
+  const hasOnlyPolicies = changes.every(({kind}) => isPolicyKind(kind))
+  const [listed, listedExchanges] = await Promise.all([
+    queuePolicies.length > 0 ? queues.list(client, vhost, hasOnlyPolicies ? definitionFields : ['name']) : [],
+    exchangePolicies.length > 0 ? exchanges.list(client, vhost, ['name']) : [],
+  ])
+  if (selectMatching(exchangePolicies, listedExchanges).length > 0) return loadPlanState(client, vhost, changes)
+  const matching = selectMatching(queuePolicies, listed)
+  if (matching.length === 0) return undefined
+  const canCountFew = hasOnlyPolicies && listed.length > maxNamedObjects
+  const state = canCountFew ? await loadWithFewCounts(client, vhost, changes, listed, matching) : undefined
+  return state ?? loadPlanState(client, vhost, changes)
+}
+
+/** Selects the names that the pattern of a policy matches, or all if one cannot be evaluated. */
+function selectMatching(policies: readonly JsonObject[], objects: readonly {name: string}[]): string[] {
+  const names = objects.map(({name}) => name)
+  try {
+    const tests = [...new Set(policies.map(({pattern}) => String(pattern)))].map((each) => compileBytePattern(each))
+    return names.filter((name) => tests.some((matches) => matches(name)))
+  } catch {
+    return names
+  }
+}
+
+/** Counts only the matching queues and those on their dead-letter routes. @returns `undefined` as `fetchCounts` does */
+async function loadWithFewCounts(
+  client: HttpClient,
+  vhost: string,
+  changes: readonly Change[],
+  listed: readonly Queue[],
+  matching: readonly string[],
+): Promise<VhostState | undefined> {
+  const ownCounts = await fetchCounts(client, vhost, matching)
+  if (!ownCounts) return undefined
+  const state = await loadPlanState(client, vhost, changes, listed)
+  const related = state.facts.topology ? listRelatedQueues([state, predictState(state, changes)], matching) : []
+  const relatedCounts = await fetchCounts(client, vhost, related)
+  if (!relatedCounts) return undefined
+  const records = new Map(state.facts.queues)
+  // The record has the outages that a queue does not report itself.
+  for (const counted of [...ownCounts, ...relatedCounts])
+    records.set(counted.name, {...counted, ...records.get(counted.name)})
+  return state.withFacts({queues: records})
+}
+
+/** @returns `undefined` if that takes a listing: there are many queues, or one is gone, unavailable or has no own count */
+async function fetchCounts(client: HttpClient, vhost: string, names: readonly string[]): Promise<Queue[] | undefined> {
+  if (names.length > maxNamedObjects) return undefined
+  const counted = await listNamed(client, vhost, ['name', 'messages'], names).catch(ignoreError(InvalidName))
+  return counted?.length === names.length && counted.every(isAvailable) ? counted : undefined
+}
+
+/** Lists the other queues whose dead letters may reach some queues in any state, and those that they all dead-letter to. */
+function listRelatedQueues(states: readonly VhostState[], names: readonly string[]): string[] {
+  const routes = states.flatMap(groupByDeadLetterRoute)
+  const related = new Set(names)
+  const follow = (from: keyof SharedRoute, to: keyof SharedRoute) => {
+    for (const name of related) {
+      if (related.size > names.length + maxNamedObjects) return
+      for (const route of routes) if (route[from].has(name)) for (const next of route[to]) related.add(next)
+    }
+  }
+  follow('targets', 'sources')
+  follow('sources', 'targets')
+  return [...related].slice(names.length)
+}
+
+/** The queues that have the same dead-letter exchange and key, and the queues that those may lead to. */
+interface SharedRoute {
+  sources: Set<string>
+  targets: Set<string>
+}
+
+function groupByDeadLetterRoute(state: VhostState): SharedRoute[] {
+  const routes = new Map<string, SharedRoute>()
+  const names = state.queues.map(({name}) => name)
+  for (const name of names)
+    for (const {deadLetterExchange: exchange, deadLetterKey: routingKey} of state.possibleRetentions(name)) {
+      if (exchange === undefined) continue
+      const reachesAll = exchange === '' && routingKey === undefined
+      const createRoute = () => ({
+        sources: new Set<string>(),
+        targets: new Set(reachesAll ? names : state.findReceivers(exchange, {routingKey})),
+      })
+      getOrCompute(routes, JSON.stringify([exchange, routingKey]), createRoute).sources.add(name)
+    }
+  return [...routes.values()]
+}
