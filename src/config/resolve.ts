@@ -2,6 +2,7 @@ import type {ClientOptions} from '../client/http/failover.js'
 import type {ForwardProxy, Target, TlsFiles, TlsOptions, Tunnel} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
+import {toConnectionArgs} from './connection_args.js'
 import {CredentialResolver} from './credentials.js'
 import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
@@ -71,6 +72,8 @@ export async function resolveSettings(
   const resolver = new CredentialResolver(context, timeout, isUnattended)
   const tunnel = await createPortForward(layers, urlSources, context, isUnattended)
   const targets = await resolveTargets(layers, urlSources, {resolver, tunnel}, context)
+  const connectionArgs = toConnectionArgs(new Map(Object.entries(flags)))
+  if (connectionArgs.length > 0) for (const target of targets) target.connectionArgs = connectionArgs
   const order = findSetting(layers, 'endpoint_order')
   return {
     targets: order ? await (await import('./endpoint_order.js')).orderEndpoints(targets, order, env) : targets,

@@ -148,7 +148,7 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
   if (!denied) return undefined
   if (isPermitted(denied) === undefined)
     return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
-  return `to ${purpose}, even an administrator needs permissions in the virtual host: ${session.formatPermissionAdvice(denied.vhost, caller.name)}`
+  return `to ${purpose}, even an administrator needs permissions in the virtual host: ${session.formatPermissionAdvice(client, denied.vhost, caller.name)}`
 }
 
 const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGrants = []}) => {

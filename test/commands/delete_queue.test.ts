@@ -46,7 +46,7 @@ describe('delete_queue', () => {
     banner: banner.trimEnd(),
     firstRequest: () => find(),
     advice:
-      "Even an administrator needs permissions in the virtual host for this: set keep_creator_permissions before you create one, or run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'",
+      "Even an administrator needs permissions in the virtual host for this: set keep_creator_permissions before you create one, or run set_permissions -p orders guest '.*' '.*' '.*'",
   })
 
   it('names the missing permission if only the deletion is refused', async () => {
@@ -56,7 +56,7 @@ describe('delete_queue', () => {
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(77)
-    expect(stderr).toContain("set_permissions -p 'orders' 'guest' '.*' '.*' '.*'\n")
+    expect(stderr).toContain("set_permissions -p orders guest '.*' '.*' '.*'\n")
   })
 
   for (const [options, stdout] of Object.entries({

@@ -15,7 +15,7 @@ describe('purge_queue', () => {
     firstRequest: () => purge(),
     arrange: () => purge().reply(204),
     advice:
-      "Even an administrator needs permissions in the virtual host for this: set keep_creator_permissions before you create one, or run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'",
+      "Even an administrator needs permissions in the virtual host for this: set keep_creator_permissions before you create one, or run set_permissions -p orders guest '.*' '.*' '.*'",
   })
 
   it.each([
@@ -35,7 +35,7 @@ describe('purge_queue', () => {
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('purge_queue', '-p', "it's $", 'q')
     expect(exitCode).toBe(77)
-    expect(stderr).toContain(`set_permissions -p 'it'\\''s $' 'guest' '.*' '.*' '.*'\n`)
+    expect(stderr).toContain(`set_permissions -p 'it'\\''s $' guest '.*' '.*' '.*'\n`)
   })
 
   it('gives no such advice if the password is wrong', async () => {

@@ -102,7 +102,7 @@ describe('the preflight check', () => {
     await sendRequest(broker, 'POST', '/bindings/narrow/e/amq.direct/q/orders', {routing_key: 'paid'})
     const pattern = '^(orders|rmqctl-.*)$'
     await sendRequest(broker, 'PUT', '/permissions/narrow/guest', {configure: pattern, write: pattern, read: pattern})
-    await expectRefusal([...convert('narrow'), 'orders'], "set_permissions -p 'narrow'", 77)
+    await expectRefusal([...convert('narrow'), 'orders'], 'set_permissions -p narrow', 77)
   })
 
   it('finds a missing shovel plugin, and the same cluster on both sides, before a migration changes anything', async () => {

@@ -1,5 +1,6 @@
 import {Command} from '@oclif/core/command'
 import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
+import {toConnectionArgs} from '../../config/connection_args.js'
 import type {ConnectionFlags} from '../../config/layers.js'
 import type {ExitName} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
@@ -8,7 +9,6 @@ import type {Io} from '../../output/io.js'
 import {Printer} from '../../output/printer.js'
 import {enterScope, type Scope} from '../oclif/scope.js'
 import type {Effect} from '../parser/command_class.js'
-import {toConnectionArgs} from '../parser/connection_args.js'
 import {
   getArgDefinitions,
   getFlagDefinitions,

@@ -1,3 +1,4 @@
+import {toConnectionArgs} from '../../config/connection_args.js'
 import {readProfiles} from '../../config/profiles.js'
 import {isAddressKey} from '../../config/target.js'
 import {
@@ -18,7 +19,6 @@ import {formatParagraph, getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {suggestCommand} from './command_suggestions.js'
-import {toConnectionArgs} from './connection_args.js'
 import {globalFlags} from './flags.js'
 import {suggestFlag} from './invalid_flags.js'
 import type {Invocation} from './invocation.js'

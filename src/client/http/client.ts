@@ -2,6 +2,7 @@ import {clock} from '../../lib/clock.js'
 import {getOrCompute} from '../../lib/collections.js'
 import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {parse, stringify} from '../../lib/json.js'
+import {shellJoin} from '../../lib/shell_quote.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
 import {readsStatistics} from '../data_sources.js'
 import {normalizeResponse} from '../old_responses.js'
@@ -156,6 +157,11 @@ export class HttpClient {
 
   get account(): AccountSettings {
     return this.#failover.current.target
+  }
+
+  /** Formats a command that a message suggests, with the options that it needs to reach this cluster, such as `--profile`. */
+  formatCommand([name = '', ...args]: readonly string[]): string {
+    return shellJoin([name, ...(this.#failover.current.target.connectionArgs ?? []), ...args])
   }
 
   /** Whether there is more than one URL to fail over between. */

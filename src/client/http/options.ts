@@ -70,6 +70,8 @@ export interface AccountSettings {
 
 /** The connection settings for one management API endpoint. */
 export interface Target extends AccountSettings {
+  /** The options that have selected the endpoint, such as `--profile prod`, without secrets. */
+  connectionArgs?: readonly string[]
   /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
   url: URL
   login: Login

@@ -6,7 +6,6 @@ import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
 import {NothingChanged} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
-import {shellJoin} from '../../lib/shell_quote.js'
 import {permission, vhost as vhostKind} from '../definitions/kinds/index.js'
 import {type Change, vhostNameOf} from '../definitions/plan/plan.js'
 import {planDeliveries} from '../messages/lasting_exchange.js'
@@ -104,7 +103,7 @@ export async function assertShovelsVisible(
     ({kind, action, item}) => kind === vhostKind && action === 'create' && item.name === hidden,
   )
     ? 'To keep those that it gets by creating the virtual host, set RMQCTL_KEEP_CREATOR_PERMISSIONS=true'
-    : `Run this on the new cluster: ${shellJoin(['set_permissions', '-p', hidden, username, '.*', '.*', '.*'])}`
+    : `Run this on the new cluster: ${session.formatGrantCommand(client, hidden, username)}`
   throw new NothingChanged(
     `user '${username}' needs permissions in vhost '${hidden}' of the new cluster to see whether its shovels run. ${advice}.`,
     'noPermission',

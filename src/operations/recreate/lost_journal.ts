@@ -1,6 +1,5 @@
 import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {shellJoin} from '../../lib/shell_quote.js'
 import {keyOf} from '../../model/topology.js'
 import {computeChecksum} from '../checksums.js'
 import type {ResourceRef} from '../state/counts.js'
@@ -20,10 +19,14 @@ function selectOrphans(allQueues: readonly ResourceRef[], journals: readonly Sto
 }
 
 /** Returns a note, without a final period, for each temporary queue that no journal accounts for. */
-export const describeOrphans = (allQueues: readonly ResourceRef[], journals: readonly StoredJournal[]): string[] =>
+export const describeOrphans = (
+  client: HttpClient,
+  allQueues: readonly ResourceRef[],
+  journals: readonly StoredJournal[],
+): string[] =>
   selectOrphans(allQueues, journals).map(
     ({vhost, name}) =>
-      `the temporary queue '${name}' has no journal, and may hold the messages and bindings of a replaced queue: once that queue exists, run ${shellJoin(['apply', '--abort', '-p', vhost])}`,
+      `the temporary queue '${name}' has no journal, and may hold the messages and bindings of a replaced queue: once that queue exists, run ${client.formatCommand(['apply', '--abort', '-p', vhost])}`,
   )
 
 /**

@@ -6,7 +6,6 @@ import {ignoreError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
-import {shellJoin} from '../../lib/shell_quote.js'
 import {removeShovel, waitForEarlierShovel} from '../messages/move/shovel.js'
 import type {ResourceRef} from '../state/counts.js'
 import {toEnd} from '../state/shovels.js'
@@ -49,8 +48,8 @@ export const mustStop = (shovel: Shovel, item: ItemRef): boolean =>
   !isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local')
 
 /** Explains why a queue cannot be replaced, and what to do, without a final period. */
-export function describeUnmanagedShovel({vhost, name}: ResourceRef, item: ItemRef): string {
-  const format = (command: string, ...args: string[]) => shellJoin([command, '-p', vhost, ...args])
+export function describeUnmanagedShovel(client: HttpClient, {vhost, name}: ResourceRef, item: ItemRef): string {
+  const format = (command: string, ...args: string[]) => client.formatCommand([command, '-p', vhost, ...args])
   return `the shovel ${quoteName(name)} uses the queue ${quoteName(item.name)}, and no definitions file of this command could restore it: save its value from ${format('list_parameters')}, delete it with ${format('clear_parameter', 'shovel', name)}, and restore it afterwards with ${format('set_parameter', 'shovel', name, 'VALUE')}`
 }
 
@@ -70,7 +69,8 @@ export async function listShovelsToStop(
   for (const shovel of await listShovels(client, items)) {
     const item = items.find((each) => mustStop(shovel, each))
     if (!item) continue
-    if (!planned.some(isSameShovel(shovel))) throw new ToolError(`${describeUnmanagedShovel(shovel, item)}.`, 'differs')
+    if (!planned.some(isSameShovel(shovel)))
+      throw new ToolError(`${describeUnmanagedShovel(client, shovel, item)}.`, 'differs')
     result.push(shovel)
   }
   return result

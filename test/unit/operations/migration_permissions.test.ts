@@ -27,10 +27,11 @@ const linked = {'/api/parameters': [createMigrationShovel('a', 'new')]}
 
 describe('a migration by an administrator without permissions in the virtual host', () => {
   it.each([
-    ['start', 'Run this on the new cluster: set_permissions', denied, denied],
+    ['start', 'Run this on the new cluster: set_permissions --url http://green:15672 -p / guest', denied, denied],
     ['start', 'RMQCTL_KEEP_CREATOR_PERMISSIONS', denied, {...denied, '/api/vhosts': []}],
     ['switch --all --rollback', 'to see whether its shovels run', permitted, {...denied, ...linked}],
     ['finish', 'on the old cluster, to delete', denied, {...permitted, ...linked}],
+    ['finish', 'set_permissions --url http://blue:15672 -p / guest', denied, {...permitted, ...linked}],
     ['finish', 'on the new cluster, to delete', permitted, {...denied, ...linked}],
   ])('refuses to %s before any change: %s', async (command, reason, blue, green) => {
     mockClusters({blue, green})

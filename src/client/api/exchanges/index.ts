@@ -1,5 +1,4 @@
 import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
-import {shellJoin} from '../../../lib/shell_quote.js'
 import type {Exchange} from '../../../model/topology.js'
 import {ExchangeNotFound, ignoreNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
@@ -140,7 +139,7 @@ export async function declareWith(
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
     throw new ToolError(
-      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${shellJoin(deletionMarks.toClearCommandArgs({vhost, name}))}`,
+      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${client.formatCommand(deletionMarks.toClearCommandArgs({vhost, name}))}`,
       'noPermission',
     )
   }

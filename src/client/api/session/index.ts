@@ -1,5 +1,4 @@
 import {HttpError, InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
-import {shellQuote} from '../../../lib/shell_quote.js'
 import type {HttpClient} from '../../http/client.js'
 import {find as findGrant} from '../permissions/grant.js'
 
@@ -85,17 +84,19 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
     return new ToolError(`${error.message} ${hint}`, 'noPermission', {cause: error})
   }
   return new ToolError(
-    `${error.message} Even an administrator needs permissions in the virtual host for this: ${formatPermissionAdvice(vhost, name)}`,
+    `${error.message} Even an administrator needs permissions in the virtual host for this: ${formatPermissionAdvice(client, vhost, name)}`,
     'noPermission',
     {cause: error},
   )
 }
 
 /** Tells a user how to get permissions in a virtual host, as a clause. */
-export function formatPermissionAdvice(vhost: string, username: string): string {
-  const args = [vhost, username, '.*', '.*', '.*'].map(shellQuote).join(' ')
-  return `set keep_creator_permissions before you create one, or run set_permissions -p ${args}`
-}
+export const formatPermissionAdvice = (client: HttpClient, vhost: string, username: string): string =>
+  `set keep_creator_permissions before you create one, or run ${formatGrantCommand(client, vhost, username)}`
+
+/** Formats the command that gives a user all permissions in a virtual host. It sends no request. */
+export const formatGrantCommand = (client: HttpClient, vhost: string, username: string): string =>
+  client.formatCommand(['set_permissions', '-p', vhost, username, '.*', '.*', '.*'])
 
 /**
  * Rejects a name that contains a newline. For some requests the API acts as an AMQP client and strips newlines from the

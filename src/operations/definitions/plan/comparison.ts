@@ -249,7 +249,7 @@ async function analyseShovels(
     const stopped = shovels.filter((shovel) => mustStop(shovel, item))
     const managed = stopped.filter(isManaged).map(({vhost, name}) => ({vhost, name}))
     const unmanaged = stopped.find((shovel) => !isManaged(shovel))
-    const blocker = change.blocker ?? (unmanaged && describeUnmanagedShovel(unmanaged, item))
+    const blocker = change.blocker ?? (unmanaged && describeUnmanagedShovel(client, unmanaged, item))
     return withEffects({...change, blocker}, managed.length > 0 ? {shovels: managed} : {})
   }
   const risks = shovels

@@ -85,7 +85,9 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
       queues: conversions.flatMap(({queues}) => queues),
     },
     notes: [
-      ...new Set(conversions.flatMap(({notes, queueRefs}) => [...notes, ...describeOrphans(queueRefs, journals)])),
+      ...new Set(
+        conversions.flatMap(({notes, queueRefs}) => [...notes, ...describeOrphans(client, queueRefs, journals)]),
+      ),
     ],
   }
 }

@@ -35,7 +35,7 @@ export async function planRecoveries(
   selection = toSelection([...listedItems, ...changes]),
 ): Promise<{recoveries: Recovery[]; notes: string[]}> {
   const {journals, unusable} = await readJournals(client)
-  const notes = [...unusable.map(({problem}) => problem), ...describeOrphans(internalQueues, journals)]
+  const notes = [...unusable.map(({problem}) => problem), ...describeOrphans(client, internalQueues, journals)]
   const recoveries: Recovery[] = []
   for (const stored of journals) {
     const {journal} = stored

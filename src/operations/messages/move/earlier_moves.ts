@@ -185,6 +185,6 @@ async function returnStaged(client: HttpClient, staging: Staging, action: 'creat
     return undefined
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof MoveInProgressError) throw error
-    return createStagingError(staging, error)
+    return createStagingError(client, staging, error)
   }
 }

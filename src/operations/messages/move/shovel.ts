@@ -5,7 +5,6 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
-import {shellQuote} from '../../../lib/shell_quote.js'
 import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {MoveInProgressError, type ShovelOutcome, type TemporaryRoute} from './route.js'
 
@@ -117,7 +116,7 @@ export async function waitForShovel(
       downSince ??= clock.now()
       outage = pollResult.summary
       if (chunk.signal?.aborted || clock.now() - downSince > outageTimeoutMs)
-        throw moveInProgressError(pollResult, shovel)
+        throw moveInProgressError(client, pollResult, shovel)
     } else {
       // Messages that were unacknowledged before the shovel started belong to other consumers.
       const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
@@ -208,7 +207,7 @@ async function pollShovel(
     const depth = cachedDepth ?? (await fetchDepth(client, source))
     return (await shovels.isDefined(client, shovel.vhost, shovel.name)) ? depth : undefined
   } catch (error) {
-    if (error instanceof LoginRefused) throw moveInProgressError(error, shovel)
+    if (error instanceof LoginRefused) throw moveInProgressError(client, error, shovel)
     if (error instanceof ToolError && (isBrokerDown || isBrokerOutage(error))) return error
     await removeShovel(client, shovel)
     throw error
@@ -239,13 +238,13 @@ async function removeIdleShovel(
   )
 }
 
-function moveInProgressError(cause: ToolError, {vhost, name}: ResourceRef): MoveInProgressError {
+function moveInProgressError(client: HttpClient, cause: ToolError, {vhost, name}: ResourceRef): MoveInProgressError {
   const outlook =
     cause instanceof LoginRefused
       ? 'The shovel continues on the broker. To cancel it'
       : 'The move resumes when the broker recovers. To cancel it then'
   return new MoveInProgressError(
-    `${cause.message} ${outlook}, run delete_shovel --vhost ${shellQuote(vhost)} ${name}`,
+    `${cause.message} ${outlook}, run ${client.formatCommand(['delete_shovel', '--vhost', vhost, name])}`,
     'partial',
     {cause},
   )

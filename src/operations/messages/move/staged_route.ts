@@ -379,7 +379,7 @@ export class StagedRoute extends TemporaryRoute {
       if (isDrained) await deleteStaging(this.#client, this.#staging)
       else await rollBackStaging(this.#client, await selectExisting(this.#client, this.#staging))
     } catch (error) {
-      throw error instanceof ToolError ? createStagingError(this.#staging, error) : error
+      throw error instanceof ToolError ? createStagingError(this.#client, this.#staging, error) : error
     }
   }
 }

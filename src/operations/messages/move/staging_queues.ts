@@ -9,7 +9,6 @@ import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
-import {shellJoin} from '../../../lib/shell_quote.js'
 import {pluralize} from '../../../lib/text.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {countReady, fetchDepth, quorumRefreshMs, type ResourceRef} from '../../state/counts.js'
@@ -206,8 +205,8 @@ export async function selectExisting(client: HttpClient, staging: Staging): Prom
 }
 
 /** Creates the error (3) for staging queues that could not be emptied or deleted. */
-export function createStagingError({source, name}: Staging, cause: ToolError): StagedMessagesError {
-  const command = shellJoin(['doctor', '-p', source.vhost])
+export function createStagingError(client: HttpClient, {source, name}: Staging, cause: ToolError): StagedMessagesError {
+  const command = client.formatCommand(['doctor', '-p', source.vhost])
   return new StagedMessagesError(
     `messages of '${source.name}' may remain in the queues '${toStagingPrefix(name)}-*': ${cause.message} The next move or requeue out of '${source.name}' tries to return them. You can also list these queues with ${command}, and empty them with move_messages.`,
     'partial',

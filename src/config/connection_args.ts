@@ -1,5 +1,4 @@
-import {stripUserinfo} from '../../lib/redact.js'
-import type {Options} from './tokenize.js'
+import {stripUserinfo} from '../lib/redact.js'
 
 /** The connection flags, except for passwords, tokens and headers. */
 const names = [
@@ -22,11 +21,11 @@ const names = [
 ] as const
 
 /** The flags with which another command reaches the same broker, such as `--profile prod`. Secrets are omitted. */
-export const toConnectionArgs = (options: Options): string[] =>
+export const toConnectionArgs = (options: ReadonlyMap<string, unknown>): string[] =>
   names.flatMap((name) => {
     const values = options.get(name) ?? []
     if (typeof values === 'boolean') return [values ? `--${name}` : `--no-${name}`]
-    return values.flatMap((value) => [`--${name}`, omitSecrets(name, value)])
+    return [values].flat().flatMap((value) => [`--${name}`, omitSecrets(name, String(value))])
   })
 
 /** A URL or a proxy may lack its scheme. The `@` of a user name, a context or a bastion is not a sign of a secret. */
