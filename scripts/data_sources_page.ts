@@ -26,8 +26,12 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
     commands:
       'list_connections list_amqp10_connections list_mqtt_connections list_web_mqtt_connections list_stomp_connections close_all_connections status',
     notes: `- The other fields include \`state\`, \`channels\` and traffic.
-- Only its statistics reveal the protocol of a connection, so a list waits up to ${collectionDelay} for those of a new one. If
-  statistics are disabled, \`list_connections\` prints the tracked fields, and recognises other protocols by their port.
+- A list of only tracked fields, such as \`list_connections name user\`, has a new connection at once: its port tells the protocol.
+  For other fields, including the default column \`state\`, a list waits up to ${collectionDelay} for the new connections of its protocol.
+  Those that are opened during the wait do not prolong it.
+- A list also waits if the port is unknown, as it can be behind a proxy, and for AMQP 1.0, which has no port of its own. Before 4.0,
+  \`list_connections\` therefore waits if the AMQP 1.0 plugin is enabled, or if the user lacks the \`monitoring\` tag.
+- If statistics are disabled, \`list_connections\` prints only the tracked fields.
 - RabbitMQ 4.3 lists tracked connections only by user. With more than 24 users, with an external authentication backend, or for a
   \`monitoring\` user, the rows come from the statistics instead, and \`close_all_connections\` first waits ${collectionDelay}.
   There, the broker's own connections, as of a local shovel, always come from the statistics.`,

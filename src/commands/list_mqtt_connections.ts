@@ -33,6 +33,6 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   protected readonly listing = {subject: 'MQTT connections'}
 
   protected override items(requiredFields: string[]) {
-    return connections.listByProtocol(this.client, /^MQTT /, requiredFields, this.query.vhostFilter)
+    return connections.listByProtocol(this.client, 'MQTT', requiredFields, this.query.vhostFilter)
   }
 }

@@ -46,6 +46,12 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return `Timeout: ${this.flags.timeout?.toFixed(1)} seconds ...\n${super.banner()}`
   }
 
+  protected override async chooseColumns(requested?: string[]) {
+    if (requested?.includes('effective_policy_definition') && !this.printer.isObjectFormat)
+      this.#printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
+    return super.chooseColumns(requested)
+  }
+
   protected override async items(requiredFields: string[], vhost: string | undefined) {
     const listed = await this.#listFiltered(vhost === undefined ? [...requiredFields, 'vhost'] : requiredFields, vhost)
     const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
@@ -53,8 +59,6 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
       const warning = describeUnknownCounts(group, name)
       if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
     }
-    if (requiredFields.includes('effective_policy_definition') && !this.printer.isObjectFormat)
-      this.#printsEmptyPolicyAsList = await nodeSupports(this.client, 'cliEmptyPolicyList')
     const withRates = await withZeroRates(this.client, listed, requiredFields, 'consumers')
     return queues.withLeaders(this.client, withRates, requiredFields)
   }
@@ -75,7 +79,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
       const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'])
       return all.filter((queue) => (queue.leader ?? queue.node) === node)
     }
-    if (online === offline) return queues.list(this.client, vhost, requiredFields)
+    if (online === offline) return queues.list(this.client, vhost, requiredFields, {isForDisplay: true})
     const all = await queues.list(this.client, vhost, [...requiredFields, 'state'])
     return all.filter((queue) => (queue.state === 'down') === !online)
   }

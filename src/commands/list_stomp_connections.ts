@@ -41,6 +41,6 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   protected readonly listing = {subject: 'STOMP connections'}
 
   protected override items(requiredFields: string[]) {
-    return connections.listByProtocol(this.client, /^STOMP /, requiredFields, this.query.vhostFilter)
+    return connections.listByProtocol(this.client, 'STOMP', requiredFields, this.query.vhostFilter)
   }
 }

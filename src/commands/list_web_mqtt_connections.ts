@@ -22,6 +22,6 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   protected readonly listing = {subject: 'Web MQTT connections'}
 
   protected override items(requiredFields: string[]) {
-    return connections.listByProtocol(this.client, /^Web MQTT /, requiredFields, this.query.vhostFilter)
+    return connections.listByProtocol(this.client, 'Web MQTT', requiredFields, this.query.vhostFilter)
   }
 }

@@ -208,7 +208,7 @@ describe('list_queues', () => {
         [old, {...fresh, messages: 0, consumers: 0}],
       )
       expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t0\nold\t5\t1\n', stderr: ''})
-      expect(sources.slice(2)).toEqual(['statistics', 'statistics', 'totals'])
+      expect(sources.slice(2)).toEqual(['statistics', 'totals'])
     })
 
     it.each(['exclusive', 'auto_delete'])('is printed at once with its messages if it is %s', async (property) => {

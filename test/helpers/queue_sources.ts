@@ -12,13 +12,20 @@ const selectColumns = (queue: Fields, columns: string[]) =>
  *
  * @param current what the metadata store and the queues report
  * @param statistics the successive states of the statistics; the last one remains
- * @returns the source of each request so far, except for the metadata request that accompanies one for totals
+ * @returns the source of each listing so far, except for the metadata request that accompanies one for totals
  */
 export function mockQueueSources(current: Fields[], ...statistics: Fields[][]): string[] {
   const sources: string[] = []
   omittedQueues.push(
     ...current.map((queue) => selectColumns(queue, ['name', 'type', 'state', 'node', 'members', 'online'])),
   )
+  const nextStatistics = () => (statistics.length > 1 ? statistics.shift() : statistics[0])
+  management()
+    .persist()
+    .get(/^\/api\/queues\/orders\/[^/]+$/)
+    .query((query) => !query.disable_stats)
+    .optionally()
+    .reply(200, ({url}: Request) => nextStatistics()?.find(({name}) => url.includes(`/orders/${name}?`)) ?? {})
   // Like 3.10.8, which has counts only in a listing.
   management()
     .persist()
@@ -38,7 +45,7 @@ export function mockQueueSources(current: Fields[], ...statistics: Fields[][]): 
           ? 'metadata'
           : 'statistics'
       sources.push(source)
-      const queues = source === 'statistics' ? (statistics.length > 1 ? statistics.shift() : statistics[0]) : current
+      const queues = source === 'statistics' ? nextStatistics() : current
       const items = queues?.map((queue) => selectColumns(queue, String(query.get('columns')).split(',')))
       return query.has('page') ? {items} : items
     })

@@ -18,6 +18,8 @@ interface ClusterInfo {
   versions: string[]
   /** 0 if it is unknown. */
   nodeCount: number
+  /** The names of the Erlang applications of all running nodes. Empty if they are unknown. */
+  applications: Set<string>
 }
 
 const cache = new WeakMap<HttpClient, Promise<ClusterInfo>>()
@@ -31,6 +33,12 @@ export const list = async (client: HttpClient): Promise<string[]> => (await getC
 /** Counts the nodes, running or not: `GET /api/nodes` (cached). Without the monitoring tag, the result is `undefined`. */
 export const countNodes = async (client: HttpClient): Promise<number | undefined> =>
   (await getClusterInfo(client)).nodeCount || undefined
+
+/** Whether a node runs a plugin, or that is unknown: `GET /api/nodes` (cached). */
+export async function mayRunPlugin(client: HttpClient, name: string): Promise<boolean> {
+  const {applications} = await getClusterInfo(client)
+  return applications.size === 0 || applications.has(name)
+}
 
 function getClusterInfo(client: HttpClient): Promise<ClusterInfo> {
   const info = cache.get(client.unguarded) ?? fetchClusterInfo(client)
@@ -48,7 +56,11 @@ async function fetchClusterInfo(client: HttpClient): Promise<ClusterInfo> {
   ])
   const applications = nodes.flatMap(({running, applications = []}) => (running ? applications : []))
   const versions = applications.filter(({name}) => name === 'rabbit').map(({version}) => version)
-  return {versions: sortVersions(new Set([servingVersion, ...versions])), nodeCount: nodes.length}
+  return {
+    versions: sortVersions(new Set([servingVersion, ...versions])),
+    nodeCount: nodes.length,
+    applications: new Set(applications.map(({name}) => name)),
+  }
 }
 
 /** Whether all running nodes have a capability: `GET /api/overview` and `GET /api/nodes` (cached). */

@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {findByClient} from '../../../src/client/api/connections/index.js'
 import {listQueuesWithCounts} from '../../../src/client/api/consumers.js'
 import {readsStatistics} from '../../../src/client/data_sources.js'
 import {HttpClient} from '../../../src/client/http/client.js'
@@ -11,9 +12,12 @@ import {
   mockOverview,
   mockRefusedChannelLookup,
   mockWhoami,
+  notFound,
   origin,
 } from '../../helpers/management.js'
+import {connectToMock} from '../../helpers/mock_client.js'
 import {mockNetwork, useSettledStatistics, withHealthyBroker} from '../../helpers/network.js'
+import {fakeServers} from '../../helpers/nock_sockets.js'
 import {mockQueueSources} from '../../helpers/queue_sources.js'
 import {run, runAs} from '../../helpers/run.js'
 import {createSettings} from '../../helpers/settings.js'
@@ -123,14 +127,87 @@ describe('a connection that is not in the statistics', () => {
       .query((query) => query.disable_stats === 'true')
       .reply(200, connections)
 
-  it('is waited for, unlike those that are opened later', async () => {
-    useFakeClock()
+  interface Scenario {
+    /** The connections that are open, and those that have statistics, after a number of sleeps. */
+    listOpen(sleepCount: number): {name: string}[]
+    listReported?(sleepCount: number): {name: string}[]
+    version?: string
+    plugin?: string
+    tag?: string
+  }
+
+  async function runList(line: string, scenario: Scenario) {
+    const {listOpen, listReported = () => [], version = '4.2.5', plugin = 'other', tag = 'monitoring'} = scenario
+    const sleeps = useFakeClock()
+    const listeners = Object.entries({amqp: 5800, mqtt: 1883}).map(([protocol, port]) => ({node: 'n', protocol, port}))
+    const counts = {listings: 0, lookups: 0}
+    fakeServers.set(origin, (_, {pathname, searchParams: query}) => {
+      if (pathname === '/api/whoami') return [200, {name: 'u', tags: [tag]}]
+      if (pathname === '/api/overview')
+        return [200, {rabbitmq_version: version, ...(tag === 'monitoring' && {listeners})}]
+      if (pathname === '/api/nodes') return [200, [{running: true, applications: [{name: plugin}]}]]
+      if (!pathname.startsWith('/api/connections')) return undefined
+      const all = (query.has('disable_stats') ? listOpen : listReported)(sleeps.length)
+      if (query.has('name')) return [200, {items: all.filter(({name}) => name === query.get('name'))}]
+      if (pathname === '/api/connections') {
+        counts.listings++
+        return [200, all]
+      }
+      counts.lookups++
+      const found = all.find(({name}) => decodeURIComponent(pathname).endsWith(name))
+      return found ? [200, found] : [404, notFound]
+    })
+    return {...(await run('-s', ...line.split(' '))), sleepCount: sleeps.length, ...counts}
+  }
+
+  it.each<[string, string, Scenario]>([
+    ['list_connections peer_port', '1\n', {listOpen: () => [tracked(1, 5800), tracked(2, 1883), {name: '<n.1.2.0>'}]}],
+    [
+      'list_connections peer_port',
+      '1\n2\n',
+      {listOpen: () => [tracked(1), tracked(2)], listReported: () => [reported(1)]},
+    ],
+    ['list_connections peer_port', '1\n', {listOpen: () => [tracked(1)], tag: 'management'}],
+    ['list_connections peer_port', '1\n', {listOpen: () => [tracked(1, 5800)], version: '3.13.7'}],
+    ['list_connections state', '', {listOpen: () => [tracked(2, 1883)]}],
+    ['list_mqtt_connections peer_port', '2\n', {listOpen: () => [tracked(1, 5800), tracked(2, 1883)]}],
+    ['list_stomp_connections ssl', '', {listOpen: () => [tracked(1, 5800)]}],
+  ])('does not delay %s if its port tells enough (%#)', async (line, stdout, scenario) => {
+    expect(await runList(line, scenario)).toMatchObject({exitCode: 0, stdout, stderr: '', sleepCount: 0})
+  })
+
+  it.each([
+    ['no listener has its port', 80, {}],
+    ['a plugin serves AMQP 1.0 on its port', 5800, {version: '3.13.7', plugin: 'rabbitmq_amqp1_0'}],
+  ])('is not taken for an AMQP client if %s', async (_, port, broker) => {
+    const connection = {...tracked(1, port), protocol: 'AMQP 1.0', type: 'direct'}
+    const listReported = (sleepCount: number) => (sleepCount > 0 ? [connection] : [])
+    const scenario = {...broker, listOpen: () => [tracked(1, port)], listReported}
+    expect(await runList('list_connections name', scenario)).toMatchObject({exitCode: 0, stdout: '', sleepCount: 1})
+  })
+
+  it.each([
+    ['monitoring', 6],
+    ['management', 0],
+  ])('is polled alone by a %s user, who does not wait for later ones', async (tag, lookups) => {
+    const result = await runList('list_connections peer_port protocol', {
+      tag,
+      listOpen: (sleepCount) => Array.from({length: sleepCount + 1}, (_, index) => tracked(index + 1)),
+      listReported: (sleepCount) => (sleepCount < 6 ? [] : [reported(1)]),
+    })
+    expect(result).toMatchObject({stdout: '1\t{0,9,1}\n', stderr: '', sleepCount: 6, listings: 4, lookups})
+  })
+
+  it('is no longer waited for once it is closed', async () => {
+    const listOpen = (sleepCount: number) => (sleepCount < 2 ? [tracked(1)] : [])
+    expect(await runList('list_connections', {listOpen})).toMatchObject({stdout: '', stderr: '', sleepCount: 2})
+  })
+
+  it('is found by its address without a wait', async () => {
     mockOverview('4.2.5')
-    mockTracked(tracked(1), {name: '<rabbit@one.1.2.0>'})
+    mockTracked(tracked(1))
     mockConnections().reply(200, [])
-    mockTracked(tracked(1), tracked(2))
-    mockConnections().reply(200, [reported(1)])
-    expect(await run('-s', 'list_connections', 'peer_port')).toEqual({exitCode: 0, stdout: '1\n', stderr: ''})
+    expect(await findByClient(connectToMock(), '[::1]:1')).toEqual([tracked(1).name])
   })
 
   it.each([
@@ -151,11 +228,7 @@ describe('a connection that is not in the statistics', () => {
   })
 
   it('is listed at once, with a warning, if the timeout is short', async () => {
-    useFakeClock()
-    mockOverview('4.2.5')
-    mockTracked(tracked(1))
-    mockConnections().reply(200, [])
-    expect(await run('-s', 'list_connections', '-t', '2', 'peer_port')).toEqual({
+    expect(await runList('list_connections -t 2 peer_port', {listOpen: () => [tracked(1)]})).toMatchObject({
       exitCode: 0,
       stdout: '1\n',
       stderr: expect.stringContaining('no statistics yet'),
@@ -172,6 +245,35 @@ describe('a connection that is not in the statistics', () => {
       .reply(204)
     expect(await run('-s', 'close_all_connections', 'bye')).toMatchObject({stdout: 'Closed 1 connections\n'})
     expect(sleeps).toEqual([5500])
+  })
+})
+
+it('polls only a new queue for its first statistics, and then lists again', async () => {
+  useFakeClock()
+  const queue = {name: 'q', type: 'classic'}
+  const sources = mockQueueSources([queue], [queue], [queue], [queue], [{...queue, consumers: 1}])
+  expect(await run('-s', 'list_queues', '-p', 'orders', 'consumers')).toMatchObject({stdout: '1\n'})
+  expect(sources.filter((source) => source === 'statistics')).toHaveLength(2)
+})
+
+describe('list_queues with names and counts', () => {
+  const running = {name: 'q', type: 'classic', state: 'running', messages: 7}
+  const down = {name: 'z', type: 'classic', state: 'down'}
+
+  it.each([
+    ['a single node', 1, [running], 'q\t7\n', 1],
+    ['a cluster', 2, [running], 'q\t7\nz\t\n', 2],
+    ['a single node with a queue that is down', 1, [running, down], 'q\t7\nz\t\n', 2],
+    ['a single node on which no queue responds', 1, [], 'z\t\n', 2],
+  ])('lists the definitions only if queues may be missing: %s', async (_, nodeCount, reports, stdout, listings) => {
+    let count = 0
+    fakeServers.set(origin, (_method, {pathname, searchParams}) => {
+      if (pathname === '/api/nodes') return [200, Array(nodeCount).fill({name: 'n', running: true})]
+      if (pathname !== '/api/queues/orders') return undefined
+      count++
+      return [200, searchParams.has('enable_queue_totals') ? reports : [down]]
+    })
+    expect({...(await run('-s', 'list_queues', '-p', 'orders')), count}).toMatchObject({stdout, count: listings})
   })
 })
 

@@ -12,10 +12,12 @@ import type {HttpClient} from '../../http/client.js'
 import {isLoopback} from '../../http/options.js'
 import {path} from '../../http/path.js'
 import {toPartialFailure} from '../../http/unknown_outcomes.js'
+import {awaitNewObjects} from '../new_objects.js'
 import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
-import {countNodes, nodeSupports} from '../versions.js'
+import {countNodes, mayRunPlugin, nodeSupports} from '../versions.js'
+import {inferProtocols, type ProtocolName, toProtocolName} from './protocols.js'
 import {assertFieldsReported, listFromStatistics} from './statistics.js'
-import {findOtherProtocolPorts, listTracked, type TrackedConnection} from './tracked.js'
+import {findOtherProtocolPorts, lacksStatistics, listTracked, type TrackedConnection} from './tracked.js'
 
 /** Some fields are absent without statistics, without TLS or for some protocols. */
 export interface Connection extends TrackedConnection {
@@ -51,6 +53,8 @@ export interface Connection extends TrackedConnection {
   send_pend?: number
   /** Whether another node has a connection of the same name. Added by `listWithSharedNames`. */
   isShared?: boolean
+  /** The protocol of its port, such as `AMQP`, for a connection that is listed before it has statistics. */
+  inferredProtocol?: string
 }
 
 const connectionShape = {protocol: 'string?'} as const
@@ -109,33 +113,63 @@ async function listKnown(client: HttpClient, fields: string[], vhost?: string): 
 
 const isUnreported = ({protocol}: Connection) => protocol === undefined
 
+interface ConnectionRequest {
+  fields: string[]
+  vhost?: string | undefined
+  /** The protocol that the caller selects. New connections of other protocols are not waited for. */
+  protocol?: ProtocolName
+  /** Whether a new connection of that protocol is of no use without its statistics. */
+  needsStatistics: boolean
+}
+
+const hasStatisticsFields = (fields: string[]) => selectFields('connections', fields, 'tracking').length < fields.length
+
 /**
  * Like `listKnown`, but waits for the first statistics of the connections that are already open, which takes up to five
- * seconds. Only those reveal the protocol.
+ * seconds. Those whose port tells enough get an `inferredProtocol` instead.
  */
-async function awaitKnown(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
-  let connections = await listKnown(client, fields, vhost)
-  const pendingKeys = new Set(connections.filter(isUnreported).map(keyOf))
-  if (pendingKeys.size > 0 && (await hasStatistics(client))) {
+async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
+  const {fields, vhost, protocol, needsStatistics} = request
+  const known = await listKnown(client, fields, vhost)
+  const newKeys = new Set(known.filter(isUnreported).map(keyOf))
+  if (newKeys.size === 0 || !(await hasStatistics(client))) return known
+  const findProtocol = protocol && (await inferProtocols(client, known))
+  const needsWait = needsStatistics || (protocol === 'AMQP' && (await mayShareAmqpPort(client)))
+  const classify = (connection: Connection): Connection[] => {
+    if (!isUnreported(connection)) return [connection]
     // Later connections are omitted, or the wait would never end on a busy broker.
-    const refetch = async () =>
-      (await listKnown(client, fields, vhost)).filter((each) => !isUnreported(each) || pendingKeys.has(keyOf(each)))
-    const until = (listed: Connection[]) => !listed.some(isUnreported)
-    // Part of a short --timeout is left for the last poll and the rest of the command.
-    const timeoutMs = Math.min(collectionDelayMs, client.remainingMs - 3000)
-    connections = await client.waitFor('the statistics of new connections', () =>
-      poll(refetch, {initial: connections, until, intervalMs: 1000, timeoutMs}),
-    )
-    if (!until(connections)) client.warn('some connections have no statistics yet, so the result is incomplete.')
+    if (!newKeys.has(keyOf(connection))) return []
+    const inferredProtocol = findProtocol?.(connection)
+    const isAwaited = inferredProtocol === undefined || (inferredProtocol === protocol && needsWait)
+    return [isAwaited ? connection : {...connection, inferredProtocol}]
   }
+  const connections = await client.waitFor('the statistics of new connections', () =>
+    awaitNewObjects({
+      initial: known.flatMap(classify),
+      list: async () => (await listKnown(client, fields, vhost)).flatMap(classify),
+      selectPending: (listed) => listed.filter(hasUnknownProtocol),
+      isPending: (connection) => lacksStatistics(client, connection),
+      intervalMs: 500,
+      // Part of a short --timeout is left for the last poll and the rest of the command.
+      timeoutMs: Math.min(collectionDelayMs, client.remainingMs - 3000),
+    }),
+  )
+  if (connections.some(hasUnknownProtocol))
+    client.warn('some connections have no statistics yet, so the result is incomplete.')
   return connections
 }
 
-const fetchConnections = (client: HttpClient, fields: string[], vhost?: string) =>
+const hasUnknownProtocol = (connection: Connection) => isUnreported(connection) && !connection.inferredProtocol
+
+/** Before 4.0, a plugin serves AMQP 1.0 on the AMQP port, and only the statistics tell its connections apart. */
+const mayShareAmqpPort = async (client: HttpClient) =>
+  !(await nodeSupports(client, 'nativeAmqp10')) && mayRunPlugin(client, 'rabbitmq_amqp1_0')
+
+const fetchConnections = (client: HttpClient, request: ConnectionRequest) =>
   listWithSharedNames(
     client,
-    vhost,
-    (scope) => awaitKnown(client, fields, scope),
+    request.vhost,
+    (vhost) => awaitKnown(client, {...request, vhost}),
     ({name}) => name,
   )
 
@@ -148,17 +182,26 @@ const fetchConnections = (client: HttpClient, fields: string[], vhost?: string) 
  * @throws StatisticsDisabled (69) if only the statistics have one of the fields
  */
 export async function list(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
-  const connections = await fetchConnections(client, [...fields, 'protocol', 'type'], vhost)
+  const connections = await fetchConnections(client, {
+    fields: [...fields, 'protocol', 'type'],
+    vhost,
+    protocol: 'AMQP',
+    needsStatistics: hasStatisticsFields(fields),
+  })
   const [statisticsField] = selectFields('connections', fields, 'firstStatistics', 'statistics')
   // With `management.disable_stats`, RabbitMQ 4.3 still reports the fields of the first statistics.
   const [changingField] = selectFields('connections', fields, 'statistics')
-  if (statisticsField && (connections.length === 0 || connections.some(isUnreported)))
+  if (statisticsField && (connections.length === 0 || connections.some(hasUnknownProtocol)))
     await assertStatistics(client, `the field ${statisticsField} of connections`)
   else if (changingField)
     await assertFieldsReported(client, connections, [changingField], `the field ${changingField} of connections`)
-  const otherPorts = connections.some(isUnreported) ? await findOtherProtocolPorts(client) : []
+  const otherPorts = connections.some(hasUnknownProtocol) ? await findOtherProtocolPorts(client) : []
   if (!otherPorts) client.warn('without statistics, the list may include connections of other protocols than AMQP.')
-  return connections.filter((each) => (isUnreported(each) ? !otherPorts?.includes(each.port ?? 0) : isAmqpClient(each)))
+  return connections.filter((each) =>
+    hasUnknownProtocol(each)
+      ? !otherPorts?.includes(each.port ?? 0)
+      : each.inferredProtocol === 'AMQP' || isAmqpClient(each),
+  )
 }
 
 /** 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them. */
@@ -222,11 +265,14 @@ export async function toCloseReason(client: HttpClient, explanation: string): Pr
  * `GET /api/connections`.
  */
 export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
-  const connections = await fetchConnections(client, ['name', 'user_provided_name'])
+  const fields = ['name', 'user_provided_name']
+  const hasAddress = ({name}: Connection) => name.startsWith(`${addressOrName} -> `)
+  // Connection tracking has the addresses, so only a client-provided name is worth a wait.
+  const connections = /^([\d.]+|\[\S+\]):\d+$/.test(addressOrName)
+    ? await listKnown(client, fields)
+    : await fetchConnections(client, {fields, needsStatistics: true})
   return connections
-    .filter(
-      ({name, user_provided_name}) => user_provided_name === addressOrName || name.startsWith(`${addressOrName} -> `),
-    )
+    .filter((each) => each.user_provided_name === addressOrName || hasAddress(each))
     .map(({name}) => name)
 }
 
@@ -304,19 +350,24 @@ export async function closeForUser(client: HttpClient, username: string, {header
 /**
  * Lists the connections of a protocol: `GET /api/connections`.
  *
- * @param protocol tested against the protocol name and version, such as `MQTT 3.1.1`
  * @throws StatisticsDisabled (69)
  */
 export async function listByProtocol(
   client: HttpClient,
-  protocol: RegExp,
+  protocol: ProtocolName,
   fields: string[],
   vhost?: string,
 ): Promise<Connection[]> {
   // Only the statistics have the state, so one connection that has it saves the request for their setting.
-  const connections = await fetchConnections(client, [...fields, 'state'], vhost)
+  const connections = await fetchConnections(client, {
+    fields: [...fields, 'state'],
+    vhost,
+    protocol,
+    // The port does not tell the version of AMQP.
+    needsStatistics: protocol === 'AMQP' || hasStatisticsFields(fields),
+  })
   await assertFieldsReported(client, connections, ['state'], 'the protocols of connections')
-  return connections.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
+  return connections.filter((each) => (each.inferredProtocol ?? toProtocolName(each.protocol ?? '')) === protocol)
 }
 
 /**
@@ -342,7 +393,7 @@ export const isAmqp10Client = ({protocol}: Connection): boolean => amqp10Pattern
  * name of the connection, so the items are deduplicated.
  */
 export async function listAmqp10(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
-  return deduplicate(await listByProtocol(client, amqp10Pattern, fields, vhost))
+  return deduplicate((await listByProtocol(client, 'AMQP', fields, vhost)).filter(isAmqp10Client))
 }
 
 export interface MonitoredConnection extends Partial<Connection> {

@@ -1,6 +1,6 @@
 import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, type Term, Tuple} from '../../../lib/erlang/term.js'
-import {InvalidName, ignoreError} from '../../../lib/errors.js'
+import {InvalidName, ignoreError, ignoreStatus} from '../../../lib/errors.js'
 import {VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
@@ -72,8 +72,25 @@ async function listUsernames(client: HttpClient, vhost: string | undefined): Pro
   return names.length <= maxUserCount && Array.isArray(backends) && backends.every(isInternal) ? names : undefined
 }
 
-/** A connection inside the broker is named after its process, and has no addresses. */
-function withAddresses(connection: TrackedConnection): TrackedConnection {
+/**
+ * Whether a connection is still open and has no statistics: `GET /api/connections/{name}`, and the list of `listTracked`
+ * filtered by its name. For a user without the monitoring tag the first request would crash, so it filters that list too.
+ */
+export async function lacksStatistics(client: HttpClient, {name, user}: TrackedConnection): Promise<boolean> {
+  const isListed = async (listPath: string, query: object = {}) => {
+    const filter = {...query, columns: 'name', name, page: '1'}
+    return (await client.get<{items: unknown[]}>(listPath, filter, {items: 'list'})).items.length > 0
+  }
+  const isReported = session.canMonitor(await session.whoami(client))
+    ? await client.get(path`/connections/${name}`, {columns: 'name'}).catch(ignoreStatus(404))
+    : await isListed('/connections')
+  if (isReported) return false
+  const hasList = await nodeSupports(client, 'trackedConnections')
+  return isListed(hasList ? '/connections' : path`/connections/username/${user}`, noStatistics)
+}
+
+/** Adds the addresses in the name of a connection. One inside the broker is named after its process, and has none. */
+export function withAddresses(connection: TrackedConnection): TrackedConnection {
   const [, peerHost, peerPort, host, port] =
     /^\[?([^\s\]]+)\]?:(\d+) -> \[?([^\s\]]+)\]?:(\d+)$/.exec(connection.name) ?? []
   if (peerHost === undefined || host === undefined) return connection

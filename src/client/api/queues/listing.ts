@@ -1,7 +1,7 @@
+import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
-import {InvalidName, ignoreError, ignoreStatus, NoResponse, TimedOut} from '../../../lib/errors.js'
+import {HttpError, InvalidName, ignoreError, ignoreStatus, NoResponse, TimedOut} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
-import {poll} from '../../../lib/poll.js'
 import {escapePattern} from '../../../lib/text.js'
 import {countsFromStatistics, type Queue} from '../../../model/queue.js'
 import {
@@ -15,6 +15,8 @@ import {keyOf} from '../../../model/topology.js'
 import {selectFields, statisticsDelayMs} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
+import {awaitNewObjects} from '../new_objects.js'
+import {listStates} from '../nodes/index.js'
 import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 import {
@@ -41,6 +43,11 @@ interface ListOptions extends NameFilter {
    * - `statistics` (default): adds all other fields, and waits about ten seconds for those of a new queue.
    */
   source?: 'metadata' | 'queue' | 'statistics'
+  /**
+   * Whether no decision depends on the list. On a single node, names and counts then take one listing. Like rabbitmqctl's,
+   * it omits a queue whose process is just being restarted.
+   */
+  isForDisplay?: boolean
 }
 
 /**
@@ -104,7 +111,7 @@ async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'na
     // Before 4.2, a single queue has its current policy only together with its counts.
     return record ? [{...(report.policy && {policy: report.policy}), ...record}] : []
   }
-  return listWithStatistics(client, request, fields)
+  return listWithStatistics(client, request, fields, {})
 }
 
 /** Like `list`, but leaves a 404 of `GET /api/queues/{vhost}` to the caller. */
@@ -112,7 +119,7 @@ export function listAtPath(client: HttpClient, path: string, fields: readonly st
   const request = createRequest(client, path, options)
   if (options.source === 'metadata') return request(fields, noStatistics)
   if (options.source === 'queue') return listWithTotals(client, request, [...fields, ...listOptionalFields(fields)])
-  return listWithStatistics(client, request, fields)
+  return listWithStatistics(client, request, fields, {...options, listPath: path})
 }
 
 /** The fields that a count brings. They need no statistics, and may be absent. */
@@ -147,6 +154,8 @@ const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 const policyFields = ['operator_policy', 'effective_policy_definition']
 const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
 const lifetimeFields = ['exclusive', 'auto_delete']
+/** The fields that a running queue reports on every version. */
+const selfReportedFields = ['vhost', 'name', 'type', 'state', 'durable', ...totalFields]
 const pollIntervalMs = 500
 
 const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
@@ -159,27 +168,30 @@ const addPolicyFields = (fields: readonly string[]) =>
 export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
 
+/** @param options without a `listPath`, `request` is for a single queue */
 async function listWithStatistics(
   client: HttpClient,
   request: QueueRequest,
   requestedFields: readonly string[],
+  options: ListOptions & {listPath?: string},
 ): Promise<Queue[]> {
   const hasPolicies = hasPolicyFields(requestedFields)
   const fields = addPolicyFields(requestedFields)
   const statisticsFields = selectFields('queues', fields, 'statistics')
   const currentFields = [...selectFields('queues', fields, 'metadata', 'queue'), ...listOptionalFields(fields)]
+  const mayOmitRecords = options.isForDisplay && fields.every((field) => selfReportedFields.includes(field))
   const fetchCurrent = async () => {
-    const queues = await listCurrent(client, request, currentFields)
+    const queues = await listCurrent(client, request, currentFields, mayOmitRecords)
     return hasPolicies ? (await import('../policies/rules.js')).withEffectivePolicies(client, queues) : queues
   }
   // A queue has a consumer count as soon as it has statistics.
-  const fetchStatistics = async () =>
-    indexByKey(await request([...fields, 'consumers', ...availabilityFields, ...lifetimeFields], {}))
+  const statisticsColumns = [...fields, 'consumers', ...availabilityFields, ...lifetimeFields]
+  const fetchStatistics = async () => indexByKey(await request(statisticsColumns, {}))
   const isIncomplete = createCompletenessTest(fields)
 
   const [current, prefetched] = await Promise.all([fetchCurrent(), statisticsFields[0] && fetchStatistics()])
   if (current.some(isIncomplete) && (await client.awaitStatistics()))
-    return listWithStatistics(client, request, requestedFields)
+    return listWithStatistics(client, request, requestedFields, options)
   if (!prefetched && !current.some(isIncomplete)) return current
   const initial = prefetched || (await fetchStatistics())
 
@@ -187,15 +199,28 @@ async function listWithStatistics(
   const isPending = (queue: Queue) =>
     queue.consumers === undefined ? isAvailable(queue) && !isTemporary(queue) : isIncomplete(queue)
   const dependent = prefetched ? current : current.filter(isIncomplete)
-  const until = (statistics: Map<string, Queue>) =>
-    !merge(dependent, statistics).some((queue) => statistics.has(keyOf(queue)) && isPending(queue))
+  const selectPending = (statistics: Map<string, Queue>) =>
+    merge(dependent, statistics).filter((queue) => statistics.has(keyOf(queue)) && isPending(queue))
+  const isStillPending = async (queue: Queue) => {
+    const {listPath} = options
+    if (listPath === undefined) return false
+    const suffix = listPath === '/queues' ? path`/${queue.vhost}/${queue.name}` : path`/${queue.name}`
+    const reported = normalizeQueue(await client.get<Queue>(listPath + suffix, toQuery(statisticsColumns, {})))
+    return isAvailable(reported) && isPending({...reported, ...queue})
+  }
   const merged = merge(current, initial)
   if (prefetched && merged.length > 0 && merged.every(({consumers}) => consumers === undefined))
     await assertStatistics(client, `the field ${statisticsFields[0]} of queues`)
-  if (until(initial) || !(await hasStatistics(client))) return merged
+  if (selectPending(initial).length === 0 || !(await hasStatistics(client))) return merged
   const refetch = async () => {
-    const options = {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsDelayMs}
-    const statistics = await poll(fetchStatistics, options)
+    const statistics = await awaitNewObjects({
+      initial,
+      list: fetchStatistics,
+      selectPending,
+      isPending: isStillPending,
+      intervalMs: pollIntervalMs,
+      timeoutMs: statisticsDelayMs,
+    })
     // Queues that were declared during the wait would have no statistics either.
     const known = indexByKey(current)
     return merge(
@@ -234,9 +259,14 @@ function merge(queues: readonly Queue[], statisticsByKey: Map<string, Queue>): Q
 }
 
 /** Reading the metadata store alone is about four times faster than querying the queues (3.10.8 to 4.3.6). */
-const listCurrent = (client: HttpClient, request: QueueRequest, fields: readonly string[]): Promise<Queue[]> =>
+const listCurrent = (
+  client: HttpClient,
+  request: QueueRequest,
+  fields: readonly string[],
+  mayOmitRecords = false,
+): Promise<Queue[]> =>
   selectFields('queues', fields, 'queue').length > 0
-    ? listWithTotals(client, request, fields)
+    ? listWithTotals(client, request, fields, mayOmitRecords)
     : request(fields, noStatistics)
 
 /**
@@ -246,9 +276,15 @@ const listCurrent = (client: HttpClient, request: QueueRequest, fields: readonly
  * That response omits some fields, and unresponsive queues, such as those of a killed node (3.13.7 to 4.3.6). They are
  * added from a parallel request without totals, so these queues have no counts.
  */
-async function listWithTotals(client: HttpClient, request: QueueRequest, fields: readonly string[]): Promise<Queue[]> {
-  const [responding, declared] = await listWithAndWithoutTotals(client, request, fields)
-  if (await awaitCounts(client, declared, fields)) return listWithTotals(client, request, fields)
+async function listWithTotals(
+  client: HttpClient,
+  request: QueueRequest,
+  fields: readonly string[],
+  mayOmitRecords = false,
+): Promise<Queue[]> {
+  const [responding, declared] = await listWithAndWithoutTotals(client, request, fields, mayOmitRecords)
+  if (await awaitCounts(client, declared, fields)) return listWithTotals(client, request, fields, mayOmitRecords)
+  if (declared === responding) return responding
   const remaining = indexByKey(declared)
   const queues = responding.map((queue) => {
     const key = keyOf(queue)
@@ -277,27 +313,36 @@ const getListingTimeoutMs = (client: HttpClient) =>
  * blocks the first for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and after
  * that by queue.
  *
+ * @param mayOmitRecords whether the reports stand in for the records if `findCompleteReports` has them
  * @returns what the queues report themselves, and their records in the metadata store
  */
 export async function listWithAndWithoutTotals(
   client: HttpClient,
   request: QueueRequest,
   fields: readonly string[],
+  mayOmitRecords = false,
 ): Promise<[Queue[], Queue[]]> {
   // A queue reports the mirrors that it once had (seen on 3.13.7).
   const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
   const listRecords = () => request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
-  const records = listRecords()
   const timeoutMs = getListingTimeoutMs(client)
-  const queueCount = records.then(
-    ({length}) => length,
-    () => 0,
+  let startTimeout = (_ms: number) => {}
+  const sender = client.withResponseTimeout(
+    new Promise((resolve) => {
+      startTimeout = resolve
+    }),
   )
-  const sender = client.withResponseTimeout(queueCount.then((count) => timeoutMs + count))
-  const [reports, declared] = await Promise.all([
-    request(reportedFields, queueTotalsOnly, sender).catch(ignoreError(NoResponse)),
-    records,
-  ])
+  const response = request(reportedFields, queueTotalsOnly, sender).catch(ignoreError(NoResponse))
+  const findRecords = async () => {
+    const startMs = clock.now()
+    const complete = mayOmitRecords && (await findCompleteReports(client, response, timeoutMs))
+    if (complete) return complete
+    const waitedMs = Math.min(clock.now() - startMs, timeoutMs)
+    const records = await listRecords()
+    startTimeout(timeoutMs - waitedMs + records.length)
+    return records
+  }
+  const [reports, declared] = await Promise.all([response, findRecords().finally(() => startTimeout(timeoutMs))])
   if (reports) return [reports, declared]
   const split = async () => {
     // Without the field, only the listing of one virtual host can have been requested.
@@ -316,6 +361,19 @@ export async function listWithAndWithoutTotals(
   const currentRecords = await listRecords()
   const existing = indexByKey(currentRecords)
   return [splitReports.filter((queue) => existing.has(keyOf(queue))), currentRecords]
+}
+
+/** Returns the reports of queues if they arrive in time, all are running, and `GET /api/nodes` has only one node. */
+async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
+  const nodes = await listStates(client).catch(ignoreError(HttpError))
+  if (nodes?.length !== 1 || nodes[0]?.being_drained) return undefined
+  let cancelTimer = () => {}
+  const timeout = new Promise<undefined>((resolve) => {
+    cancelTimer = clock.setTimer(() => resolve(undefined), timeoutMs)
+  })
+  const reports = await Promise.race([response, timeout]).finally(cancelTimer)
+  // A virtual host that is down may report no queues.
+  return reports?.length && reports.every(isAvailable) ? reports : undefined
 }
 
 /** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */

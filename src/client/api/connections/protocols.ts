@@ -1,0 +1,52 @@
+import {HttpError, ignoreError} from '../../../lib/errors.js'
+import type {HttpClient} from '../../http/client.js'
+import {findListeners} from '../cluster.js'
+import {type TrackedConnection, withAddresses} from './tracked.js'
+
+/** The protocols that have a list of connections, as the statistics name them, without the version. */
+export type ProtocolName = 'AMQP' | 'MQTT' | 'Web MQTT' | 'STOMP'
+
+const listenerProtocols = new Map<string, ProtocolName>([
+  ['amqp', 'AMQP'],
+  ['amqp/ssl', 'AMQP'],
+  ['mqtt', 'MQTT'],
+  ['mqtt/ssl', 'MQTT'],
+  ['http/web-mqtt', 'Web MQTT'],
+  ['https/web-mqtt', 'Web MQTT'],
+  ['stomp', 'STOMP'],
+  ['stomp/ssl', 'STOMP'],
+])
+
+/** The ports that IANA has assigned to AMQP. They stand in for the listeners if the user may not see those. */
+const standardAmqpPorts = [5671, 5672]
+
+/** Removes the version from the `protocol` of a connection, such as `Web MQTT 3.1.1`. */
+export const toProtocolName = (protocol: string): string => protocol.replace(/ \S*$/, '')
+
+const toListenerKey = ({node, port}: Pick<TrackedConnection, 'node' | 'port'>) => `${node} ${port}`
+
+/**
+ * Finds the protocols of connections that have no statistics yet, from their node and port. If no other connection to
+ * that port has statistics, it reads the listeners: `GET /api/overview`.
+ *
+ * @returns a function that gives a result of `toProtocolName`, or `undefined` if the port is unknown or ambiguous
+ */
+export async function inferProtocols(
+  client: HttpClient,
+  connections: readonly (TrackedConnection & {protocol?: string})[],
+): Promise<(connection: TrackedConnection) => string | undefined> {
+  const protocols = new Map<string, string | undefined>()
+  // Two interfaces may use one port for different protocols.
+  const record = (key: string, name: string) =>
+    protocols.set(key, protocols.has(key) && protocols.get(key) !== name ? undefined : name)
+  for (const each of connections)
+    if (each.protocol !== undefined) record(toListenerKey(withAddresses(each)), toProtocolName(each.protocol))
+  const unknown = connections.filter((each) => each.protocol === undefined && !protocols.has(toListenerKey(each)))
+  if (unknown.length > 0) {
+    const listeners =
+      (await findListeners(client).catch(ignoreError(HttpError))) ??
+      unknown.flatMap(({node}) => standardAmqpPorts.map((port) => ({node, port, protocol: 'amqp'})))
+    for (const each of listeners) record(toListenerKey(each), listenerProtocols.get(each.protocol) ?? each.protocol)
+  }
+  return (connection) => protocols.get(toListenerKey(connection))
+}
