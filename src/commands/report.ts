@@ -1,11 +1,14 @@
+import {ListCommand} from '../cli/base/list.js'
 import {StatusCommand} from '../cli/base/status.js'
 import {createCommand, parseNested} from '../cli/oclif/scope.js'
 import * as overview from '../client/api/overview.js'
+import {listVhostsIfAllReadable} from '../client/api/session/access.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {VhostNotFound} from '../client/broker_errors.js'
 import {compareBytes} from '../lib/byte_order.js'
-import {MissingFromApi, StatisticsDisabled, ToolError, UsageError} from '../lib/errors.js'
-import {mapInOrder} from '../lib/parallel.js'
+import {groupBy} from '../lib/collections.js'
+import {ignoreError, MissingFromApi, StatisticsDisabled, ToolError, UsageError} from '../lib/errors.js'
+import {concurrency, mapConcurrently, mapInOrder} from '../lib/parallel.js'
 import {supports} from '../model/capabilities.js'
 import {DeferredOutput} from '../output/capture.js'
 import {splitNames} from '../output/columns.js'
@@ -47,14 +50,43 @@ export default class Report extends StatusCommand<typeof Report> {
     // These responses are the same for each virtual host.
     this.connection.client = this.client.withCache(/^\/api\/(whoami|overview|parameters|global-parameters)(\?|$)/)
     const warnings = new Set<string>()
+    const vhostParts = (await this.#prefersClusterWideLists(names))
+      ? await mapConcurrently(listVhostParts(version), (part) => this.#withItems(part, warnings))
+      : listVhostParts(version)
     const runVhost = async (vhost: string) => {
       const output = new DeferredOutput(this.context)
-      for (const part of listVhostParts(version)) await this.#runPart(output.context, part, vhost)
+      for (const part of vhostParts) await this.#runPart(output.context, part, vhost)
       return output
     }
     for await (const output of mapInOrder(names, runVhost)) output.flush(warnings)
     if (this.#failedCount > 0)
       throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')
+  }
+
+  /** A few virtual hosts are read at once anyway, and the lists of a large cluster would not fit into memory together. */
+  async #prefersClusterWideLists(names: readonly string[]): Promise<boolean> {
+    if (names.length <= concurrency || (await overview.isLarge(this.client, 'queues', 'exchanges'))) return false
+    return (await listVhostsIfAllReadable(this.client)) !== undefined
+  }
+
+  /** Adds the items of all virtual hosts to a part. If that fails, each virtual host requests its own, and has its own error. */
+  async #withItems(part: ReportPart, warnings: Set<string>): Promise<ReportPart> {
+    if (part.isGlobal) return part
+    const output = new DeferredOutput(this.context)
+    const command = await this.#createCommand(output.context, part, ['--all-vhosts', '--quiet'])
+    let result = part
+    if (command instanceof ListCommand)
+      command.collect = (items: {vhost: string}[]) => {
+        result = {...part, itemsByVhost: groupBy(items, ({vhost}) => vhost)}
+        output.flush(warnings)
+      }
+    await command.start().catch(ignoreError(ToolError))
+    return result
+  }
+
+  async #createCommand(context: Context, {id, columns = []}: ReportPart, argv: readonly string[]) {
+    const invocation = await parseNested(context, this.config, id, [...argv, ...columns])
+    return createCommand({invocation, context, parent: this.connection})
   }
 
   /** The report continues when a part fails. */
@@ -64,9 +96,9 @@ export default class Report extends StatusCommand<typeof Report> {
     const {io} = context
     io.print('\n')
     try {
-      const {config, connection} = this
-      const invocation = await parseNested(context, config, part.id, [...argv, ...(part.columns ?? [])])
-      await createCommand({invocation, context, parent: connection}).start()
+      const command = await this.#createCommand(context, part, argv)
+      if (command instanceof ListCommand && part.itemsByVhost) command.collected = part.itemsByVhost.get(vhost) ?? []
+      await command.start()
     } catch (error) {
       // The virtual host has been deleted since it was listed. On a terminal, a suggestion wraps the error.
       if (error instanceof VhostNotFound || (error as Error).cause instanceof VhostNotFound) return
@@ -83,6 +115,10 @@ interface ReportPart {
   /** The id of the command. */
   id: string
   columns?: string[]
+  /** Whether the part is the same for each virtual host. */
+  isGlobal?: boolean
+  /** The items of the part, if a cluster-wide list has them. */
+  itemsByVhost?: ReadonlyMap<string | undefined, object[]>
 }
 
 /** Formats the warning that a part is missing, entirely or for one virtual host. @param reason a sentence */
@@ -109,7 +145,7 @@ const listVhostParts = (version: string): ReportPart[] => [
   },
   {id: 'list_permissions'},
   {id: 'list_policies'},
-  {id: 'list_global_parameters'},
+  {id: 'list_global_parameters', isGlobal: true},
   {id: 'list_parameters'},
 ]
 

@@ -89,6 +89,33 @@ describe('report', () => {
     expect(stderr.match(/exclusive_consumer_pid/g)).toHaveLength(1)
   })
 
+  describe('of many vhosts', () => {
+    const names = [...'abcdefghi']
+    const counts = {messages: 0, messages_ready: 0, messages_unacknowledged: 0, consumers: 0}
+    const lists = {
+      '/vhosts': names.map((name) => ({name})),
+      '/queues': names.map((vhost) => ({vhost, name: `in-${vhost}`, type: 'classic', arguments: {}, ...counts})),
+      '/operator-policies': [
+        {vhost: 'b', name: 'cap', pattern: '', priority: 0, 'apply-to': 'queues', definition: {expires: 5}},
+      ],
+    }
+    const isForOneVhost = (path: string) => /\/[a-i](\/|$)/.test(path)
+
+    it('takes the rows of each from the cluster-wide lists', async () => {
+      const requested = arrange({}, '4.3.6', lists)
+      const {stdout} = await run('report')
+      expect(requested.filter(isForOneVhost)).toEqual([])
+      expect(stdout).toMatch(/queues for vhost b \.\.\.\nname.*\nin-b\t.*\tcap\t.*\n\n/)
+      expect(stdout.match(/\tcap\t/g)).toHaveLength(1)
+    })
+
+    it('reads a section by vhost if its cluster-wide list fails', async () => {
+      const requested = arrange({'/bindings': 500}, '4.3.6', lists)
+      expect(await run('report')).toMatchObject({exitCode: 0})
+      expect(requested.filter(isForOneVhost).sort()).toEqual(names.map((name) => `/bindings/${name}`))
+    })
+  })
+
   it('prints no banners with -q', async () => {
     arrange()
     const {stdout} = await run('-q', 'report')

@@ -76,8 +76,11 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /** The default columns on a terminal, if `defaultColumns` include some that the API lacks or that never vary. */
   static interactiveColumns?: string[]
 
-  /** Receives the items instead of printing them, when the list spans several clusters. */
+  /** Receives the items instead of printing them, when the list is part of a larger one. */
   collect?: (items: R[]) => void
+
+  /** The items to print instead of fetching them: those of this virtual host that `collect` has got from --all-vhosts. */
+  collected?: R[] | undefined
 
   declare protected flags: ApiFlags<T> & ListFlags
   protected query!: ListQuery
@@ -178,11 +181,13 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const unavailable = query.describeUnavailable(names)
     if (items.length === 0) {
       const {explainEmptyList} = await import('../lists/empty_list.js')
-      const isPrinted = await explainEmptyList(this, {
-        vhost: statics.flags?.vhost && !isAllVhosts ? this.flags.vhost : undefined,
-        explicitVhost: this.explicitVhost,
-        listIn: async (vhost) => query.filter(await this.items(fields, vhost)),
-      })
+      const isPrinted =
+        this.collected !== undefined ||
+        (await explainEmptyList(this, {
+          vhost: statics.flags?.vhost && !isAllVhosts ? this.flags.vhost : undefined,
+          explicitVhost: this.explicitVhost,
+          listIn: async (vhost) => query.filter(await this.items(fields, vhost)),
+        }))
       if (!isPrinted) return
       if (!statics.printsRowByRow) return printer.printValue([])
     } else if (unavailable) this.warn(`the management API ${unavailable}; the values are left empty.`)
@@ -200,7 +205,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
 
   async *#fetchBatches(fields: string[]): AsyncGenerator<R[]> {
     const list = (vhost: string | undefined) => this.items(fields, vhost)
-    if (!this.query.isAllVhosts) return yield await list(this.flags.vhost)
+    if (!this.query.isAllVhosts) return yield this.collected ?? (await list(this.flags.vhost))
     const {listInAllVhosts} = await import('../lists/all_vhosts.js')
     yield* listInAllVhosts(this, {list, growsWithTopology: this.statics.growsWithTopology})
   }

@@ -1,5 +1,6 @@
+import {groupBy} from '../../../lib/collections.js'
 import {ignoreError, ignoreStatus} from '../../../lib/errors.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
+import {concurrency, mapConcurrently} from '../../../lib/parallel.js'
 import {supports} from '../../../model/capabilities.js'
 import {
   combinePolicies,
@@ -13,8 +14,8 @@ import type {HttpClient} from '../../http/client.js'
 import * as overview from '../overview.js'
 import {listInVhost} from './index.js'
 
-/** Fetches the policies of a virtual host: `GET /api/policies/{vhost}` and `GET /api/operator-policies/{vhost}`. */
-export async function fetchPolicyRules(client: HttpClient, vhost: string): Promise<PolicyRules> {
+/** Fetches the policies of a virtual host, or of all: `GET /api/policies[/{vhost}]` and `GET /api/operator-policies[/{vhost}]`. */
+export async function fetchPolicyRules(client: HttpClient, vhost: string | undefined): Promise<PolicyRules> {
   const [{rabbitmq_version: version}, policies, operatorPolicies] = await Promise.all([
     overview.get(client),
     listInVhost(client, 'policies', vhost),
@@ -32,17 +33,25 @@ export async function fetchPolicyRules(client: HttpClient, vhost: string): Promi
  */
 export async function withEffectivePolicies(client: HttpClient, queues: Queue[]): Promise<Queue[]> {
   const isUnresolved = (queue: Queue) => queue.effective_policy_definition === undefined
-  const rulesByVhost = new Map<string, PolicyRules | undefined>()
-  await consumeConcurrently([...new Set(queues.filter(isUnresolved).map(({vhost}) => vhost))], async (vhost) =>
-    rulesByVhost.set(
-      vhost,
-      await fetchPolicyRules(client, vhost).catch(ignoreStatus(401, 403)).catch(ignoreError(VhostNotFound)),
-    ),
-  )
+  const rulesByVhost = await fetchRulesByVhost(client, new Set(queues.filter(isUnresolved).map(({vhost}) => vhost)))
   return queues.map((queue) => {
     const rules = isUnresolved(queue) && rulesByVhost.get(queue.vhost)
     return rules ? withEffectivePolicy(queue, rules) : queue
   })
+}
+
+/** Many virtual hosts share the cluster-wide lists. The value is `undefined` if the policies cannot be read. */
+async function fetchRulesByVhost(client: HttpClient, vhosts: ReadonlySet<string>) {
+  const fetchIfVisible = (vhost?: string) =>
+    fetchPolicyRules(client, vhost).catch(ignoreStatus(401, 403)).catch(ignoreError(VhostNotFound))
+  const all = vhosts.size > concurrency ? await fetchIfVisible() : undefined
+  const policies = groupBy(all?.policies ?? [], ({vhost}) => vhost)
+  const operatorPolicies = groupBy(all?.operatorPolicies ?? [], ({vhost}) => vhost)
+  const findRules = async (vhost: string) =>
+    all
+      ? {...all, policies: policies.get(vhost) ?? [], operatorPolicies: operatorPolicies.get(vhost) ?? []}
+      : fetchIfVisible(vhost)
+  return new Map(await mapConcurrently(vhosts, async (vhost) => [vhost, await findRules(vhost)] as const))
 }
 
 function withEffectivePolicy(queue: Queue, {policies, operatorPolicies, version}: PolicyRules): Queue {
