@@ -7,7 +7,6 @@ import {describeQueue} from '../operations/diagnostics/queue.js'
 import {takeQueueSnapshot} from '../operations/diagnostics/queue_snapshot.js'
 import {formatQueueDescription, queueDescriptionToJson} from '../operations/diagnostics/queue_text.js'
 import {createFindingStyle} from '../operations/diagnostics/text.js'
-import {findDetails} from '../operations/snapshot/queue_details.js'
 import {fromJson} from '../output/columns.js'
 import {bold} from '../output/io.js'
 
@@ -27,9 +26,9 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
 
   protected override async work() {
     const {vhost} = this.flags
-    const details = await findDetails(this.client, vhost, this.args.queue)
-    if (!details) throw await notFoundErrorWithHint(this.client, vhost, this.args.queue)
-    const snapshot = await takeQueueSnapshot(this.client, details)
+    const found = await takeQueueSnapshot(this.client, vhost, this.args.queue)
+    if (!found) throw await notFoundErrorWithHint(this.client, vhost, this.args.queue)
+    const {details, snapshot} = found
     const description = describeQueue(snapshot, details)
     const report = {...description, findings: prependCommandFlags(description.findings, this.connectionArgs)}
     const object = queueDescriptionToJson(report)

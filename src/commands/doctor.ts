@@ -9,6 +9,7 @@ import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {groupBy} from '../lib/collections.js'
 import {TooLarge, ToolError} from '../lib/errors.js'
+import {prefetch} from '../lib/parallel.js'
 import {pluralize} from '../lib/text.js'
 import {addHistories} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
@@ -140,9 +141,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const client = connect(this.io, settings)
     try {
       const {vhost} = this.flags
-      const links = fetchLinks(client, vhost)
-      // Its failure is reported when a snapshot needs it.
-      links.catch(() => {})
+      const links = prefetch(fetchLinks(client, vhost))
       const addLimits = createLimitLoader(client)
       const parts = await mapSnapshots(client, vhost, async (snapshot, scope) => {
         if (vhost !== undefined && snapshot.hidden.includes('queues'))
@@ -150,8 +149,12 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
             `virtual host '${vhost}' cannot be checked, because the user has no permissions in it: run set_permissions.`,
             'noPermission',
           )
-        const withHistories = await addHistories(client, withLinks(snapshot, await links, scope))
-        return checkSnapshot(client, await addLimits(withHistories, scope), scope, this.#ignores)
+        const linked = withLinks(snapshot, await links, scope)
+        const [{queues, channels}, withLimits] = await Promise.all([
+          addHistories(client, linked),
+          addLimits(linked, scope),
+        ])
+        return checkSnapshot(client, {...withLimits, queues, channels}, scope, this.#ignores)
       })
       const note = parts[0]?.note
       if (note) this.io.warn(`Note: ${note}.`)

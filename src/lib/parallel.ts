@@ -45,10 +45,7 @@ export async function mapConcurrently<T, U>(items: Iterable<T>, map: (item: T) =
 export async function* mapInOrder<T, U>(items: Iterable<T>, map: (item: T) => Promise<U>): AsyncGenerator<U> {
   const pending: Promise<U>[] = []
   for (const item of items) {
-    const result = map(item)
-    // The error is thrown when its turn comes.
-    result.catch(() => {})
-    pending.push(result)
+    pending.push(prefetch(map(item)))
     if (pending.length === concurrency) yield pending.shift() as Promise<U>
   }
   while (pending.length > 0) yield pending.shift() as Promise<U>
@@ -64,6 +61,15 @@ export async function awaitAll(writes: readonly Promise<unknown>[]): Promise<voi
   const errors: unknown[] = []
   await Promise.all(writes.map((write) => write.catch((error) => errors.push(error))))
   if (errors.length > 0) throw errors[0]
+}
+
+/**
+ * Lets a request run until its result is needed. Its error is thrown where it is awaited, and is ignored if an earlier step
+ * has made the result needless.
+ */
+export function prefetch<T>(request: Promise<T>): Promise<T> {
+  request.catch(() => {})
+  return request
 }
 
 /** Lets one task run at a time, in the order in which they have asked. */

@@ -55,6 +55,7 @@ const responses: Record<string, unknown> = {
     {name: 'c', vhost, user: 'billing', peer_host: '10.0.0.5', user_provided_name: 'worker'},
   ],
   '/api/nodes': [],
+  '/api/exchanges/orders/failed/bindings/source': [],
   '/api/exchanges/orders': [{name: 'events', vhost, type: 'topic', arguments: {}}],
   '/api/queues/orders/invoices/bindings': [
     {source: '', routing_key: name, arguments: {}},
@@ -82,6 +83,26 @@ function serve(overrides?: typeof responses) {
       .reply(200, body as object)
 }
 
+/** Responds with 404 for the queue, and to the requests that are sent before it is known to exist. */
+function serveMissingQueue() {
+  const api = management().persist()
+  api
+    .get(/policies\/|\/nodes/)
+    .query(true)
+    .optionally()
+    .reply(200, [])
+  api
+    .get(/\/invoices/)
+    .query(true)
+    .optionally()
+    .reply(404, notFound)
+  api
+    .get('/api/overview')
+    .query(({columns}) => ['rates_mode', 'disable_stats'].includes(String(columns)))
+    .optionally()
+    .reply(200, {})
+}
+
 describe('describe_queue', () => {
   it('exits with 65 if the queue is deleted between two requests', async () => {
     const api = management()
@@ -89,11 +110,7 @@ describe('describe_queue', () => {
       .get('/api/queues/orders/invoices')
       .query(true)
       .reply(200, {...queue, type: 'classic'})
-    management()
-      .persist()
-      .get(/\/invoices/)
-      .query(true)
-      .reply(404, notFound)
+    serveMissingQueue()
     api.get('/api/queues').query(true).reply(200, {items: []})
     api.get('/api/queues/orders').query(true).reply(200, [])
     expect(await run('describe_queue', '-p', vhost, name)).toMatchObject({
@@ -210,10 +227,7 @@ Problems
       ", but there is one in vhosts 'a', 'b' and 2 more.",
     ],
   ])('exits with 65 if there is no such queue, and reports where it is: %s', async (_, all, advice) => {
-    management()
-      .get('/api/queues/orders/invoices')
-      .query(true)
-      .reply(404, {error: 'Object Not Found', reason: 'Not Found'})
+    serveMissingQueue()
     management().get('/api/queues').query(true).reply(200, {items: all})
     management().get('/api/queues/orders').query(true).optionally().reply(200, all)
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({

@@ -1,4 +1,4 @@
-import {beforeAll, describe, expect, inject, it} from 'vitest'
+import {beforeAll, describe, expect, inject, it, vi} from 'vitest'
 import {readCommands} from '../../scripts/manifest.js'
 import {consume, type Fixture, startFixture} from '../compatibility/fixture.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
@@ -87,11 +87,34 @@ describe.each(lists.map(({id}) => id))('%s --all-vhosts', (id) => {
   })
 })
 
-it('report takes fewer than three round trips for each virtual host', async () => {
-  const {roundTrips, stdout} = await measure('report')
-  expect(roundTrips).toBeLessThan(20 + 3 * tenants.length)
+it('report takes fewer than 60 requests', async () => {
+  const {trace, stdout} = await measure('report')
+  expect(trace.split('\n').length, trace).toBeLessThan(60)
   const reported = [...stdout.matchAll(/^Listing queues for vhost (.*) \.\.\.$/gm)].map(([, vhost]) => vhost)
   expect(reported).toEqual(['/', 'shop', ...tenants].sort())
+})
+
+describe('for a queue with a consumer and a dead-letter queue', () => {
+  beforeAll(async () => {
+    const {broker} = fixture
+    await sendRequest(broker, 'POST', '/bindings/tenant1/e/amq.fanout/q/orders', {})
+    await sendRequest(broker, 'PUT', '/queues/tenant1/work', {
+      durable: true,
+      arguments: {'x-dead-letter-exchange': 'amq.fanout'},
+    })
+    await consume(broker, 'tenant1', 'work')
+    const listCounts = async () => (await run(['-s', 'list_channels', '-p', 'tenant1', 'consumer_count'])).stdout
+    await vi.waitFor(async () => expect(await listCounts()).toBe('1\n'), {timeout: 30_000, interval: 1000})
+  })
+
+  it.each([
+    // Before 3.13.1, the counts of each queue take a listing.
+    ['describe_queue -p tenant1 work', isAtLeast('3.13.1') ? 6 : 8],
+    ['doctor -p tenant1', 9],
+  ])('%s takes at most %d round trips', async (line, target) => {
+    const {roundTrips, trace} = await measure(line)
+    expect(roundTrips, trace).toBeLessThanOrEqual(target)
+  })
 })
 
 it('close_all_connections closes eight at once', async () => {

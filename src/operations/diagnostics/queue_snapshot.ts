@@ -3,6 +3,7 @@ import {maxNamedObjects} from '../../client/api/queues/single.js'
 import {noStatistics} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName} from '../../lib/errors.js'
+import {prefetch} from '../../lib/parallel.js'
 import {supports} from '../../model/capabilities.js'
 import {findDeadLetterRoute} from '../../model/dead_letters.js'
 import {countPolls} from '../../model/polling.js'
@@ -25,16 +26,37 @@ class NeedsFullSnapshot extends Error {}
 /**
  * Takes a snapshot with what `queueRules` need for one queue, including histories. Usually it is partial: it has the
  * queue, its dead-letter route and its clients. docs/internals/performance.md says when the whole virtual host is read instead.
+ *
+ * @returns `undefined` if the queue does not exist
+ * @throws the errors of `findDetails`
  */
-export async function takeQueueSnapshot(client: HttpClient, queue: QueueDetails): Promise<Snapshot> {
-  const base = await takeNodeSnapshot(client)
+export async function takeQueueSnapshot(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+): Promise<{details: QueueDetails; snapshot: Snapshot} | undefined> {
+  await client.awaitStatistics()
+  const pendingBase = prefetch(takeBaseSnapshot(client, vhost))
+  const details = await findDetails(client, vhost, name)
+  if (!details) return undefined
+  const base = await pendingBase
   try {
-    return await takePartialSnapshot(client, base, queue)
+    return {details, snapshot: await takePartialSnapshot(client, base, details)}
   } catch (error) {
     // Only a listing has a queue named `..`, or before 3.13 one that is down.
     if (![NeedsFullSnapshot, InvalidName, QueueUnavailable].some((kind) => error instanceof kind)) throw error
-    return addHistories(client, await addObjects(client, base, queue.vhost), queue.name)
+    const snapshot = await addHistories(client, await addObjects(client, base, vhost), name)
+    return {details, snapshot: {...snapshot, hidden: [...new Set(snapshot.hidden)]}}
   }
+}
+
+/** Reads the nodes, and the policies of a virtual host. */
+async function takeBaseSnapshot(client: HttpClient, vhost: string): Promise<Snapshot> {
+  const hidden: string[] = []
+  const list = createSnapshotLists(client, vhost, hidden)
+  const nodeSnapshot = prefetch(takeNodeSnapshot(client))
+  const [policies, operatorPolicies, base] = await Promise.all([list.policies(), list.operatorPolicies(), nodeSnapshot])
+  return {...base, policies, operatorPolicies, hidden: [...base.hidden, ...hidden]}
 }
 
 async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: QueueDetails): Promise<Snapshot> {
@@ -44,8 +66,9 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   const requestedQueues = new Set([subject.name])
   /** The exchanges whose bindings have been requested. */
   const requestedSources = new Set([''])
-  const [policies, operatorPolicies] = await Promise.all([list.policies(), list.operatorPolicies()])
-  let snapshot: Snapshot = {...base, queues: [], policies, operatorPolicies, isPartial: true}
+  let snapshot: Snapshot = {...base, queues: [], isPartial: true}
+  const listClients = () => Promise.all([list.channels(), list.connections()])
+  const prefetchedClients = subject.consumer_details?.length ? prefetch(listClients()) : undefined
 
   function addQueue({bindings, consumer_details: consumers = [], ...queue}: QueueDetails): void {
     const {name} = queue
@@ -69,7 +92,10 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
     const {version, nodes} = snapshot
     const areAllNodesRunning = nodes.length > 0 && nodes.every(({running}) => running)
     if (!supports(version, 'bindingsOfDownQueues') && !areAllNodesRunning) throw new NeedsFullSnapshot()
-    if (snapshot.exchanges.length === 0) snapshot.exchanges = await list.exchanges(noStatistics)
+    if (snapshot.exchanges.length === 0) {
+      const [exchanges] = await Promise.all([list.exchanges(noStatistics), addBindingsFrom([exchange])])
+      snapshot.exchanges = exchanges
+    }
     await addBindings(exchange)
     const route = findDeadLetterRoute({name: queue.name, retention}, new ClusterView(snapshot).state(vhost).routing)
     await addQueues(route?.queues ?? [])
@@ -79,17 +105,22 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   /** Adds the bindings of an exchange, and of the exchanges that it leads to. */
   async function addBindings(exchange: string): Promise<void> {
     const reachable = new ClusterView(snapshot).state(vhost).routing.findReachableExchanges(exchange)
-    const names = markRequested(requestedSources, reachable)
+    if (reachable.every((name) => requestedSources.has(name))) return
+    await addBindingsFrom(reachable)
+    await addBindings(exchange)
+  }
+
+  async function addBindingsFrom(sources: readonly string[]): Promise<void> {
+    const names = markRequested(requestedSources, sources)
     if (names.length === 0) return
     const bindings = await list.bindings(names.map((name) => ({vhost, name})))
     const isNew = ({source}: {source: string}) => names.includes(source)
     snapshot.bindings = [...snapshot.bindings.filter((binding) => !isNew(binding)), ...bindings.filter(isNew)]
-    await addBindings(exchange)
   }
 
   async function addClients(): Promise<void> {
     if (!snapshot.queues.some((queue) => queue.consumers || countPolls(queue) > 0)) return
-    const [channels, connections] = await Promise.all([list.channels(), list.connections()])
+    const [channels, connections] = await (prefetchedClients ?? listClients())
     const consuming = new Set(subject.consumer_details?.map(({channel_details: {name}}) => name))
     const stalled = channels.filter((channel) => consuming.has(channel.name) && isStalled(channel))
     const stalledNames = new Set(stalled.map(({name}) => name))

@@ -115,7 +115,10 @@ export async function findInterrupted(
 ): Promise<Finding[]> {
   const abandonedJournals: Journal[] = []
   const runningJournals: Journal[] = []
-  const {journals, unusable} = await readJournals(client)
+  const [{journals, unusable}, staleMarks] = await Promise.all([
+    readJournals(client),
+    listStaleDeletionMarks(client, vhost),
+  ])
   for (const stored of journals.filter(
     ({journal}) => (vhost ?? journal.vhost) === journal.vhost && !isEmpty(journal),
   )) {
@@ -134,7 +137,7 @@ export async function findInterrupted(
     ...runRules([interruptionRules.replacement], abandonedJournals),
     ...runRules([interruptionRules.unverifiedJournal], unusable),
     ...runRules([interruptionRules.leftoverMessages], leftovers),
-    ...runRules([interruptionRules.deletion], await listStaleDeletionMarks(client, vhost)),
+    ...runRules([interruptionRules.deletion], staleMarks),
   ]
 }
 

@@ -1,12 +1,13 @@
 import {type Channel, getChannel} from '../../client/api/channels.js'
+import {awaitNewObjects} from '../../client/api/new_objects.js'
 import {getStatistics} from '../../client/api/queues/statistics.js'
+import * as session from '../../client/api/session/index.js'
 import type {MetricDetails} from '../../client/api/statistics.js'
 import {listVisible} from '../../client/api/vhosts.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import {collectionDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName, ignoreError} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
 import {type PollCounters, pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
 import {countOf, isKnownToReach} from '../../model/queue_counts.js'
@@ -88,12 +89,24 @@ export const isStalled = (channel: ChannelSnapshot) =>
 /** Whether a channel has not got its first statistics yet. */
 export const lacksCounts = (channel: Channel) => countOf(channel, 'messages_unacknowledged') === 'unknown'
 
-/** Lists channels until those of the first listing have counts or are closed. A busy broker always has newer ones. */
-export async function awaitChannelCounts(list: () => Promise<ChannelSnapshot[]>): Promise<ChannelSnapshot[]> {
+/** Lists channels, and waits until those of the first listing have counts or are closed. A busy broker always has newer ones. */
+export async function awaitChannelCounts(
+  client: HttpClient,
+  list: () => Promise<ChannelSnapshot[]>,
+): Promise<ChannelSnapshot[]> {
   const initial = await list()
   const names = new Set(initial.map(({name}) => name))
-  const until = (listed: Channel[]) => !listed.some((channel) => names.has(channel.name) && lacksCounts(channel))
-  const channels = await poll(list, {initial, until, intervalMs: 2000, timeoutMs: collectionDelayMs})
+  const channels = await awaitNewObjects({
+    initial,
+    list,
+    selectPending: (listed) => listed.filter((channel) => names.has(channel.name) && lacksCounts(channel)),
+    // For other users the lookup of a closed channel crashes, and the list has only their own channels.
+    isPending: async ({name}) =>
+      session.canMonitor(await session.whoami(client)) &&
+      lacksCounts(await getChannel(client, name, {columns: 'name,messages_unacknowledged'})),
+    intervalMs: 1000,
+    timeoutMs: collectionDelayMs,
+  })
   return channels.map((channel) => (lacksCounts(channel) ? {...channel, isOverdue: names.has(channel.name)} : channel))
 }
 

@@ -9,6 +9,7 @@ import * as session from '../../client/api/session/index.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ignoreStatus, translateStatus} from '../../lib/errors.js'
+import {prefetch} from '../../lib/parallel.js'
 import {replicaFields} from '../../model/queue.js'
 import {countOf, hasStaleCounts, isAvailable, totalFields} from '../../model/queue_counts.js'
 import type {Binding} from '../../model/topology.js'
@@ -49,21 +50,34 @@ const statisticsFields = [
  */
 export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
   await client.awaitStatistics()
+  const parts = prefetch(fetchParts(client, vhost, name))
   const queue = await queues.find(client, vhost, name, listedFields, () => findInStatistics(client, vhost, name))
-  return queue && ignoreNotFound(addDetails(client, {...queue, vhost, name}))
+  return queue && ignoreNotFound(addDetails(client, {...queue, vhost, name}, parts))
 }
 
-async function addDetails(client: HttpClient, queue: queues.Queue): Promise<QueueDetails> {
-  const {vhost, name} = queue
-  // Only administrators are certain to see all policies.
-  const policyFields = session.isAdministrator(await session.whoami(client)) ? [] : ['effective_policy_definition']
+/** Only administrators are certain to see all policies. */
+const seesAllPolicies = async (client: HttpClient) => session.isAdministrator(await session.whoami(client))
+
+/** Fetches the statistics, the bindings and the replicas of a queue. */
+async function fetchParts(client: HttpClient, vhost: string, name: string) {
+  const policyFields = (await seesAllPolicies(client)) ? [] : ['effective_policy_definition']
   const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
-  const explainNotFound = translateStatus({404: () => queues.explainNotFound(client, vhost, name)})
-  const [statistics, bindings, replicas, [withPolicies = queue]] = await Promise.all([
-    getStatistics<Partial<QueueDetails>>(client, {vhost, name}, query).catch(explainNotFound),
-    listAttached(client, {vhost, name, kind: 'queue'}).catch(explainNotFound),
+  return Promise.all([
+    getStatistics<Partial<QueueDetails>>(client, {vhost, name}, query),
+    listAttached(client, {vhost, name, kind: 'queue'}),
     queues.get(client, vhost, name, replicaFields),
-    policyFields.length > 0 ? withEffectivePolicies(client, [queue]) : [],
+  ])
+}
+
+async function addDetails(
+  client: HttpClient,
+  queue: queues.Queue,
+  parts: ReturnType<typeof fetchParts>,
+): Promise<QueueDetails> {
+  const policies = (await seesAllPolicies(client)) ? [] : withEffectivePolicies(client, [queue])
+  const [[statistics, bindings, replicas], [withPolicies = queue]] = await Promise.all([
+    parts.catch(translateStatus({404: () => queues.explainNotFound(client, queue.vhost, queue.name)})),
+    policies,
   ])
   const {message_stats: _, ...live} = {...replicas, ...withPolicies}
   const details = {...statistics, ...live, bindings}

@@ -174,14 +174,16 @@ export async function mapSnapshots<T>(
   vhost: string | undefined,
   convert: (snapshot: Snapshot, vhost: string | undefined) => Promise<T>,
 ): Promise<T[]> {
-  const [nodeSnapshot, isLarge] = await Promise.all([
+  const hidden: string[] = []
+  const [nodeSnapshot, isLarge, channels] = await Promise.all([
     takeNodeSnapshot(client),
     vhost === undefined && overview.isLarge(client, 'queues', 'exchanges', 'connections'),
+    vhost === undefined ? undefined : listCountedChannels(client, {hidden}, vhost),
   ])
   const names = isLarge ? await listVhostsIfAllReadable(client) : undefined
   const convertVhost = async (name: string | undefined) => {
-    const base = {...nodeSnapshot, hidden: [...nodeSnapshot.hidden], isSplit: names !== undefined}
-    return convert(await addObjects(client, base, name), name)
+    const base = {...nodeSnapshot, hidden: [...nodeSnapshot.hidden, ...hidden], isSplit: names !== undefined}
+    return convert(await addObjects(client, base, name, channels), name)
   }
   if (!names) return [await convertVhost(vhost)]
   const results = await mapConcurrently(names.sort(compareBytes), async (name) => {
@@ -215,14 +217,32 @@ export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
   }
 }
 
-/** Adds the objects and clients of a virtual host, or of all, to the result of `takeNodeSnapshot`. */
-export async function addObjects(client: HttpClient, base: Snapshot, vhost: string | undefined): Promise<Snapshot> {
+/** A split snapshot has no average rates, for which the broker would go through all channels for each virtual host. */
+function listCountedChannels(
+  client: HttpClient,
+  {hidden, isSplit}: Pick<Snapshot, 'hidden' | 'isSplit'>,
+  vhost: string | undefined,
+) {
+  const list = createSnapshotLists(client, vhost, hidden)
+  return awaitChannelCounts(client, () => list.channels(isSplit ? {} : recentRatesQuery))
+}
+
+/**
+ * Adds the objects and clients of a virtual host, or of all, to the result of `takeNodeSnapshot`.
+ *
+ * @param listedChannels the channels, if the caller has just listed them
+ */
+export async function addObjects(
+  client: HttpClient,
+  base: Snapshot,
+  vhost: string | undefined,
+  listedChannels?: ChannelSnapshot[],
+): Promise<Snapshot> {
   const {hidden, lacksStatistics, isSplit} = base
   const isAdministrator = session.isAdministrator(await session.whoami(client))
   const list = createSnapshotLists(client, vhost, hidden)
-  // First, so that the consumers and connections are not older than the counts of their channels. For average rates,
-  // the broker would go through all channels again for each virtual host.
-  const channels = await awaitChannelCounts(() => list.channels(isSplit ? {} : recentRatesQuery))
+  // First, so that the consumers and connections are not older than the counts of their channels.
+  const channels = listedChannels ?? (await listCountedChannels(client, base, vhost))
   const [consumers, listed, connections, exchanges, policies, operatorPolicies] = await Promise.all([
     list.consumers(),
     listIfVisible('queues', fetchQueues(client, vhost, !lacksStatistics && !isAdministrator), hidden),

@@ -1,32 +1,42 @@
-import {afterEach, beforeEach, expect, it, vi} from 'vitest'
-import {clock} from '../../../src/lib/clock.js'
+import {beforeEach, expect, it, vi} from 'vitest'
 import {awaitChannelCounts, type ChannelSnapshot} from '../../../src/operations/snapshot/history.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {management, mockWhoami, notFound} from '../../helpers/management.js'
+import {connectToMock} from '../../helpers/mock_client.js'
+import {mockNetwork} from '../../helpers/network.js'
 
 const uncounted = (name: string): ChannelSnapshot => ({name, number: 1, node: 'a', user: 'guest', vhost: '/'})
 const counted = (name: string) => ({...uncounted(name), messages_unacknowledged: 0})
 
+mockNetwork()
+
+let sleeps: number[]
 beforeEach(() => {
-  let now = 0
-  vi.spyOn(clock, 'now').mockImplementation(() => now)
-  vi.spyOn(clock, 'sleep').mockImplementation(async (ms) => {
-    now += ms
-  })
+  sleeps = useFakeClock()
 })
-afterEach(() => vi.restoreAllMocks())
+const mockChannel = (name: string) => management().get(`/api/channels/${name}`).query(true)
 
 it('does not wait if all channels have counts', async () => {
-  expect(await awaitChannelCounts(async () => [counted('a')])).toEqual([counted('a')])
-  expect(clock.now()).toBe(0)
+  expect(await awaitChannelCounts(connectToMock(), async () => [counted('a')])).toEqual([counted('a')])
+  expect(sleeps).toEqual([])
 })
 
-it('waits for a new channel, but not for one that closes or is opened later', async () => {
+it('polls a new channel by itself, and does not wait for one that closes or is opened later', async () => {
+  mockWhoami(['monitoring'])
+  mockChannel('a').twice().reply(200, uncounted('a'))
+  mockChannel('a').reply(200, counted('a'))
+  mockChannel('closing').reply(404, notFound)
   const list = vi.fn(async () => [counted('a'), uncounted('later')])
   list.mockResolvedValueOnce([uncounted('a'), uncounted('closing')])
-  expect(await awaitChannelCounts(list)).toEqual([counted('a'), {...uncounted('later'), isOverdue: false}])
+  expect(await awaitChannelCounts(connectToMock(), list)).toEqual([
+    counted('a'),
+    {...uncounted('later'), isOverdue: false},
+  ])
   expect(list).toHaveBeenCalledTimes(2)
 })
 
-it('marks a channel that has no counts after six seconds', async () => {
-  expect(await awaitChannelCounts(async () => [uncounted('a')])).toMatchObject([{isOverdue: true}])
-  expect(clock.now()).toBe(6000)
+it('marks a channel that has no counts after six seconds, and looks up none without the monitoring tag', async () => {
+  mockWhoami(['management'])
+  expect(await awaitChannelCounts(connectToMock(), async () => [uncounted('a')])).toMatchObject([{isOverdue: true}])
+  expect(sleeps).toEqual(Array(6).fill(1000))
 })

@@ -14,6 +14,7 @@ import {type HttpResponse, isHtml, toResponseError} from '../../../client/http/r
 import {connect, createHooks} from '../../../config/connect.js'
 import type {Settings, TargetNode} from '../../../config/resolve.js'
 import {HttpError, TimedOut} from '../../../lib/errors.js'
+import {prefetch} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
 import {isTested, seriesOf, testedVersions} from '../../../model/capabilities.js'
 import type {Io} from '../../../output/io.js'
@@ -45,6 +46,7 @@ export async function checkBroker(
   const timeBudget = {endpointMs: timeoutMs, remainingMs: timeoutMs, totalMs: timeoutMs}
   let response: HttpResponse
   let pathResult: CheckResult
+  let userCheck: Promise<CheckResult[]> | undefined
   try {
     const credentials = await endpoint.resolveCredentials()
     const attempt = await endpoint.send(request, timeBudget, credentials)
@@ -54,6 +56,7 @@ export async function checkBroker(
     }
     if (!attempt.response) return [errorToResult('http', attempt.error)]
     response = attempt.response
+    if (checkVersion(response)) userCheck = prefetch(checkUser(io, target, settings))
     pathResult = await checkEncodedSlash(endpoint, timeBudget, credentials)
   } catch (error) {
     return [errorToResult('user', error)]
@@ -64,8 +67,9 @@ export async function checkBroker(
   const clockResult = checkClock(response, sentAt)
   const versionResult = checkVersion(response)
   if (versionResult) {
-    const userResults = pathResult.status === 'ok' ? await checkUser(io, target, settings) : []
-    return [httpResult, versionResult, clockResult, pathResult, ...userResults]
+    const userResults = (await userCheck) ?? []
+    // If paths are altered, the results for the user would only repeat that.
+    return [httpResult, versionResult, clockResult, pathResult, ...(pathResult.status === 'ok' ? userResults : [])]
   }
   const error = toResponseError(request, response)
   return HttpError.is(error, 401, 403)
@@ -133,8 +137,11 @@ async function checkUser(io: Io, target: Target, settings: Settings): Promise<Ch
     const tags = session.parseTags(user.tags)
     const advice = session.canMonitor(user) ? '' : 'the monitoring or administrator tag would show all virtual hosts'
     const userResult = okResult('user', `${JSON.stringify(user.name)} with ${tags.join(', ') || 'no tags'}`, advice)
-    const vhostResult = await checkVhost(client, settings, user).catch((error) => errorToResult('vhost', error))
-    const results = [userResult, vhostResult, ...(await checkStatistics(client))]
+    const [vhostResult, statisticsResults] = await Promise.all([
+      checkVhost(client, settings, user).catch((error) => errorToResult('vhost', error)),
+      checkStatistics(client),
+    ])
+    const results = [userResult, vhostResult, ...statisticsResults]
     if (settings.node) results.push(await checkNode(client, settings.node))
     return results
   } catch (error) {
@@ -169,7 +176,7 @@ async function checkNode(client: HttpClient, {name, source}: TargetNode): Promis
 /** The API shows permissions only to administrators. */
 async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user: session.CurrentUser) {
   const name = JSON.stringify(vhost)
-
+  const ownGrants = session.isAdministrator(user) ? prefetch(permissions.findOwn(client, [vhost])) : undefined
   if (!(await vhosts.exists(client, vhost))) {
     if (!hasVhost) return okResult('vhost', `the user cannot access ${name}`, 'choose another one with --vhost')
     if (session.canMonitor(user))
@@ -178,13 +185,12 @@ async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user:
     const detail = `virtual host ${name} does not exist, or the user has no access to it`
     return {...failedResult('vhost', detail, advice), isAccessDenied: true}
   }
-  if (!session.isAdministrator(user))
-    return okResult('vhost', `${name} exists; only administrators can see permissions`)
-  const grants = await permissions.findOwn(client, [vhost])
+  if (!ownGrants) return okResult('vhost', `${name} exists; only administrators can see permissions`)
+  const grants = await ownGrants
   if (!grants) return okResult('vhost', `${name} exists; the permissions come from another authorization backend`)
   const grant = grants.find((candidate) => candidate.vhost === vhost)
   if (!grant) {
-    const advice = `to publish, purge or delete, run set_permissions -p ${vhost} ${user.name} ".*" ".*" ".*"`
+    const advice = `to publish, purge or delete, run ${session.formatGrantCommand(client, vhost, user.name)}`
     return warningResult('vhost', `no permissions in ${name}`, advice)
   }
   const {configure, write, read} = grant
