@@ -110,7 +110,8 @@ export async function measureEverydayUnderLoad(broker: Broker, runtime: NodejsRu
   const exit = once(workload, 'exit').then(() => Promise.reject(new Error('The workload has ended early.')))
   const describeWorkload = async () => {
     workload.send('describe')
-    return String(await Promise.race([once(workload, 'message'), exit]))
+    const [description] = await Promise.race([once(workload, 'message'), exit])
+    return description
   }
   try {
     await describeWorkload()

@@ -49,17 +49,20 @@ export async function measureListing(
   return formatTable(['Queues', 'Node.js', 'rmqctl', 'curl', 'rabbitmqctl', ...ratios, 'rmqctl memory'], rows)
 }
 
-/** Measures `list_queues` against its lower bound: curl, plus the time that rmqctl takes to list one queue. */
+/** Measures `list_queues` against its lower bound: curl, plus the time that rmqctl takes to list one user. */
 export async function measureListingOverhead(broker: Broker, {file}: NodejsRuntime, size: number): Promise<string> {
   const options = {runs: 10, env: buildEnv(broker.url, broker.directory)}
   const argv = [file, program, ...listArgs]
-  await declareQueues(broker, 0, 1)
-  const {startup} = timeCommands({startup: argv}, options)
-  for (let from = 1; from < size; from += 500) await declareQueues(broker, from, Math.min(from + 500, size))
+  for (let from = 0; from < size; from += 500) await declareQueues(broker, from, Math.min(from + 500, size))
   await sleep(statisticsDelayMs)
   const narrowPath = listQueuesPath.replace(/columns=[^&]*/, 'columns=name,messages')
-  const {rmqctl, same, narrow} = timeCommands(
-    {rmqctl: argv, same: buildCurlArgv(broker), narrow: buildCurlArgv(broker, narrowPath)},
+  const {rmqctl, startup, same, narrow} = timeCommands(
+    {
+      rmqctl: argv,
+      startup: [file, program, 'list_users'],
+      same: buildCurlArgv(broker),
+      narrow: buildCurlArgv(broker, narrowPath),
+    },
     options,
   )
   const toRow = (request: string, curl: Timing) => [
