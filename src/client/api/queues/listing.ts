@@ -1,6 +1,6 @@
 import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
-import {HttpError, InvalidName, ignoreError, ignoreStatus, NoResponse, TimedOut} from '../../../lib/errors.js'
+import {InvalidName, ignoreError, ignoreStatus, NoResponse, TimedOut, ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {escapePattern} from '../../../lib/text.js'
 import {countsFromStatistics, type Queue} from '../../../model/queue.js'
@@ -365,7 +365,8 @@ export async function listWithAndWithoutTotals(
 
 /** Returns the reports of queues if they arrive in time, all are running, and `GET /api/nodes` has only one node. */
 async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
-  const nodes = await listStates(client).catch(ignoreError(HttpError))
+  // A reverse proxy may block this request. Any other failure recurs in the listings.
+  const nodes = await listStates(client).catch(ignoreError(ToolError))
   if (nodes?.length !== 1 || nodes[0]?.being_drained) return undefined
   let cancelTimer = () => {}
   const timeout = new Promise<undefined>((resolve) => {
