@@ -97,7 +97,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, !!this.flags.count))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (filter && total > 0 && requeued.size + unmatched === 0) this.io.warn(noMatchWarning)
-      return unmatched > 0 ? createRemainderError(source, outcome, this.connectionArgs) : undefined
+      return unmatched > 0 ? createRemainderError(client, source, outcome) : undefined
     })
   }
 

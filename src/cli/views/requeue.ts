@@ -1,5 +1,5 @@
+import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
-import {shellJoin} from '../../lib/shell_quote.js'
 import {pluralize} from '../../lib/text.js'
 import type {RequeueResult} from '../../operations/messages/move/requeue.js'
 import {describeDeliveries} from '../../operations/messages/move/staged_route.js'
@@ -38,14 +38,14 @@ export const describeUntrusted = (source: string, queues: readonly string[]): st
 
 /** Creates the error for messages without a confirmed origin: (2) if only a confirmation was missing to start, else (3). */
 export function createRemainderError(
+  client: HttpClient,
   {vhost, name}: ResourceRef,
   {result, returned, unmatched, unconfirmed}: RequeueResult,
-  connectionArgs: readonly string[],
 ): ToolError {
   const subject = pluralize(unmatched, 'message has', 'messages have')
   if (unconfirmed.length === 0) {
-    const command = shellJoin(['rmqctl', ...connectionArgs, 'move_messages', '-p', vhost, name, 'QUEUE'])
-    const message = `${subject} no header that names a usable queue of origin in this vhost. Choose a destination with: ${command}`
+    const command = client.formatCommand(['move_messages', '-p', vhost, name, 'QUEUE'])
+    const message = `${subject} no header that names a usable queue of origin in this vhost. Choose a destination with: rmqctl ${command}`
     return new ToolError(message, 'partial')
   }
   const notes = [

@@ -5,7 +5,6 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
-import {shellQuote} from '../../../lib/shell_quote.js'
 import {pluralize} from '../../../lib/text.js'
 import {type Peek, type PeekPlan, selectExceeded} from '../peek.js'
 import {BackupFileError} from './backup_file.js'
@@ -124,7 +123,8 @@ export class Drain {
     try {
       const firstSeen = new Map<string, number>()
       const peeked = await (plan.reorders === 'all' ? this.#peekAtWholeQueue() : this.#peekAtHead(count, firstSeen))
-      if (!peeked) return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#options)}
+      if (!peeked)
+        return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#client, this.#options)}
       const isOrderKept = plan.reorders === undefined || plan.reorders === 'redelivered'
       for (const [index, message] of peeked.entries()) {
         const blocker = await findBlocker(message)
@@ -259,12 +259,13 @@ export class Drain {
 }
 
 /** Explains why no peek can tell which messages a removal would take, and what to do instead. */
-function describeReordering({vhost, name, plan: {reorders, maxCount}}: DrainOptions): string {
+function describeReordering(client: HttpClient, {vhost, name, plan: {reorders, maxCount}}: DrainOptions): string {
   const cause =
     reorders === 'all'
       ? `has no delivery limit, so it requeues messages at its tail, and --count must cover them all (at most ${maxWholeQueue})`
       : `has redelivered messages and reorders them, so --count must cover them all${Number.isFinite(maxCount) ? ` (at most ${maxCount})` : ''}`
-  return `the quorum queue '${name}' ${cause}. To set one message aside, declare a classic queue and run: rmqctl move_messages ${vhost === '/' ? '' : `-p ${shellQuote(vhost)} `}${shellQuote(name)} ASIDE --header NAME=VALUE. Without a unique header, move all messages, and inspect and remove them there. --allow-data-loss removes whichever messages come next, and prints them afterwards.`
+  const command = client.formatCommand(['move_messages', '-p', vhost, name, 'ASIDE', '--header', 'NAME=VALUE'])
+  return `the quorum queue '${name}' ${cause}. To set one message aside, declare a classic queue and run: rmqctl ${command}. Without a unique header, move all messages, and inspect and remove them there. --allow-data-loss removes whichever messages come next, and prints them afterwards.`
 }
 
 /** Doubles the chunk size up to `chunkLimits`, assuming that later messages are no larger than those of this chunk. */

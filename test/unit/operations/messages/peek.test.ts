@@ -142,7 +142,7 @@ describe('a removal from a quorum queue', () => {
     [1001, {version: '3.13.7'}, 2000],
   ])('suggests a move if no peek can cover the reordered ones of %i messages', async (length, settings, count) => {
     addQuorumQueue(length, settings)
-    const stderr = expect.stringContaining("move_messages 'jobs' ASIDE --header")
+    const stderr = expect.stringContaining('-p / jobs ASIDE --header')
     expect(await get('--remove', `--count=${count}`)).toEqual({exitCode: 65, stdout: '', stderr})
     expect(broker.getPayloads('jobs')).toHaveLength(length)
   })
