@@ -155,7 +155,7 @@ describe('the loop that polls a shovel', () => {
     setInterval(() => seconds() > interruption && controller.abort(), 10)
     const error = await followShovel({signal: controller.signal}).catch((thrown) => thrown)
     expect(error).toBeInstanceOf(MoveInProgressError)
-    expect(error.message).toContain("delete_shovel --vhost '/' shovel")
+    expect(error.message).toContain('delete_shovel --vhost / shovel')
     expect(Math.floor(seconds())).toBe(end)
     expect(broker.writes).toEqual([])
   })
