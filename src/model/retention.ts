@@ -1,3 +1,4 @@
+import {getOrCompute} from '../lib/collections.js'
 import type {Json} from '../lib/json.js'
 import {supports} from './capabilities.js'
 import type {EffectivePolicy} from './effective_policy.js'
@@ -22,6 +23,8 @@ export class Retention {
   readonly #queue: Pick<Queue, 'type' | 'arguments'>
   readonly #policy: Pick<EffectivePolicy, 'definition'>
   readonly #version: string
+  readonly #limits = new Map<RetentionLimit, number>()
+  #dropsOldest: boolean | undefined
 
   constructor(queue: Pick<Queue, 'type' | 'arguments'>, policy: Pick<EffectivePolicy, 'definition'>, version: string) {
     this.#queue = queue
@@ -52,10 +55,12 @@ export class Retention {
 
   /** Returns a limit as a number of messages, bytes, milliseconds or deliveries; `Infinity` if unlimited. */
   limit(name: RetentionLimit): number {
-    const value = this.get(name)
-    const hasDefault =
-      name === 'delivery-limit' && this.#queue.type === 'quorum' && supports(this.#version, 'defaultDeliveryLimit')
-    return value === undefined && hasDefault ? 20 : toNumber(value)
+    return getOrCompute(this.#limits, name, () => {
+      const value = this.get(name)
+      const hasDefault =
+        name === 'delivery-limit' && this.#queue.type === 'quorum' && supports(this.#version, 'defaultDeliveryLimit')
+      return value === undefined && hasDefault ? 20 : toNumber(value)
+    })
   }
 
   get deadLetterExchange(): string | undefined {
@@ -68,8 +73,11 @@ export class Retention {
 
   /** Whether a full queue drops its oldest messages instead of rejecting publishes. */
   get dropsOldest(): boolean {
-    const overflow = supports(this.#version, 'rejectPublish') ? this.get('overflow') : undefined
-    return overflow !== 'reject-publish' && overflow !== 'reject-publish-dlx'
+    this.#dropsOldest ??= !(
+      ['reject-publish', 'reject-publish-dlx'].includes(String(this.get('overflow'))) &&
+      supports(this.#version, 'rejectPublish')
+    )
+    return this.#dropsOldest
   }
 
   /** Whether the queue has a length limit at which it rejects publishes. */

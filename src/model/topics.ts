@@ -14,19 +14,34 @@ export const includesPattern = (pattern: Words, other: Words): boolean =>
   matchesWords(pattern, other, (word) => word !== '#')
 
 function matchesWords(pattern: Words, words: Words, isOneWord: (word: string) => boolean): boolean {
-  return walk(pattern, words, (left, right) => {
+  const matchesWord = (left?: string, right?: string) =>
+    right !== undefined && (left === '*' ? isOneWord(right) : left === right)
+  // Up to the first `#`, the words pair up. That decides most comparisons.
+  let start = 0
+  for (; start < pattern.length && pattern[start] !== '#'; start++)
+    if (!matchesWord(pattern[start], words[start])) return false
+  if (isFinalHash(pattern, start)) return true
+  return walk(pattern.slice(start), words.slice(start), (left, right) => {
     if (left === '#') return [skipLeft, skipRight]
-    return right !== undefined && (left === '*' ? isOneWord(right) : left === right) ? [skipBoth] : []
+    return matchesWord(left, right) ? [skipBoth] : []
   })
 }
 
 /** Whether some routing key matches both topic patterns. */
 export function overlapsPattern(pattern: Words, other: Words): boolean {
-  return walk(pattern, other, (left, right) => {
+  let start = 0
+  for (; (pattern[start] ?? '#') !== '#' && (other[start] ?? '#') !== '#'; start++)
+    if (!overlapsWord(pattern[start], other[start])) return false
+  if (isFinalHash(pattern, start) || isFinalHash(other, start)) return true
+  return walk(pattern.slice(start), other.slice(start), (left, right) => {
     if (left === '#' || right === '#') return [skipLeft, skipRight]
-    return left === '*' || right === '*' || left === right ? [skipBoth] : []
+    return overlapsWord(left, right) ? [skipBoth] : []
   })
 }
+
+const overlapsWord = (left?: string, right?: string) => left === '*' || right === '*' || left === right
+
+const isFinalHash = (pattern: Words, index: number) => index === pattern.length - 1 && pattern[index] === '#'
 
 type Step = readonly [left: number, right: number]
 
