@@ -26,6 +26,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/delayed_writes': ['4.2.5'],
   'safety/doctor': ['3.13.7', '4.2.5'],
   'safety/dumps': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
+  'safety/idle_queues': ['3.13.7', '4.2.5', '4.3'],
   'safety/null_arguments': ['3.13.7', '4.2.5', '4.3'],
   'safety/interrupted_requests': ['4.2.5'],
   'safety/failed_operations': ['3.13.7', '4.2.5'],

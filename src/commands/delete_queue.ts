@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
-import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
+import {createQueueTargets, removeQuorumQueue, suggestQueue} from '../cli/removal/queue_targets.js'
 import {RemovalSkipped} from '../cli/removal/revalidate_removal.js'
 import {requiresZero} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
@@ -82,8 +82,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const {vhost, force} = this.flags
     if (force) await this.via.prefer('cannot force a deletion')
     try {
-      const ready = await this.#countReady(vhost, this.args.queue_name)
-      await this.#removeNamed()
+      const ready = await this.#removeCounted(vhost, this.args.queue_name)
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
@@ -94,12 +93,17 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     }
   }
 
-  /** Like rabbitmqctl, returns 0 for a stream. */
-  async #countReady(vhost: string, name: string) {
+  /** Deletes the named queue, and returns the number of its ready messages. Like rabbitmqctl, returns 0 for a stream. */
+  async #removeCounted(vhost: string, name: string) {
     session.assertNoNewline(name)
     const queue = await queues.get(this.client, vhost, name, ['messages_ready']).catch(async (error) => {
       throw await session.withPermissionHint(this.client, vhost, error)
     })
+    const checksItself =
+      queue.type === 'quorum' && this.#conditions.length > 0 && !this.invocation.tool.isCompatibilityMode
+    const removed = checksItself && (await removeQuorumQueue(this.client, {vhost, name}, this.#conditions))
+    if (removed) return removed.messages_ready
+    await this.#removeNamed()
     return queue.type === 'stream' ? 0 : queue.messages_ready
   }
 
@@ -133,10 +137,9 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected get targets() {
-    return {
-      ...createQueueTargets(this.client, this.flags, this.selection),
-      remove: (queue: queues.Queue, client: HttpClient) => this.#removeSelected(queue, client),
-    }
+    return createQueueTargets(this.client, this.flags, this.selection, (queue, client) =>
+      this.#removeSelected(queue, client),
+    )
   }
 
   /** Deletes a queue that --match or --where has selected. The broker can recheck only a classic queue. */

@@ -6,7 +6,6 @@ import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
 import {QueueNotFound} from '../client/broker_errors.js'
-import type {HttpClient} from '../client/http/client.js'
 import {ToolError} from '../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../model/queue_counts.js'
 
@@ -26,7 +25,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
     ...bulkFlags,
     ...extensionFlags({
       'allow-data-loss': Flags.boolean({
-        summary: 'With --where: also accept the counts of quorum queues and streams, which can be stale',
+        summary: 'With --where: accept counts that may be stale, such as those of a busy quorum queue',
       }),
     }),
   }
@@ -40,16 +39,13 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
 
   protected get targets() {
     const {flags, selection} = this
-    return {
-      ...createQueueTargets(this.client, flags, selection),
-      async remove(queue: queues.Queue, client: HttpClient) {
-        const {name, type} = queue
-        // The broker would not respond until a killed node is back (4.0.5, 4.2.5).
-        if (!isAvailable(queue)) throw new QueueUnavailable({...queue, vhost: flags.vhost})
-        if (type === 'stream') throw new ToolError('a stream cannot be purged', 'unavailable')
-        await queues.purge(client, flags.vhost, name)
-      },
-    }
+    return createQueueTargets(this.client, flags, selection, async (queue, client) => {
+      const {name, type} = queue
+      // The broker would not respond until a killed node is back (4.0.5, 4.2.5).
+      if (!isAvailable(queue)) throw new QueueUnavailable({...queue, vhost: flags.vhost})
+      if (type === 'stream') throw new ToolError('a stream cannot be purged', 'unavailable')
+      await queues.purge(client, flags.vhost, name)
+    })
   }
 
   protected override async perform() {

@@ -65,6 +65,14 @@ interface Hop {
   hasUnknownPolicy: boolean
 }
 
+const bindingKeys = new WeakMap<JsonObject, string>()
+
+const toBindingKey = (binding: JsonObject) =>
+  getOrCompute(bindingKeys, binding, () => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null)))
+
+/** Comparing up to this many bindings is cheaper than searching a trie. */
+const maxUnindexedBindings = 4
+
 /** Each takes about a kilobyte, and there may be one for every binding. */
 const maxCachedRoutes = 500
 
@@ -86,6 +94,8 @@ export class Routing {
   readonly #byQueue: ReadonlyMap<string, Binding[]>
   readonly #loadedExchanges: ReadonlySet<string> | undefined
   readonly #hops = new Map<string, Map<string, Hop>>()
+  /** The hop of each exchange for messages of which nothing is known. All routes through it share that. */
+  readonly #generalHops = new Map<string, Hop>()
   readonly #queuesByHops = new WeakMap<Map<string, Hop>, Set<string>>()
   readonly #lostBindings = new Map<Routing, Map<string, Binding[]>>()
   readonly #topicBudget = createTopicBudget()
@@ -115,15 +125,28 @@ export class Routing {
     return (args?.['alternate-exchange'] ?? this.#policies.get(policy ?? '')?.['alternate-exchange'])?.toString()
   }
 
+  /** Whether an exchange, and all behind it, have the same types, alternate exchanges and binding objects in another routing. */
+  hasRoutesOf(other: Routing, exchange: string): boolean {
+    const isSame = (name: string) => {
+      const [own, others] = [this.#bySource.get(name) ?? [], other.#bySource.get(name) ?? []]
+      return (
+        this.findExchange(name)?.type === other.findExchange(name)?.type &&
+        this.findAlternateExchange(name) === other.findAlternateExchange(name) &&
+        own.length === others.length &&
+        own.every((binding, index) => binding === others[index])
+      )
+    }
+    return [this, other].every((routing) => routing.findReachableExchanges(exchange).every(isSame))
+  }
+
   /** Lists the bindings that messages published to an exchange may pass, but not those published to another one. */
   listLostBindings(exchange: string, other: Routing, otherExchange: string): readonly Binding[] {
     const list = (routing: Routing, name: string) =>
       routing.findReachableExchanges(name).flatMap((source) => routing.#bySource.get(source) ?? [])
-    const toKey = (binding: JsonObject) => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null))
     const cache = getOrCompute(this.#lostBindings, other, () => new Map())
     return getOrCompute(cache, JSON.stringify([exchange, otherExchange]), () => {
-      const remaining = new Set(list(other, otherExchange).map(toKey))
-      return list(this, exchange).filter((binding) => !remaining.has(toKey(binding)))
+      const remaining = new Set(list(other, otherExchange).map(toBindingKey))
+      return list(this, exchange).filter((binding) => !remaining.has(toBindingKey(binding)))
     })
   }
 
@@ -184,9 +207,10 @@ export class Routing {
       targets.some((target) => target.isCertain && isSafe(target)) ||
       (targets.every(isSafe) && (isAlwaysMatched || safeExchanges.has(alternate)))
     // Bindings can form cycles, so the set grows from the queues backwards until it is stable.
+    const backwards = [...hops].reverse()
     for (let size = -1; size < safeExchanges.size; ) {
       size = safeExchanges.size
-      for (const [name, hop] of hops) if (losesNothing(hop)) safeExchanges.add(name)
+      for (const [name, hop] of backwards) if (!safeExchanges.has(name) && losesNothing(hop)) safeExchanges.add(name)
     }
     if (safeExchanges.has(exchange)) return 'certainly'
     const mayDeliver = (hop: Hop) =>
@@ -238,7 +262,7 @@ export class Routing {
   /** Returns the hop of each exchange that the messages may pass. */
   #follow(exchange: string, messages: Messages): Map<string, Hop> {
     const {routingKey = null, keyPattern = null, headers = null} = messages
-    const key = toCanonicalJson([exchange, routingKey, keyPattern, headers])
+    const key = JSON.stringify([exchange, routingKey, keyPattern, headers && toCanonicalJson(headers)])
     if (this.#hops.size >= maxCachedRoutes) this.#hops.clear()
     return getOrCompute(this.#hops, key, () => this.#findHops(exchange, messages))
   }
@@ -246,12 +270,14 @@ export class Routing {
   #findHops(exchange: string, messages: Messages): Map<string, Hop> {
     if (exchange === '') return new Map([[exchange, toDefaultHop(messages)]])
     const hops = new Map<string, Hop>()
+    const isAnyMessage = Object.values(messages).every((value) => value === undefined)
     const reached = new Set([exchange])
     // Iterating over a Set also visits the elements added during the iteration.
     for (const name of reached) {
       const source = this.findExchange(name)
       if (!source) continue
-      const hop = this.#findHop(source, messages)
+      const findHop = () => this.#findHop(source, messages)
+      const hop = isAnyMessage ? getOrCompute(this.#generalHops, name, findHop) : findHop()
       hops.set(name, hop)
       for (const target of hop.targets) if (!target.isQueue) reached.add(target.name)
       if (hop.alternate !== undefined) reached.add(hop.alternate)
@@ -270,8 +296,10 @@ export class Routing {
   #findHop({name, type, policy}: Exchange, messages: Messages): Hop {
     const key = messages.routingKey ?? messages.keyPattern
     const isKeyed = (type === 'direct' || type === 'topic') && key !== undefined
-    const candidates = isKeyed ? this.#getTrie(name).findCandidates(key) : this.#bySource.get(name)
-    const matches = (candidates ?? []).flatMap((binding) => {
+    const bindings = this.#bySource.get(name) ?? []
+    const candidates =
+      isKeyed && bindings.length > maxUnindexedBindings ? this.#getTrie(name).findCandidates(key) : bindings
+    const matches = candidates.flatMap((binding) => {
       const match = matchBinding(type, binding, messages, this.#topicBudget)
       const target = {name: binding.destination, isQueue: binding.destination_type === 'queue', binding}
       return match === 'never' ? [] : [{...target, isCertain: match === 'certainly'}]

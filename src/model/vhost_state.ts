@@ -40,6 +40,8 @@ export interface VhostFacts {
   consumers?: ReadonlyMap<string, Count> | undefined
   /** Volumes that are more recent than the counts in `queues`. */
   volumes?: ReadonlyMap<string, Volume>
+  /** The quorum queues that were used while their volumes were measured, and those whose volumes are exact. */
+  activity?: ReadonlyMap<string, 'idle' | 'active'>
   /** The runtime parameters that define federation upstreams and their sets. */
   upstreams?: readonly JsonObject[] | 'unknown' | undefined
 }
@@ -59,9 +61,10 @@ interface VhostChanges extends Partial<Pick<Topology, 'exchanges' | 'bindings'>>
 export class VhostState {
   readonly #retentions = new Map<string, Retention[]>()
   readonly #deadLetterRoutes = new Map<string, DeadLetterRoute | undefined>()
+  readonly #keptRoutes = new Map<string, boolean>()
   #routing: Routing | undefined
   #hasRejectingQueues: boolean | undefined
-  #sameRoutesAs: VhostState | undefined
+  #origin: VhostState | undefined
 
   constructor(readonly facts: VhostFacts) {}
 
@@ -87,8 +90,18 @@ export class VhostState {
     return this.#hasRejectingQueues
   }
 
-  /** Whether this state was predicted from another, and every exchange routes to the same queues as there. */
-  hasRoutesOf = (other: VhostState): boolean => this.#sameRoutesAs === other
+  /** Whether this state was predicted from another, and an exchange routes every message to the same queues as there. */
+  hasRoutesOf(other: VhostState, exchange: string): boolean {
+    if (this.#origin !== other) return false
+    return getOrCompute(this.#keptRoutes, exchange, () => {
+      const isKept = (name: string) => this.findQueue(name) === other.findQueue(name)
+      if (exchange === '') return [...this.facts.queues.keys()].every(isKept)
+      return (
+        this.routing.hasRoutesOf(other.routing, exchange) &&
+        [...this.routing.findReachableQueues(exchange)].every(isKept)
+      )
+    })
+  }
 
   /** Returns `undefined` if the queue does not exist. Two states return the same record unless it is another queue. */
   findQueue(name: string): QueueRecord | undefined {
@@ -126,6 +139,11 @@ export class VhostState {
     return this.possibleRetentions(name)[0] as Retention
   }
 
+  /** Whether a queue is a delay queue under one of its possible policies. */
+  mayDelay(name: string): boolean {
+    return this.possibleRetentions(name).some((each) => each.isDelayQueue)
+  }
+
   /** Returns where the dead letters of a queue go, or `undefined` if it has no dead-letter exchange. */
   deadLetterRoute(name: string): DeadLetterRoute | undefined {
     const retention = this.retention(name)
@@ -148,6 +166,16 @@ export class VhostState {
     return this.facts.volumes?.get(name) ?? (messages === 0 ? emptyVolume : {messages, bytes: 'unknown'})
   }
 
+  /** Returns the last known number of messages in a queue, which may be stale. */
+  lastCount(name: string): Count {
+    return this.facts.volumes?.get(name)?.messages ?? countOf(this.queueState(name).queue)
+  }
+
+  /** Whether a queue is known to have no messages. A quorum queue that is in use may have more than it reports. */
+  isEmpty(name: string): boolean {
+    return this.volume(name).messages === 0 && this.facts.activity?.get(name) !== 'active'
+  }
+
   /** Counts the consumers of a queue. New ones appear within five seconds. */
   consumers(name: string): Count {
     return this.facts.consumers?.get(name) ?? this.#throwNotLoaded(`the consumers of '${name}'`)
@@ -155,7 +183,9 @@ export class VhostState {
 
   /** Returns the same virtual host, with more or better knowledge about it. */
   withFacts(facts: Partial<VhostFacts>): VhostState {
-    return new VhostState({...this.facts, ...facts})
+    const next = new VhostState({...this.facts, ...facts})
+    if (!('topology' in facts || 'rules' in facts)) next.#routing = this.#routing
+    return next
   }
 
   /** Returns the same virtual host, in which other clients count as consumers, such as those that poll. */
@@ -177,10 +207,7 @@ export class VhostState {
     }
     const topology = this.facts.topology && this.#predictTopology(changes, rules)
     const next = this.withFacts({rules, queues, volumes, consumers, topology, definitions: undefined})
-    const hasSameObjects = declaredQueues.length + deletedQueues.length === 0 && !changes.exchanges && !changes.bindings
-    const hasSameAlternate = ({name}: {name: string}) =>
-      this.routing.findAlternateExchange(name) === next.routing.findAlternateExchange(name)
-    if (hasSameObjects && topology?.exchanges.every(hasSameAlternate)) next.#sameRoutesAs = this
+    next.#origin = this
     return next
   }
 

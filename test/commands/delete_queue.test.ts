@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
 import {management, mockMissingQueue, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const find = (name = 'q', vhost = 'orders') =>
   management().get(`/api/queues/${vhost}/${name}`).query({
@@ -137,14 +137,14 @@ describe('delete_queue', () => {
     }
   }
 
-  it("prints the broker's error for a quorum queue with a condition", async () => {
+  it("prints the broker's error for a quorum queue with a condition, as rabbitmqctl", async () => {
     const reason =
       "cannot delete queue 'q' in vhost 'orders'. queue.delete operations with if-empty flag set are not supported by quorum queues"
     mockQueue({type: 'quorum'})
     check().reply(200, {...running, type: 'quorum'})
     refused(reason, {'if-empty': 'true'})
     const stderr = `Error:\n{:amqp_error, :not_implemented, ~c"${reason}", :none}\n`
-    expect(await run(...argv, '-e')).toMatchObject({exitCode: 69, stderr})
+    expect(await runAs('rabbitmqctl', {}, ...argv, '-e')).toMatchObject({exitCode: 69, stderr})
   })
 
   describe('with a condition', () => {
@@ -177,6 +177,9 @@ describe('delete_queue', () => {
 
     it('keeps a running quorum queue, which the broker refuses, also with --allow-data-loss', async () => {
       mockQueue({type: 'quorum', messages_ready: 100})
+      management()
+        .get(/status$/)
+        .reply(404, notFound)
       check().reply(200, {...running, type: 'quorum', messages_ready: 100})
       refused('queue.delete operations with if-empty flag set are not supported by quorum queues', {'if-empty': 'true'})
       const {exitCode, stderr} = await run(...argv, '-e', '--allow-data-loss')

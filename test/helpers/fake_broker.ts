@@ -146,6 +146,8 @@ export class FakeBroker {
       400,
       {error: 'bad_request', reason: `queue '${name}' in vhost '/' ${state}`},
     ]
+    if (query.size > 0 && this.queues.get(name)?.type === 'quorum')
+      return refuse('has a condition that is not supported by quorum queues')
     if (query.has('if-empty') && this.getPayloads(name)?.length) return refuse('not empty')
     return query.has('if-unused') && this.consumedQueues.has(name) ? refuse('in use') : undefined
   }
@@ -193,6 +195,7 @@ export class FakeBroker {
         return name === undefined ? [{name: '/', cluster_state: {'rabbit@one': 'running'}}] : []
       case 'queues': {
         if (name === undefined) return [...this.queues.values()].map((queue) => this.#describe(queue))
+        if (segments[1] === 'status') return this.#describeReplicas(segments[0] ?? '')
         if (segments[0] === 'bindings') return bindings.filter(({destination}) => destination === name)
         const queue = this.queues.get(name)
         return queue && this.#describe(queue)
@@ -227,6 +230,14 @@ export class FakeBroker {
       default:
         return []
     }
+  }
+
+  /** The Raft index is derived from the contents, so that it changes when a test changes them. */
+  #describeReplicas(name: string): Fields[] | undefined {
+    const queue = this.queues.get(name)
+    if (queue?.type !== 'quorum') return undefined
+    const index = queue.publishCount + queue.messages.length + Number(this.consumedQueues.has(name))
+    return [{'Raft State': 'leader', Term: 1, 'Last Log Index': index, 'Last Applied': index}]
   }
 
   #describe({name, type, arguments: args, messages, publishCount, overrides}: FakeQueue): Fields {

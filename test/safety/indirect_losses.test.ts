@@ -43,7 +43,7 @@ describe.concurrent('a change of definitions', () => {
     ])
       expect(await rmqctl(...args)).toMatchObject({
         exitCode: 2,
-        stdout: expect.stringMatching(/unroutable.*\n +queue jobs: holds 10 messages/),
+        stdout: expect.stringMatching(/route to 'dead'.*\n +queue jobs: holds 10 messages/),
       })
 
     const rerouted = prune({
@@ -90,9 +90,12 @@ describe.concurrent('a change of definitions', () => {
     expect(await drainQueue(broker, vhost, 'rest')).toEqual([])
   })
 
-  it('does not end at-least-once dead lettering', async ({isolatedVhost: {rmqctl, declare}}) => {
+  it('does not end at-least-once dead lettering of a queue with messages', async ({
+    isolatedVhost: {vhost, rmqctl, declare},
+  }) => {
     await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-strategy":"at-least-once","overflow":"reject-publish"}')
     await declare('jobs', '--type', 'quorum', ...withArguments(...toDead))
+    await fillQueue(broker, vhost, 'jobs', 1)
     for (const key of ['overflow', 'dead-letter-strategy'])
       expect(await rmqctl('update_policy', 'p', '--unset', key)).toMatchObject({
         exitCode: 2,

@@ -257,16 +257,14 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
     expect((await send('GET', `/queues/${v}/plain`)).arguments).toMatchObject({'x-max-length': 20})
   })
 
-  for (const type of ['quorum', 'stream']) {
-    it(`never deletes a ${type} queue without --allow-data-loss, even if it looks empty`, async () => {
-      await populate()
-      const file = inFile([], {rmqctl: {vhost, absent: {queues: [{name: type}]}}})
-      expect((await planOf('apply', '--prune', '--replace', file)).exitCode).toBe(2)
-      expect((await callApi(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(200)
-      expect((await planOf('apply', '--allow-data-loss', file)).exitCode).toBe(0)
-      expect((await callApi(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(404)
-    })
-  }
+  it('never deletes a stream without --allow-data-loss, even if it looks empty', async () => {
+    await populate()
+    const file = inFile([], {rmqctl: {vhost, absent: {queues: [{name: 'stream'}]}}})
+    expect((await planOf('apply', '--prune', '--replace', file)).exitCode).toBe(2)
+    expect((await callApi(broker, 'GET', `/queues/${v}/stream`)).status).toBe(200)
+    expect((await planOf('apply', '--allow-data-loss', file)).exitCode).toBe(0)
+    expect((await callApi(broker, 'GET', `/queues/${v}/stream`)).status).toBe(404)
+  })
 
   it('prunes only within its scope', async () => {
     await populate()

@@ -42,8 +42,8 @@ describe('a condition on messages', () => {
   const argv = ['delete_queue', '-p', vhost, '--match', '^m-', '--where', 'messages=0', '--yes']
   const left = async () => (await names()).filter((name) => name.startsWith('m-'))
 
-  it('does not rely on the stale counts of quorum queues and streams', async () => {
-    for (const queue of ['m-filled-quorum', 'm-stream', 'm-filled-classic']) await publish(queue)
+  it('does not rely on the stale count of a stream', async () => {
+    for (const queue of ['m-filled-quorum', 'm-filled-classic']) await publish(queue)
     const {exitCode, stderr} = await run(...argv)
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('Add --allow-data-loss')})
     expect(await left()).toHaveLength(5)

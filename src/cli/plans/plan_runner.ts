@@ -7,7 +7,7 @@ import {NothingChanged, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {formatList, pluralize, selectPlural} from '../../lib/text.js'
-import type {Risk} from '../../model/risks/risk.js'
+import {type Risk, riskCauses, riskRemedies} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan, parseReviewedPlan} from '../../operations/definitions/apply/expected_plan.js'
 import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
@@ -83,10 +83,11 @@ function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | unde
   return outage && `${outage}, so its message count is unknown: if you can, start or restart the node first.`
 }
 
-/** An exchange holds no messages, so the need for --allow-data-loss is not obvious. */
-function formatReplacementAdvice(risks: readonly Risk[]): string | undefined {
-  const risk = risks.find(({kind, cause, detail}) => kind === 'exchange' && cause === 'replacement' && detail)
-  return risk && escapeLineForTerminal(`exchange '${risk.name}' ${risk.detail}.`)
+/** Names the first risk and its remedy, because a pipeline may show the error without the plan. */
+function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
+  if (!risk) return undefined
+  const {kind, name, cause, detail = `is at risk, because ${riskCauses[cause]}`, remedy = riskRemedies[cause]} = risk
+  return escapeLineForTerminal(`${kind} '${name}' ${detail}${remedy ? `: ${remedy}` : ''}.`)
 }
 
 /** An existing file is never replaced: it may be the only rollback for an earlier run. @throws ToolError (65) */
@@ -304,7 +305,7 @@ export class PlanRunner {
     const blocker = comparison.plan.changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker === undefined && missingFlags.length === 0) return undefined
     const reason = blocker ?? `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
-    const advice = formatOutageAdvice(comparison) ?? formatReplacementAdvice(this.#listRefusedRisks(comparison.plan))
+    const advice = formatOutageAdvice(comparison) ?? formatRiskAdvice(this.#listRefusedRisks(comparison.plan))
     return new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
   }
 

@@ -53,6 +53,7 @@ export class BulkRemoval<R> {
     const items = [...snapshot.selected.values()]
     const loss = items.length > 0 && (await targets.describeLoss?.(items))
     if (loss) client.warn(loss)
+    await targets.inspect?.(items)
     const blocker = targets.findBlocker?.(items)
     if (blocker !== undefined) throw ToolError.bare(blocker, 'differs')
   }
@@ -66,6 +67,7 @@ export class BulkRemoval<R> {
     const {client, targets, wording} = this.#options
     const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
     const items = [...snapshot.selected.values()]
+    await targets.inspect?.(items)
     const blocker = items.length > 0 ? targets.findBlocker?.(items) : undefined
     if (items.length === 0 || !isAllowed || blocker !== undefined) {
       await this.#printMatches(snapshot)

@@ -1,14 +1,26 @@
 import * as consumers from '../../client/api/consumers.js'
 import * as queues from '../../client/api/queues/index.js'
+import * as session from '../../client/api/session/index.js'
+import {QueueNotFound} from '../../client/broker_errors.js'
+import {collectionDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {formatList, selectPlural} from '../../lib/text.js'
 import {countsFromStatistics} from '../../model/queue.js'
-import {countOf, describeMessages, describeUnknownCounts, isAvailable} from '../../model/queue_counts.js'
+import {
+  countOf,
+  describeMessages,
+  describeUnknownCounts,
+  isAvailable,
+  QueueUnavailable,
+  totalFields,
+} from '../../model/queue_counts.js'
+import type {ResourceRef} from '../../operations/state/counts.js'
+import {awaitExactCounts, type IdlePeriod, observeQueues, writeIfIdle} from '../../operations/state/idle_queues.js'
 import type {Io} from '../../output/io.js'
 import type {Condition, Selection} from '../views/conditions.js'
-import type {RemovalTargets} from './revalidate_removal.js'
+import {RemovalSkipped, type RemovalTargets} from './revalidate_removal.js'
 
 type Queue = queues.Queue
 
@@ -39,39 +51,109 @@ function createLister(client: HttpClient, vhost: string, selection: Selection | 
   }
 }
 
-/** Selects queues by conditions, which may refer to message and consumer counts. */
-export const createQueueTargets = (
+/** Waits until some columns of idle quorum queues are exact. Those from the statistics take longer than a tick. */
+async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: readonly string[]): Promise<void> {
+  const current: string[] = [...totalFields, ...(session.canMonitor(await session.whoami(client)) ? ['consumers'] : [])]
+  await awaitExactCounts(client, periods, columns.every((column) => current.includes(column)) ? 0 : collectionDelayMs)
+}
+
+/**
+ * Deletes a quorum queue if it is idle and meets the conditions, which the broker cannot check. Unacknowledged messages count.
+ *
+ * @returns its last counts, or `undefined` if its Raft state is unknown, so that nothing was done
+ * @throws QueueNotFound (64), or ToolError (69) if it is unavailable, not empty or in use
+ */
+export async function removeQuorumQueue(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  conditions: readonly queues.DeleteCondition[],
+): Promise<Queue | undefined> {
+  const [period] = await observeQueues(client, [{vhost, name}])
+  if (!period) return undefined
+  const columns = conditions.map((condition) => (condition === 'if-empty' ? 'messages' : 'consumers'))
+  await awaitColumns(client, [period], columns)
+  const fields = ['messages_ready', ...columns]
+  const named = await consumers.listNamedQueuesWithCounts(client, vhost, fields, [name])
+  const queue = (named ?? (await consumers.listQueuesWithCounts(client, vhost, fields))).find(
+    (each) => each.name === name,
+  )
+  if (!queue) throw new QueueNotFound(name)
+  const toRefusal = (reason: string) =>
+    new ToolError(`queue '${name}' in vhost '${vhost}' was not deleted: ${reason}.`, 'unavailable')
+  for (const column of columns) {
+    const count = countOf(queue, column)
+    if (count === 'unknown' || queue[countsFromStatistics]) throw new QueueUnavailable(queue)
+    if (count > 0) throw toRefusal(`it has ${formatQuantity(count, column === 'messages' ? 'message' : 'consumer')}`)
+  }
+  if (await writeIfIdle(client, period, (guarded) => queues.remove(guarded, vhost, name, []))) return queue
+  throw toRefusal('it was used during the check. Stop its clients, and try again')
+}
+
+/**
+ * Selects queues by conditions, which may refer to message and consumer counts. If those exclude used queues, a quorum
+ * queue is removed only while it is idle.
+ */
+export function createQueueTargets(
   client: HttpClient,
   {vhost, 'allow-data-loss': isLossAllowed}: {vhost: string; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
-): Omit<RemovalTargets<Queue>, 'remove'> => ({
-  list: createLister(client, vhost, selection),
-  listNamed: (fields, names) => consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
-  groupOf: (queue) => (isAvailable(queue) ? queue.type : 'unavailable'),
-  /** Only the owning connection can delete or purge an exclusive queue. */
-  isProtected: ({exclusive}) => exclusive === true,
-  describeLoss(items) {
-    const counts = items.map((queue) => countOf(queue))
-    const nonEmpty = counts.filter((each) => each !== 'unknown').filter((each) => each > 0)
-    const unknown = counts.filter((each) => each === 'unknown')
-    const total = nonEmpty.reduce((sum, each) => sum + each, 0)
-    const describeGroup = (group: unknown[], contents: string) =>
-      group.length > 0 && `${formatCount(group.length)} of them ${selectPlural(group, 'holds', 'hold')} ${contents}.`
-    const sentences = [
-      describeGroup(nonEmpty, formatQuantity(total, 'message')),
-      describeGroup(unknown, describeMessages('unknown')),
-    ]
-    return sentences.filter(Boolean).join(' ')
-  },
-  findBlocker(items) {
-    const staleNames = items.filter(queues.hasStaleCounts).map(({name}) => `'${name}'`)
-    if (isLossAllowed || staleNames.length === 0 || !selection?.conditions.some(excludesUsedQueues)) return undefined
-    const names = formatList(staleNames, 5)
-    const pronoun = selectPlural(staleNames, 'it', 'them')
-    const cause = items.find((queue) => queue[countsFromStatistics])?.[countsFromStatistics]
-    if (cause)
-      return `${cause === 'always' ? 'Before RabbitMQ 3.8' : 'While a queue is unresponsive'}, counts are stale, so ${names} may hold more messages than reported. Add --allow-data-loss to include ${pronoun}.`
-    const predicate = selectPlural(staleNames, 'is a quorum queue or a stream', 'are quorum queues or streams')
-    return `${names} ${predicate}, and may hold more messages than reported. Add --allow-data-loss to include ${pronoun}, or --where type=classic to exclude ${pronoun}.`
-  },
-})
+  remove: RemovalTargets<Queue>['remove'],
+): RemovalTargets<Queue> {
+  const columns = selection?.conditions.filter(excludesUsedQueues).map(({column}) => column) ?? []
+  const needsProof = (queue: Queue) => !isLossAllowed && columns.length > 0 && queues.hasStaleCounts(queue)
+  const isProvable = (queue: Queue) => queue.type === 'quorum' && !queue[countsFromStatistics]
+  const periods = new Map<string, IdlePeriod>()
+  return {
+    list: createLister(client, vhost, selection),
+    listNamed: (fields, names) => consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
+    groupOf: (queue) => (isAvailable(queue) ? queue.type : 'unavailable'),
+    /** Only the owning connection can delete or purge an exclusive queue. */
+    isProtected: ({exclusive}) => exclusive === true,
+    describeLoss,
+    async inspect(items) {
+      const refs = items.filter((queue) => needsProof(queue) && isProvable(queue)).map(({name}) => ({vhost, name}))
+      for (const period of await observeQueues(client, refs)) periods.set(period.queue.name, period)
+    },
+    findBlocker: (items) =>
+      describeStaleCounts(
+        items.filter((queue) => needsProof(queue) && !(isProvable(queue) && periods.has(queue.name))),
+      ),
+    async settle() {
+      if (periods.size > 0) await awaitColumns(client, [...periods.values()], columns)
+      return periods.size > 0
+    },
+    async remove(queue, sender) {
+      const period = periods.get(queue.name)
+      if (!period) await remove(queue, sender)
+      else if (!(await writeIfIdle(sender, period, (guarded) => remove(queue, guarded))))
+        throw new RemovalSkipped('it was used during the check: stop its clients, or add --allow-data-loss')
+    },
+  }
+}
+
+function describeLoss(items: readonly Queue[]): string {
+  const counts = items.map((queue) => countOf(queue))
+  const nonEmpty = counts.filter((each) => each !== 'unknown').filter((each) => each > 0)
+  const unknown = counts.filter((each) => each === 'unknown')
+  const total = nonEmpty.reduce((sum, each) => sum + each, 0)
+  const describeGroup = (group: unknown[], contents: string) =>
+    group.length > 0 && `${formatCount(group.length)} of them ${selectPlural(group, 'holds', 'hold')} ${contents}.`
+  const sentences = [
+    describeGroup(nonEmpty, formatQuantity(total, 'message')),
+    describeGroup(unknown, describeMessages('unknown')),
+  ]
+  return sentences.filter(Boolean).join(' ')
+}
+
+function describeStaleCounts(items: readonly Queue[]): string | undefined {
+  if (items.length === 0) return undefined
+  const quoted = items.map(({name}) => `'${name}'`)
+  const pronoun = selectPlural(items, 'it', 'them')
+  const consequence = `${formatList(quoted, 5)} may hold more messages than reported. Add --allow-data-loss to include ${pronoun}`
+  const cause = items.find((queue) => queue[countsFromStatistics])?.[countsFromStatistics]
+  if (cause)
+    return `${cause === 'always' ? 'Before RabbitMQ 3.8' : 'While a queue is unresponsive'}, counts are stale, so ${consequence}.`
+  if (items.every(({type}) => type === 'stream'))
+    return `The counts of streams are stale, so ${consequence}, or --where 'type!=stream' to exclude ${pronoun}.`
+  return `Without the Raft state, which needs RabbitMQ 3.13.7 and running replicas, ${consequence}, or --where type=classic to exclude ${pronoun}.`
+}

@@ -23,6 +23,10 @@ export interface RemovalTargets<R> {
   isProtected?(item: R): boolean
   /** Describes what would be lost with these objects, as a sentence. */
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
+  /** Reads what `findBlocker` needs to know about the selected objects. */
+  inspect?(items: readonly R[]): Promise<void>
+  /** Waits until the inspected objects report their current state. @returns whether they must be listed again */
+  settle?(): Promise<boolean>
   /** Explains why the flags do not allow removing these objects, as a sentence. */
   findBlocker?(items: readonly R[]): string | undefined
 }
@@ -81,7 +85,7 @@ export async function removeWithRevalidation<R>(
   const groupOf = (name = '') => targets.groupOf?.(initial.selected.get(name) as R) ?? ''
   const pending = [...initial.selected.keys()].sort().sort((one, other) => compareBytes(groupOf(one), groupOf(other)))
   const outcomes: RemovalOutcome[] = []
-  let snapshot = initial
+  let snapshot = (await targets.settle?.()) ? await source.take() : initial
   let hasBeenSlow = false
   /** The names of the current round, if its snapshot covers no others. */
   let scope: string[] | undefined
@@ -89,7 +93,7 @@ export async function removeWithRevalidation<R>(
     snapshot = await source.take(scope)
   }
   // The guard of this client answers for the time that requests have waited for a retry.
-  const refreshingClient = client.withGuard(repeatAfterDelay(client, refresh, initial.takenAt))
+  const refreshingClient = client.withGuard(repeatAfterDelay(client, refresh, snapshot.takenAt))
   const getAgeMs = () => clock.now() - snapshot.takenAt - client.delays.sumSince(snapshot.takenAt)
   const remove = async (name: string) => {
     const guard = () => void getSelected(name, snapshot, targets)

@@ -1,6 +1,6 @@
 import {formatDuration, formatSize} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
-import {type Count, countOf, isAvailable, sumOf} from '../queue_counts.js'
+import {type Count, isAvailable, sumOf} from '../queue_counts.js'
 import {type Retention, timeLimits} from '../retention.js'
 import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
@@ -36,6 +36,16 @@ export const startPath = (name: string): Path => ({
   volume: unknownVolume,
   received: new Map(),
 })
+
+const mayForward = (state: VhostState, name: string) =>
+  state.possibleRetentions(name).some((each) => each.deadLettersRejections || each.listDroppingLimits().length > 0)
+
+/** Charges for all targets of a queue before any is examined, so that a search that cannot finish ends early. */
+function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
+  budget.queues -= targets.filter(
+    (name) => !queues.includes(name) && state.isLongLived(name) && mayForward(state, name),
+  ).length
+}
 
 /**
  * Finds the ways in which a queue would lose incoming messages, or drop others for them. A dead-lettered message is not
@@ -114,7 +124,7 @@ export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
 
 /** Whether a queue has room for another message, according to its last known count in `counted`. */
 export function hasRoom(state: VhostState, name: string, counted = state): boolean {
-  const messages = counted.facts.volumes?.get(name)?.messages ?? countOf(counted.queueState(name).queue)
+  const messages = counted.lastCount(name)
   const volume = withNextMessage({messages, bytes: messages === 0 ? 0 : counted.volume(name).bytes})
   return state.possibleRetentions(name).every((each) => findOverflows(each, volume).length === 0)
 }
@@ -144,6 +154,7 @@ function findRejections(
   if (incoming.ifRejected === 'retried') return [{cause: 'flooding', detail}]
   const {deadLetterExchange = '', deadLetterKey: routingKey = incoming.routingKey} = retention
   const targets = [...state.routing.findReachableQueues(deadLetterExchange, {routingKey})]
+  chargeBudget(state, targets, path)
   // A sender may repeat a rejected message any number of times.
   const isFlooded = (target: string) =>
     findDeadLetterHazards(state, name, target, routingKey, {...path, volume: unknownVolume}).some(displacesOthers)
@@ -183,6 +194,7 @@ export function followDeadLetters(
   const targets = state.routing.findReachableQueues(exchange, {routingKey})
   const uncertain = {...hazard, messages: 'unknown', isDeadLettered: true} as const
   if (targets.size > maxExaminedQueues) return [uncertain]
+  chargeBudget(state, [...targets], path)
   const displaced: string[] = []
   const keptMs = new Map<string, number>()
   let untilDisplacementMs = Number.POSITIVE_INFINITY
@@ -215,10 +227,7 @@ export function findDeadLetterHazards(
   // The broker drops dead letters in a cycle, and those for a queue that is down.
   if (queues.includes(target) || !state.isLongLived(target) || !isAvailable(state.queueState(target).queue))
     return [{cause: 'dead-letter-route'}]
-  const mayForward = state
-    .possibleRetentions(target)
-    .some((each) => each.listDroppingLimits().length > 0 || each.deadLettersRejections)
-  if (mayForward && --budget.queues < 0) return [{cause: 'max-length'}]
+  if (budget.queues < 0 && mayForward(state, target)) return [{cause: 'max-length'}]
   const volume = sumVolumes([received.get(target) ?? emptyVolume, path.volume])
   received.set(target, volume)
   const incoming = {...volume, routingKey, ifRejected: 'dropped', elsewhere: emptyVolume} as const

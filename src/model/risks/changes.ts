@@ -1,8 +1,9 @@
+import {groupBy} from '../../lib/collections.js'
 import {omitUndefined, toCanonicalJson} from '../../lib/json.js'
 import {listPossiblePolicies} from '../behaviour/settings.js'
 import {findDeadLetterRoute} from '../dead_letters.js'
 import {resolvePossiblePolicies} from '../effective_policy.js'
-import {countOf, hasStaleCounts, isAvailable} from '../queue_counts.js'
+import {hasStaleCounts, isAvailable} from '../queue_counts.js'
 import {lengthLimits, Retention, timeLimits} from '../retention.js'
 import type {VhostState, Volume} from '../vhost_state.js'
 import {
@@ -66,8 +67,19 @@ export function deadLettersExcess(before: VhostState, after: VhostState, name: s
 /** A count that was 0 seconds ago is no proof, and the consumers of a queue show that more messages are on the way. */
 function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   const {queue} = state.queueState(name)
-  if (!hasStaleCounts(queue) && countOf(queue) === 0 && state.consumers(name) === 0) return []
-  return [{cause: 'deletion', when: 'now', messages: countOf(queue) || 'unknown'}]
+  const activity = state.facts.activity?.get(name)
+  const messages = state.lastCount(name)
+  const hazard = {cause: 'deletion', when: 'now'} as const
+  if (messages !== 0) return [{...hazard, messages}]
+  if (state.consumers(name) === 'unknown')
+    return [{...hazard, detail: 'may have consumers', remedy: 'check yourself that it is unused'}]
+  if (state.consumers(name) !== 0) return [{...hazard, detail: 'has consumers', remedy: 'stop them'}]
+  if (activity === 'active')
+    return [{...hazard, detail: 'was used during the check, so it may hold messages', remedy: 'stop its clients'}]
+  if (activity === 'idle' || !hasStaleCounts(queue)) return []
+  const source = queue.type === 'quorum' ? 'Raft state' : 'current count'
+  const detail = `cannot be proven empty, because the broker does not report its ${source}`
+  return [{...hazard, detail, remedy: 'check yourself that it is unused'}]
 }
 
 function listRetentionPairs(before: VhostState, after: VhostState, name: string, isMoved: boolean) {
@@ -154,14 +166,18 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
 }
 
 /** A queue holds the at-least-once dead letters that no target accepts. A consumer cannot get them, but a new target can. */
-function findHeldHazards({name, before, after, from, to, isMoved}: Transition): Hazard[] {
+function findHeldHazards(transition: Transition): Hazard[] {
+  const {name, before, after, from, to, isMoved} = transition
+  if (keepsRoute(transition)) return []
   const route = findDeadLetterRoute({name, retention: from}, before.routing, before.isLongLived)
   const newTargets = listTargets(after, name, to).filter((target) => !route?.queues.includes(target))
   // Following a chain of delay queues, as Celery has, takes seconds.
   if (!isMoved && newTargets.length === 0) return []
-  const hazards = route?.queues.flatMap(toOutlet(before, name, from).findHazards) ?? []
-  const mayRefuse = hazards.some(({cause}) => cause === 'rejection' || cause === 'dead-letter-route')
-  if (route?.arrival === 'certainly' && !mayRefuse) return []
+  const mayRefuse = (target: string) =>
+    toOutlet(before, name, from)
+      .findHazards(target)
+      .some(({cause}) => cause === 'rejection' || cause === 'dead-letter-route')
+  if (route?.arrival === 'certainly' && !route.queues.some(mayRefuse)) return []
   if (isMoved) return [{cause: 'dead-letter-strategy', when: 'now'}]
   const timeouts = newTargets
     .flatMap(toOutlet(after, name, to).findHazards)
@@ -212,11 +228,13 @@ function findRejectingTargets({name, before, after, from, to}: Transition): Haza
   })
 }
 
-/** A shortcut for the usual change of a policy, since following the routes of thousands of queues takes seconds. */
-const keepsRoute = ({before, after, from, to}: Transition): boolean =>
-  after.hasRoutesOf(before) &&
+/** A shortcut for the changes that leave a route alone, since following the routes of thousands of queues takes seconds. */
+const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boolean =>
+  !isMoved &&
   from.deadLetterExchange === to.deadLetterExchange &&
-  from.deadLetterKey === to.deadLetterKey
+  from.deadLetterKey === to.deadLetterKey &&
+  after.hasRoutesOf(before, String(to.deadLetterExchange)) &&
+  JSON.stringify(before.routing.listBoundMessages(name)) === JSON.stringify(after.routing.listBoundMessages(name))
 
 /** Whether dead letters end in the same queues throughout a change. One with a limit could pass them on. */
 function hasStableTargets(transition: Transition): boolean {
@@ -228,6 +246,40 @@ function hasStableTargets(transition: Transition): boolean {
   return keepsRoute(transition) && listTargets(after, name, to).every(isUnlimited)
 }
 
+const describeLostTarget = (target: string | undefined) => target && `loses its dead-letter route to '${target}'`
+
+/**
+ * Finds the risks of the delay queues whose messages are on their way to a queue that loses its dead-letter route. That
+ * this queue is empty does not help them.
+ */
+export function findDelayedRisks(before: VhostState, after: VhostState, risks: readonly Risk[]): Risk[] {
+  const isBroken = ({cause}: Risk) => cause === 'dead-letter-route' || cause === 'dead-letter-exchange'
+  // Only a delay queue dead-letters all that it gets.
+  const reached = new Map(
+    risks.filter((risk) => isBroken(risk) && before.mayDelay(risk.name)).map((risk) => [risk.name, risk]),
+  )
+  if (reached.size === 0) return []
+  const routes = before.queues
+    .filter(({name}) => after.findQueue(name) && before.mayDelay(name))
+    .flatMap(({name}) =>
+      after
+        .possibleRetentions(name)
+        .flatMap((each) => listTargets(before, name, each).map((target) => ({name, target}))),
+    )
+  const routesByTarget = groupBy(routes, ({target}) => target)
+  const found: Risk[] = []
+  // Iterating over a Map also visits the entries added during the iteration.
+  for (const [target, risk] of reached)
+    for (const {name} of routesByTarget.get(target) ?? []) {
+      if (reached.has(name)) continue
+      reached.set(name, risk)
+      const detail =
+        describeLostTarget(risk.lostTarget) ?? `delays messages for '${risk.name}', which loses its dead-letter route`
+      found.push(...toQueueRisks(before, name, [{cause: 'dead-letter-route', detail}]))
+    }
+  return found
+}
+
 function findRouteHazards(transition: Transition): Hazard[] {
   if (keepsRoute(transition)) return []
   const {name, before, after, from, to, isMoved} = transition
@@ -236,7 +288,10 @@ function findRouteHazards(transition: Transition): Hazard[] {
   const contents = [{routingKey: name}, ...before.routing.listBoundMessages(name), ...(isMoved ? [{}] : [])]
   const lostRoute = findLostRoute(toOutlet(before, name, from), toOutlet(after, name, to), contents)
   const key = isMoved && fields.length === 0 ? lostRoute?.routingKey : undefined
-  const detail = key === undefined ? undefined : `has no dead-letter route for the routing key '${key}'`
+  const detail =
+    key === undefined
+      ? describeLostTarget(lostRoute?.lostTarget)
+      : `has no dead-letter route for the routing key '${key}'`
   const hazards: Hazard[] = lostRoute ? [{...lostRoute, cause: 'dead-letter-route', fields, detail}] : []
   if (!isMoved) return hazards
   const kept = new Set([...listTargets(after, name, to), ...before.routing.queuesWithUnknownBindings])

@@ -44,10 +44,15 @@ const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-
 const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
   cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)
 
-const emptyQueue =
-  (...causes: Risk['cause'][]): Exemption =>
-  ({cause}, {isEmpty}) =>
-    isEmpty && causes.includes(cause)
+const backlogCauses: Risk['cause'][] = [
+  'message-ttl',
+  'dead-letter-exchange',
+  'dead-letter-route',
+  'dead-letter-strategy',
+]
+
+/** Future messages go where the plan says. A count includes the at-least-once dead letters that a queue holds. */
+const emptyQueue: Exemption = ({cause}, {isEmpty}) => isEmpty && backlogCauses.includes(cause)
 
 const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
 
@@ -60,21 +65,9 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
   // An expired message is dead-lettered again.
   requeue: [longTimeLimit, hasCause('message-ttl')],
   hold: [longTimeLimit, unchangedTtl],
-  update: [
-    longTimeLimit,
-    unreachedLimit,
-    explicitTtl,
-    deadLetteredPoison,
-    emptyQueue('message-ttl', 'dead-letter-exchange', 'dead-letter-route'),
-    hasCause('rejection'),
-  ],
+  update: [longTimeLimit, unreachedLimit, explicitTtl, deadLetteredPoison, emptyQueue, hasCause('rejection')],
   // Delivery counts start from zero in a new queue.
-  replace: [
-    longTimeLimit,
-    unreachedLimit,
-    emptyQueue('message-ttl', 'dead-letter-route'),
-    hasCause('delivery-limit', 'rejection', 'dead-letter-queue'),
-  ],
+  replace: [longTimeLimit, unreachedLimit, emptyQueue, hasCause('delivery-limit', 'rejection', 'dead-letter-queue')],
   convert: [longTimeLimit, hasCause('delivery-limit')],
   // The old queue is not deleted.
   migrate: [longTimeLimit, deadLetteredPoison, hasCause('deletion'), heldDeadLetters],
@@ -83,6 +76,10 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
 /** Whether an operation may take a risk without `--allow-data-loss`. */
 export const isExempt = (operation: Operation, risk: Risk, circumstances: Circumstances = {}): boolean =>
   exemptions[operation].some((exemption) => exemption(risk, circumstances))
+
+/** Whether a risk of a plan would be exempt if its queue were empty. */
+export const dependsOnBacklog = (risk: Risk): boolean =>
+  isExempt('update', risk, {isEmpty: true}) && !isExempt('update', risk)
 
 /** Describes the first risk for which an operation needs `--allow-data-loss`, as a clause, if there is one. */
 export function findRefusal(

@@ -1,6 +1,6 @@
 import {groupValues} from '../../lib/collections.js'
 import {type Json, toCanonicalJson} from '../../lib/json.js'
-import {type Count, countOf, describeOutage, isAvailable} from '../queue_counts.js'
+import {type Count, describeOutage, isAvailable} from '../queue_counts.js'
 import type {VhostState} from '../vhost_state.js'
 
 /** The ways to lose messages. Each has a clause that is true for one object and for several. */
@@ -29,6 +29,33 @@ export const riskCauses = {
 
 type RiskCause = keyof typeof riskCauses
 
+const lengthRemedy = 'raise the limit, or let consumers shorten the queue'
+const routeRemedy = 'keep the route until the queue is empty and idle'
+
+/** How a plan can avoid each cause, as an imperative. The details of a replacement have their own. */
+export const riskRemedies: Record<RiskCause, string | undefined> = {
+  deletion: 'empty it with move_messages or purge_queue',
+  'max-length': lengthRemedy,
+  'max-length-bytes': lengthRemedy,
+  'message-ttl': 'empty the queue, or give it a dead-letter queue',
+  'max-age': 'keep the previous max-age',
+  expires: 'exclude the queue from expires',
+  'expiry-renewal': 'keep it a classic queue, or remove expires',
+  'delivery-limit': 'give the queue a dead-letter queue',
+  requeue: 'let consumers empty the queue',
+  rejection: 'keep the overflow setting, or raise the length limit',
+  displacement: lengthRemedy,
+  flooding: 'set overflow to reject-publish',
+  'dead-letter-exchange': routeRemedy,
+  'dead-letter-route': routeRemedy,
+  'dead-letter-queue': 'keep the binding of its dead-letter queue',
+  'dead-letter-strategy': 'keep at-least-once until the queue is empty and idle',
+  'alternate-exchange': 'keep a queue without limits behind its alternate exchange',
+  federation: 'check that its buffer queues on the upstreams are empty',
+  shovel: 'check the route with describe_exchange',
+  replacement: undefined,
+}
+
 export interface RiskObject {
   kind: 'queue' | 'exchange'
   vhost: string
@@ -46,6 +73,10 @@ export interface Risk extends RiskObject {
   fields: readonly {path: string; from?: Json; to?: Json}[]
   /** Replaces the clause of the cause. It follows the name, as in `keeps at most 10 messages`. */
   detail?: string | undefined
+  /** Replaces the remedy of the cause. */
+  remedy?: string
+  /** A queue that the messages no longer reach. */
+  lostTarget?: string | undefined
   /** A key with which messages no longer reach a queue. */
   routingKey?: string | undefined
   /** The last known number of messages in the queue. */
@@ -73,10 +104,10 @@ export function toRisk(object: RiskObject, hazard: Hazard): Risk {
 
 /** Attributes hazards to a queue. Of those with the same cause, the worst one remains, and displaces what any does. */
 export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
-  const {vhost, volumes} = state.facts
+  const {vhost} = state.facts
   const {queue} = state.queueState(name)
   const usage = {
-    backlog: volumes?.get(name)?.messages ?? countOf(queue),
+    backlog: state.lastCount(name),
     ...(!isAvailable(queue) && {outage: describeOutage({...queue, vhost})}),
   }
   const risks = hazards.map((hazard) => toRisk({kind: 'queue', vhost, name}, {...hazard, ...usage}))

@@ -1,3 +1,4 @@
+import {getOrCompute} from '../../lib/collections.js'
 import {isObject, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
 import {type Messages, matchBinding} from '../binding_match.js'
@@ -16,7 +17,7 @@ interface Outlet {
   findHazards: (queue: string) => Hazard[]
 }
 
-type RouteHazard = Pick<Risk, 'routingKey' | 'isDeadLettered' | 'delayMs' | 'isBelowLimit' | 'displaced'>
+type RouteHazard = Pick<Risk, 'routingKey' | 'lostTarget' | 'isDeadLettered' | 'delayMs' | 'isBelowLimit' | 'displaced'>
 
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
@@ -37,18 +38,29 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
     )
   const samples = [...new Set([...contents, ...listUnboundSamples(from, to, contents)])]
   const unrouted = samples.find((messages) => rank(to, messages) < rank(from, messages))
-  if (unrouted) return {routingKey: toSent(to, unrouted).routingKey}
+  if (unrouted) {
+    const remaining = new Set(listTargets(to, unrouted))
+    const lostTarget = listTargets(from, unrouted).find((target) => !remaining.has(target))
+    return {routingKey: toSent(to, unrouted).routingKey, lostTarget}
+  }
 
-  const hazards = samples.flatMap((messages) => {
+  const hazards = samples.flatMap((messages): Hazard[] => {
     const [oldTargets, newTargets] = [listTargets(from, messages), new Set(listTargets(to, messages))]
     // An old target may never reach its length limit, so only its time limits lower the requirement.
     const findKeptMs = (target: string) => findEarliestMs(from.findHazards(target).filter(({delayMs}) => delayMs))
     const lostTargets = oldTargets.filter((target) => !newTargets.has(target))
     if (lostTargets.length === 0) return []
+    // A delay queue that passed some of the messages on to a lost target does not replace it. Such chains are long.
+    const requiredRank = rank(from, messages)
+    if (requiredRank < ranks.certainly)
+      for (const target of oldTargets) if (delaysFor(from.state, target, lostTargets)) newTargets.delete(target)
+    if (newTargets.size === 0) return [{cause: 'dead-letter-route', lostTarget: lostTargets[0]}]
     const requiredMs = maxOf(lostTargets.map(findKeptMs))
     const findEarlier = (target: string) => to.findHazards(target).filter(({delayMs = 0}) => delayMs < requiredMs)
-    const keeps = (target: string) => newTargets.has(target) && findEarlier(target).length === 0
-    if (rank(to, messages, keeps) >= rank(from, messages)) return []
+    const results = new Map<string, boolean>()
+    const keeps = (target: string) =>
+      newTargets.has(target) && getOrCompute(results, target, () => findEarlier(target).length === 0)
+    if (rank(to, messages, keeps) >= requiredRank) return []
     const wasLimited = lostTargets.every((target) => findEarliestMs(from.findHazards(target)) === 0)
     return [...newTargets].flatMap((target) =>
       findEarlier(target).map((hazard) => {
@@ -59,8 +71,11 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
   })
   if (hazards.length === 0) return undefined
   const isBelowLimit = hazards.every((hazard) => hazard.isBelowLimit)
-  return {isDeadLettered: true, delayMs: findEarliestMs(hazards), isBelowLimit}
+  return {isDeadLettered: true, delayMs: findEarliestMs(hazards), isBelowLimit, lostTarget: hazards[0]?.lostTarget}
 }
+
+const delaysFor = (state: VhostState, name: string, targets: readonly string[]) =>
+  state.mayDelay(name) && state.deadLetterRoute(name)?.queues.some((each) => targets.includes(each))
 
 /** Determines whether an outlet may push other messages out of the queues that it newly reaches. */
 export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {

@@ -1,11 +1,15 @@
 import * as messages from '../../client/api/messages/index.js'
+import * as environment from '../../client/api/nodes/environment.js'
 import * as queues from '../../client/api/queues/index.js'
+import {maxNamedObjects} from '../../client/api/queues/single.js'
 import {hasStatistics} from '../../client/api/statistics.js'
-import {assertSupported} from '../../client/api/versions.js'
+import {assertSupported, countNodes} from '../../client/api/versions.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {ignoreError, UnsupportedFeature} from '../../lib/errors.js'
+import {getOrCompute} from '../../lib/collections.js'
+import {InvalidName, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import {countsFromStatistics, type Queue} from '../../model/queue.js'
 import {availabilityFields, type Count, countOf, QueueUnavailable, totalFields} from '../../model/queue_counts.js'
@@ -86,21 +90,68 @@ export async function fetchMessageBytes(client: HttpClient, {vhost, name}: Resou
   return countOf(queue ?? {}, 'message_bytes')
 }
 
+const refreshIntervals = new WeakMap<HttpClient, Promise<number>>()
+
+/** Only administrators can see that the broker has a longer tick than the default. */
+async function fetchQuorumRefreshMs(client: HttpClient): Promise<number> {
+  const [, tickMs = 0] = /\{quorum_tick_interval,\s*(\d+)\}/.exec((await environment.findText(client)) ?? '') ?? []
+  return Math.max(quorumRefreshMs, Number(tickMs) + 500)
+}
+
 /**
- * Fetches the volume of a queue, after waiting until it is more recent than a `clock` time. What the queue does not report
- * is unknown. One that has been deleted meanwhile, such as a client's reply queue, has nothing to lose.
+ * Waits until all quorum queues have refreshed their counts after a `clock` time: `GET /api/config/effective` (cached).
+ *
+ * @throws ToolError (75) if the timeout would expire first
  */
-export async function fetchVolume(
+export async function awaitQuorumTick(client: HttpClient, since: number): Promise<void> {
+  const refreshMs = await getOrCompute(refreshIntervals, client.unguarded, () => fetchQuorumRefreshMs(client))
+  const delayMs = Math.ceil(since + refreshMs - clock.now())
+  if (delayMs > 0) await client.pause('the message counts of quorum queues', delayMs)
+}
+
+/** A queue whose volume is needed. */
+export interface VolumeRequest extends Pick<Queue, 'name' | 'type'> {
+  needsBytes: boolean
+}
+
+/**
+ * Fetches the volumes of queues by name, after waiting until they are more recent than a `clock` time. What a queue does
+ * not report is unknown. An empty queue has no size to wait for.
+ */
+export async function fetchVolumes(
   client: HttpClient,
-  queue: ResourceRef,
-  {needsBytes, since}: {needsBytes: boolean; since: number},
-): Promise<Volume> {
-  const bytes = needsBytes ? await fetchMessageBytes(client, queue, since) : 'unknown'
-  const delayMs = since + quorumRefreshMs - clock.now()
-  if (delayMs > 0) await client.waitFor(`the message count of queue '${queue.name}'`, () => clock.sleep(delayMs))
-  const current = await queues.find(client, queue.vhost, queue.name, totalFields)
-  const messages = current?.[countsFromStatistics] ? 'unknown' : countOf(current ?? {messages: 0})
-  return {messages, bytes: messages === 0 ? 0 : bytes}
+  vhost: string,
+  requests: readonly VolumeRequest[],
+  since: number,
+): Promise<Map<string, Volume>> {
+  const names = requests.map(({name}) => name)
+  const sized = requests.filter(({needsBytes}) => needsBytes)
+  if (requests.some(({type}) => type === 'quorum')) await awaitQuorumTick(client, since)
+  const volumes = await fetchCounts(client, vhost, names)
+  if (sized.every(({name}) => volumes.get(name)?.messages === 0) || !(await hasStatistics(client))) return volumes
+  if (sized.some(({type}) => type === 'quorum'))
+    await awaitQuorumTick(client, since + statisticsDelayMs - quorumRefreshMs)
+  const fetchSize = async ({name}: VolumeRequest) =>
+    [name, await fetchMessageBytes(client, {vhost, name}, since)] as const
+  return fetchCounts(client, vhost, names, new Map(await mapConcurrently(sized, fetchSize)))
+}
+
+/** A queue that has been deleted meanwhile, such as a client's reply queue, has nothing to lose. */
+async function fetchCounts(client: HttpClient, vhost: string, names: string[], sizes?: ReadonlyMap<string, Count>) {
+  const listAll = async () => {
+    const listed = await queues.list(client, vhost, ['name', ...totalFields], {source: 'queue'})
+    const byName = new Map(listed.map((queue) => [queue.name, queue]))
+    return names.map((name) => byName.get(name))
+  }
+  const findEach = () => mapConcurrently(names, (name) => queues.find(client, vhost, name, totalFields))
+  // On a cluster, each quorum queue would take a listing of its own.
+  const isFew = names.length === 1 || (names.length <= maxNamedObjects && (await countNodes(client)) === 1)
+  const records = (isFew && (await findEach().catch(ignoreError(InvalidName)))) || (await listAll())
+  const toVolume = (name: string, record: Queue | undefined): Volume => {
+    const messages = record?.[countsFromStatistics] ? 'unknown' : countOf(record ?? {messages: 0})
+    return {messages, bytes: messages === 0 ? 0 : (sizes?.get(name) ?? 'unknown')}
+  }
+  return new Map(names.map((name, index) => [name, toVolume(name, records[index])]))
 }
 
 /** Returns whether the total and ready counts are both equal. */

@@ -1,5 +1,6 @@
 import {listAttached} from '../../client/api/bindings/index.js'
 import {fetchRouting} from '../../client/api/bindings/topology.js'
+import * as consumers from '../../client/api/consumers.js'
 import * as parameters from '../../client/api/parameters.js'
 import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -7,13 +8,23 @@ import {clock} from '../../lib/clock.js'
 import {groupBy} from '../../lib/collections.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {maxOf} from '../../lib/numbers.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
-import {type Count, describeOutage, isAvailable} from '../../model/queue_counts.js'
+import {type Count, countOf, describeOutage, isAvailable} from '../../model/queue_counts.js'
 import {findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
+import {dependsOnBacklog} from '../../model/risks/exemptions.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.js'
-import {type QueueRecord, sumVolumes, type VhostState} from '../../model/vhost_state.js'
-import {fetchFreshDepth, fetchMessageBytes, fetchVolume, type ResourceRef} from './counts.js'
+import {emptyVolume, type QueueRecord, sumVolumes, type VhostState} from '../../model/vhost_state.js'
+import {
+  fetchFreshDepth,
+  fetchMessageBytes,
+  fetchVolumes,
+  quorumRefreshMs,
+  type ResourceRef,
+  type VolumeRequest,
+} from './counts.js'
+import {findIdlePeriod, type IdlePeriod, isStillIdle, observeQueues} from './idle_queues.js'
 import {loadVhost} from './load.js'
 
 /** The causes that any length limit of the queue may have. */
@@ -32,6 +43,71 @@ export async function measureRisks(
   since = clock.now(),
 ): Promise<{state: VhostState; risks: Risk[]}> {
   const risks = findRisks(state)
+  const requests = listOpenVolumes(state, risks)
+  if (requests.length === 0) return {state, risks}
+  const measured = await withVolumes(client, state, requests, since)
+  return {state: measured, risks: findRisks(measured)}
+}
+
+/**
+ * Like `measureRisks`, for changes to queues and routes. It also finds out whether quorum queues are empty and idle, and
+ * does not wait again for those that are unchanged since an earlier call.
+ *
+ * @param since a quorum queue can be deleted without a risk only if `observeQueues` has seen it by this `clock` time
+ */
+export async function measureChangeRisks(
+  client: HttpClient,
+  loaded: VhostState,
+  findRisks: (state: VhostState) => Risk[],
+  since: number,
+): Promise<{state: VhostState; risks: Risk[]}> {
+  const state = await withProvenEmpty(client, loaded)
+  const risks = findRisks(state)
+  const toRef = (name: string) => ({vhost: state.facts.vhost, name})
+  const selectQuorum = (objects: readonly {name: string}[]) =>
+    [...new Set(objects.map(({name}) => name))].filter(
+      (name) => state.findQueue(name)?.type === 'quorum' && isMeasurable(state.findQueue(name)),
+    )
+  const findPeriods = (names: string[]) => names.flatMap((name) => findIdlePeriod(client, toRef(name)) ?? [])
+  const limited = listOpenVolumes(state, risks)
+  const possiblyEmpty = risks.filter(dependsOnBacklog)
+  const deleted = selectQuorum(risks.filter(({cause, name}) => cause === 'deletion' && state.consumers(name) === 0))
+  await observeQueues(client, selectQuorum([...limited, ...possiblyEmpty]).map(toRef))
+  const periods = [
+    ...findPeriods(selectQuorum(possiblyEmpty)),
+    ...findPeriods(deleted).filter((each) => each.since <= since),
+  ]
+  const requests = [...limited, ...periods.map(({queue: {name}}) => ({name, type: 'quorum', needsBytes: false}))]
+  if (requests.length === 0) return {state, risks}
+
+  const findLastChange = ({name, type}: VolumeRequest) =>
+    (type === 'quorum' ? findIdlePeriod(client, toRef(name))?.since : undefined) ?? since
+  const lastChange = maxOf(requests.map(findLastChange))
+  // Once another virtual host has waited, this one does not start over.
+  const start = clock.now() < since + quorumRefreshMs ? lastChange : Math.min(since, lastChange)
+  const counted = await withVolumes(client, state, requests, start)
+  const current = findPeriods(deleted).length > 0 ? await withCurrentConsumers(client, counted, deleted) : counted
+  const measured = await withActivity(client, current, periods, start)
+  return {state: measured, risks: findRisks(measured)}
+}
+
+/** Adds the quorum queues that an earlier call has proven empty, and that are unchanged since. */
+async function withProvenEmpty(client: HttpClient, state: VhostState): Promise<VhostState> {
+  const candidates = state.queues.filter((queue) => isAvailable(queue) && countOf(queue) === 0)
+  const refs = candidates.map(({name}) => ({vhost: state.facts.vhost, name}))
+  const periods = await observeQueues(
+    client,
+    refs.filter((ref) => findIdlePeriod(client, ref)?.isEmpty),
+  )
+  const names = periods.filter(({isEmpty}) => isEmpty).map(({queue}) => queue.name)
+  if (names.length === 0) return state
+  const volumes = new Map(state.facts.volumes)
+  for (const name of names) volumes.set(name, emptyVolume)
+  return state.withFacts({volumes, activity: new Map(names.map((name) => [name, 'idle']))})
+}
+
+/** Lists the queues whose unknown volume decides whether a length limit is reached. */
+function listOpenVolumes(state: VhostState, risks: readonly Risk[]): VolumeRequest[] {
   const open = risks.flatMap((risk) => {
     const {cause, name, displaced = []} = risk
     if (!cause.startsWith('max-length') && !fullQueueCauses.includes(cause) && displaced.length === 0) return []
@@ -40,14 +116,37 @@ export async function measureRisks(
       .filter((each) => isMeasurable(state.findQueue(each)) && state.volume(each)[field] === 'unknown')
       .map((each) => ({name: each, field}))
   })
-  if (open.length === 0) return {state, risks}
-  const volumes = new Map(state.facts.volumes)
-  await consumeConcurrently([...groupBy(open, ({name}) => name)], async ([name, group]) => {
-    const needsBytes = group.some(({field}) => field === 'bytes')
-    volumes.set(name, await fetchVolume(client, {vhost: state.facts.vhost, name}, {needsBytes, since}))
+  return [...groupBy(open, ({name}) => name)].map(([name, group]) => ({
+    name,
+    type: state.queueState(name).queue.type,
+    needsBytes: group.some(({field}) => field === 'bytes'),
+  }))
+}
+
+async function withVolumes(client: HttpClient, state: VhostState, requests: VolumeRequest[], since: number) {
+  const {vhost, volumes = []} = state.facts
+  return state.withFacts({volumes: new Map([...volumes, ...(await fetchVolumes(client, vhost, requests, since))])})
+}
+
+/** The state lacks the consumers that were new when it was loaded, and those that only the monitoring tag may list. */
+async function withCurrentConsumers(client: HttpClient, state: VhostState, names: readonly string[]) {
+  const counts = new Map(state.facts.consumers)
+  const selected = new Set(names)
+  for (const queue of await consumers.listQueuesWithCounts(client, state.facts.vhost, ['consumers']))
+    if (selected.has(queue.name)) counts.set(queue.name, countOf(queue, 'consumers'))
+  return state.withFacts({consumers: counts})
+}
+
+/** Records which queues have been used while they were counted. A count is exact if its period began by `since`. */
+async function withActivity(client: HttpClient, state: VhostState, periods: readonly IdlePeriod[], since: number) {
+  const activity = new Map(state.facts.activity)
+  await consumeConcurrently([...periods], async (period) => {
+    const {name} = period.queue
+    if (!(await isStillIdle(client, period))) activity.set(name, 'active')
+    else if (period.since <= since) activity.set(name, 'idle')
+    period.isEmpty = activity.get(name) === 'idle' && state.volume(name).messages === 0
   })
-  const measured = state.withFacts({volumes})
-  return {state: measured, risks: findRisks(measured)}
+  return state.withFacts({activity})
 }
 
 const isMeasurable = (queue: QueueRecord | undefined) => queue && queue.type !== 'stream' && isAvailable(queue)

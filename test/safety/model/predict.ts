@@ -1,24 +1,26 @@
 import type {HttpClient} from '../../../src/client/http/client.js'
+import {clock} from '../../../src/lib/clock.js'
 import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
 import {findChangeRisks} from '../../../src/model/risks/changes.js'
 import type {Risk} from '../../../src/model/risks/risk.js'
 import {findExchangeRisks} from '../../../src/model/risks/routes.js'
 import {emptyVolume, type VhostState} from '../../../src/model/vhost_state.js'
+import {observeQueues} from '../../../src/operations/state/idle_queues.js'
 import {loadVhost} from '../../../src/operations/state/load.js'
-import {measureRisks} from '../../../src/operations/state/risks.js'
+import {measureChangeRisks, measureRisks} from '../../../src/operations/state/risks.js'
 import type {Arrival, Change} from './scenarios.js'
 import {toId} from './testbed.js'
 
 /** Loads a virtual host as the commands do, and returns the risks of an operation, before exemptions. */
 export async function predictRisks(client: HttpClient, vhost: string, operation: Arrival | Change): Promise<Risk[]> {
-  const isArrival = operation.type === 'arrival'
-  const state = await loadVhost(
-    client,
-    vhost,
-    isArrival ? {queues: [operation.name]} : {queues: 'all', exchanges: 'all'},
-  )
-  const find = (each: VhostState) => (isArrival ? predictArrival(each, operation) : predictChange(each, operation))
-  return (await measureRisks(client, state, find)).risks
+  if (operation.type === 'arrival') {
+    const state = await loadVhost(client, vhost, {queues: [operation.name]})
+    return (await measureRisks(client, state, (each) => predictArrival(each, operation))).risks
+  }
+  const state = await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'})
+  if (operation.type === 'delete queue' && state.findQueue(operation.name)?.type === 'quorum')
+    await observeQueues(client, [{vhost, name: operation.name}])
+  return (await measureChangeRisks(client, state, (each) => predictChange(each, operation), clock.now())).risks
 }
 
 const predictArrival = (state: VhostState, {name, count, ifRejected}: Arrival) =>

@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../src/client/http/client.js'
 import {clock} from '../../../src/lib/clock.js'
 import {QueueUnavailable} from '../../../src/model/queue_counts.js'
 import {findNonEmptyQueue} from '../../../src/operations/migrate/progress.js'
-import {fetchCountIfKnown, fetchDepth, fetchMessageBytes, fetchVolume} from '../../../src/operations/state/counts.js'
+import {fetchCountIfKnown, fetchDepth, fetchMessageBytes, fetchVolumes} from '../../../src/operations/state/counts.js'
 import {useFakeClock} from '../../helpers/clock.js'
 import {FakeDirectory} from '../../helpers/fake_directory.js'
 import {connectToMock} from '../../helpers/mock_client.js'
@@ -21,11 +21,12 @@ beforeEach(() => {
 })
 
 const ref = {vhost: '/', name: 'q'}
-const measure = () => fetchVolume(client, ref, {needsBytes: false, since: clock.now()})
+const measure = async () =>
+  (await fetchVolumes(client, '/', [{name: 'q', type: 'quorum', needsBytes: false}], clock.now())).get('q')
 
 it.each<[string, () => Promise<unknown>]>([
   ['fetchCountIfKnown', () => fetchCountIfKnown(client, ref)],
-  ['fetchVolume', async () => (await measure()).messages],
+  ['fetchVolumes', async () => (await measure())?.messages],
   ['fetchMessageBytes', () => fetchMessageBytes(client, ref, clock.now())],
   ['findNonEmptyQueue', async () => (await findNonEmptyQueue(client))?.messages],
 ])('%s waits until a quorum queue has refreshed a stale 0', async (_, count) => {
@@ -42,7 +43,7 @@ it('the count of a queue that is down is unknown', async () => {
 
 it('a count of 0 from the statistics of an old broker proves nothing', async () => {
   new FakeDirectory('3.7.28').addQueue('q').overrides = {type: undefined}
-  expect([await fetchCountIfKnown(client, ref), (await measure()).messages]).toEqual(['unknown', 'unknown'])
+  expect([await fetchCountIfKnown(client, ref), (await measure())?.messages]).toEqual(['unknown', 'unknown'])
   expect(await run('delete_queue', '--where', 'messages=0', '--yes')).toMatchObject({exitCode: 2})
 })
 

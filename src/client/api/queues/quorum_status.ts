@@ -1,6 +1,8 @@
 import {
   HttpError,
+  InvalidName,
   ignoreError,
+  ignoreStatus,
   MissingFromApi,
   NoSuchObject,
   type ToolError,
@@ -47,6 +49,24 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
     await assertSupported(client, ['quorumQueues'])
     return {replicas: await fetchPartialStatus(client, vhost, queue), isPartial: true}
   }
+}
+
+/**
+ * Fetches the current end of the leader's Raft log: `GET /api/queues/quorum/{vhost}/{name}/status`.
+ *
+ * @returns a `position` to compare with another, and whether the queue has applied all entries. It is `undefined` before
+ *   3.13.7, unless the queue has exactly one leader, and while the node of a member is dead (4.2.5).
+ */
+export async function findLogPosition(client: HttpClient, vhost: string, name: string) {
+  if (!(await nodeSupports(client, 'quorumStatus'))) return undefined
+  const fetchReplicas = async () => client.list<ReplicaStatus>(path`/queues/quorum/${vhost}/${name}/status`)
+  const replicas = await fetchReplicas()
+    .catch(ignoreStatus(401, 403, 404, 500, 503))
+    .catch(ignoreError(InvalidName))
+  const [leader, rival] = replicas?.filter((each) => each['Raft State'] === 'leader') ?? []
+  const {Term: term, 'Last Log Index': index, 'Last Applied': applied} = leader ?? {}
+  if (rival || typeof index !== 'number') return undefined
+  return {position: [term, index, applied].join(), isApplied: applied === index}
 }
 
 /**

@@ -8,7 +8,8 @@ import {isSameJson, type JsonObject} from '../../../lib/json.js'
 import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {Io} from '../../../output/io.js'
-import {measureRisks} from '../../state/risks.js'
+import {awaitExactCounts} from '../../state/idle_queues.js'
+import {measureChangeRisks} from '../../state/risks.js'
 import {parameter, vhost} from '../kinds/index.js'
 import {fetchItems, keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
@@ -18,7 +19,7 @@ import {fetchLinkRisks} from '../plan/links.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
-import {findPlanRisks, needsState, predictState} from '../plan/risks.js'
+import {findPlanRisks, needsState, observeDeletedQueues, predictState} from '../plan/risks.js'
 
 /** One run of a plan. */
 export interface Execution {
@@ -92,6 +93,8 @@ export const checkRisks: Check = async (execution, changes) => {
     for (const change of parameterChanges.filter(outcomes.isPending))
       outcomes.fail(change, describeNewRisk(change, linkRisk))
 
+  // The policies of the plan end an idle period too. Waiting before the load keeps the counts of classic queues current.
+  await awaitExactCounts(client, await observeDeletedQueues(client, changes))
   const since = clock.now()
   for (const [name, group] of groupBy(changes.filter(needsState), vhostNameOf)) {
     const planned = execution.changes.filter((change) => vhostNameOf(change) === name)
@@ -109,7 +112,7 @@ export const checkRisks: Check = async (execution, changes) => {
     if (!state) continue
     // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
     while (group.some(outcomes.isPending)) {
-      const {risks} = await measureRisks(client, state, findRisks, since)
+      const {risks} = await measureChangeRisks(client, state, findRisks, since)
       const pending = group.filter(outcomes.isPending)
       if (risks.length === 0) break
       for (const risk of risks) {

@@ -10,7 +10,7 @@ import {type Change, changesDefaultType} from '../plan/plan.js'
 
 /**
  * Builds definitions that revert the given changes: they restore updated and deleted objects, but not messages, and
- * mark created objects as absent. `apply` accepts them with `--replace --allow-data-loss`.
+ * mark created objects as absent. `apply` accepts them with `--replace`, unless that loses messages.
  */
 export async function buildUndoDefinitions(client: HttpClient, changes: readonly Change[]): Promise<JsonObject> {
   const {rabbitmq_version} = await overview.get(client)

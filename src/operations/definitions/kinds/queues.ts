@@ -1,8 +1,11 @@
 import * as queues from '../../../client/api/queues/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitUndefined} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import {listRejectedArguments, unsupportedArguments} from '../../../model/queue_arguments.js'
 import {withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
+import {findIdlePeriod, writeIfIdle} from '../../state/idle_queues.js'
 import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
 import {toMap} from './values.js'
 
@@ -98,8 +101,16 @@ export const queue: FindableKind = {
     const declaration = {durable, auto_delete, arguments: args} as queues.QueueDeclaration
     return queues.declare(client, String(item.vhost), String(item.name), declaration)
   },
-  remove: (client, {vhost, name}, isLossAllowed) =>
-    queues.remove(client, String(vhost), String(name), isLossAllowed ? [] : ['if-empty', 'if-unused']),
+  async remove(client, item, isLossAllowed) {
+    const [vhost, name] = [String(item.vhost), String(item.name)]
+    const remove = (sender: HttpClient) => queues.remove(sender, vhost, name, [])
+    if (isLossAllowed) return remove(client)
+    const period = findIdlePeriod(client, {vhost, name})
+    // The broker rejects these conditions for a quorum queue.
+    if (!period?.isEmpty) return queues.remove(client, vhost, name, ['if-empty', 'if-unused'])
+    if (!(await writeIfIdle(client, period, remove)))
+      throw new ToolError('it has come into use since the plan was made. Run the command again.', 'differs')
+  },
 }
 
 /** The reported type counts: 3.6 stores the argument `x-queue-type` and ignores it. */

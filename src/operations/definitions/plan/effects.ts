@@ -14,7 +14,7 @@ import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {predictBehaviour} from '../../../model/behaviour/compare.js'
 import {compareFutureQueues, compareKeptQueues} from '../../../model/behaviour/default_type.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
-import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
+import {describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
 import {deadLettersExcess} from '../../../model/risks/changes.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
@@ -26,7 +26,7 @@ import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members
 import {type ClientFacts, fetchClientFacts, fetchDeclarationRules} from '../../state/activity.js'
 import {listDefaultExchangePublishers} from '../../state/clients.js'
 import {loadWholeVhost} from '../../state/load.js'
-import {measureRisks} from '../../state/risks.js'
+import {measureChangeRisks} from '../../state/risks.js'
 import {isRmqctlObject, isTemporary} from '../../temporary.js'
 import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
@@ -47,7 +47,14 @@ import {
   vhostNameOf,
   withEffects,
 } from './plan.js'
-import {duringReplacement, findPlanRisks, needsState, predictState, toRiskObject} from './risks.js'
+import {
+  duringReplacement,
+  findPlanRisks,
+  needsState,
+  observeDeletedQueues,
+  predictState,
+  toRiskObject,
+} from './risks.js'
 import {withDefaultTypeBlockers} from './untyped_queues.js'
 
 interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
@@ -74,6 +81,7 @@ export async function analyseChanges(
   changes: readonly Change[],
   loaded?: ReadonlyMap<string, LoadedVhost>,
 ): Promise<Analysis> {
+  await observeDeletedQueues(client, changes)
   const since = clock.now()
   const analyses = await mapConcurrently(groupBy(changes, vhostNameOf), async ([name, group]): Promise<Analysis> => {
     if (group.some(({kind, action}) => kind === vhost && action === 'create'))
@@ -132,13 +140,30 @@ async function analyseVhost(
     const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, {users, receivers}))
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
   }
-  const {risks, state} = await measureRisks(client, before, (each) => findPlanRisks(each, changes), since)
+  const {risks, state} = await measureChangeRisks(client, before, (each) => findPlanRisks(each, changes), since)
   const returns = await analyseReturns(client, before, changes)
   return {
-    changes: returns.changes,
+    changes: returns.changes.map((change) => withDeletedContents(change, state)),
     risks: [...risks, ...clientRisks],
     notes: [...describeExcess(state, planned), ...returns.notes],
   }
+}
+
+function toUsage(state: VhostState, queues: readonly QueueRecord[]): Effects {
+  const unavailable = queues.find((each) => !isAvailable(each))
+  return {
+    messages: sumOf(queues.map((each) => state.lastCount(each.name))),
+    consumers: sumOf(queues.map(({name}) => state.consumers(name))),
+    outage: unavailable && describeOutage({...unavailable, vhost: state.facts.vhost}),
+  }
+}
+
+/** Adds the measured messages and consumers to the deletion of a queue or a virtual host. */
+function withDeletedContents(change: Change, state: VhostState): Change {
+  if (change.action !== 'delete') return change
+  if (change.kind === vhost) return withEffects(change, {queues: state.queues.length, ...toUsage(state, state.queues)})
+  const record = change.kind === queue && state.findQueue(String(change.item.name))
+  return record ? withEffects(change, toUsage(state, [record])) : change
 }
 
 /**
@@ -223,24 +248,15 @@ function indexStateEffects(before: VhostState, after: VhostState): (change: Chan
     after.findQueue(name) ? [...new Set([...listPolicyKeys(before, name), ...listPolicyKeys(after, name)])] : [],
   )
   const queueCounts = countBy(policyKeys, (key) => key)
-  const toUsage = (queues: readonly QueueRecord[]): Effects => {
-    const unavailable = queues.find((each) => !isAvailable(each))
-    return {
-      messages: sumOf(queues.map((each) => countOf(each))),
-      consumers: sumOf(queues.map(({name}) => before.consumers(name))),
-      outage: unavailable && describeOutage({...unavailable, vhost: vhostName}),
-    }
-  }
   return ({kind, action, item}) => {
     const key = `${kind.name} ${item.name}`
     if (isPolicyKind(kind)) return {queues: queueCounts.get(key) ?? 0}
-    if (kind === vhost && action === 'delete') return {queues: before.queues.length, ...toUsage(before.queues)}
     if (action === 'create' || (kind !== queue && kind !== exchange)) return {}
     const record = kind === queue && before.findQueue(String(item.name))
     const attached = bindingsByEnd.get(key)?.map((each) => each.item) ?? []
     if (!record) return {bindings: attached}
     const bindings = attached.filter(({source}) => !before.routing.lastingExchanges.has(String(source)))
-    return {bindings, hasLastingExchange: bindings.length < attached.length, ...toUsage([record])}
+    return {bindings, hasLastingExchange: bindings.length < attached.length, ...toUsage(before, [record])}
   }
 }
 

@@ -1,13 +1,15 @@
+import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {omitFields} from '../../../lib/json.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {affectsRoutes} from '../../../model/policy.js'
 import {countOf} from '../../../model/queue_counts.js'
 import {findArrivalRisks, hasRoom} from '../../../model/risks/arrivals.js'
-import {findChangeRisks} from '../../../model/risks/changes.js'
-import {isExempt} from '../../../model/risks/exemptions.js'
+import {findChangeRisks, findDelayedRisks} from '../../../model/risks/changes.js'
+import {dependsOnBacklog, isExempt} from '../../../model/risks/exemptions.js'
 import {followExceededLimit, inferContents} from '../../../model/risks/requeues.js'
 import {type Hazard, type Risk, type RiskObject, toQueueRisks, toRisk, toRiskKey} from '../../../model/risks/risk.js'
 import {findExchangeRisks} from '../../../model/risks/routes.js'
@@ -16,6 +18,7 @@ import {temporaryObjectName} from '../../recreate/item.js'
 import {toTemporaryQueue} from '../../recreate/queues/definition.js'
 import {planReplacementLimits} from '../../recreate/queues/delivery_limits.js'
 import {temporaryQueuePolicy} from '../../recreate/queues/temporary_policy.js'
+import {type IdlePeriod, observeQueues} from '../../state/idle_queues.js'
 import {loadVhost, type Needs, withoutTemporaryPolicies} from '../../state/load.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {type Kind, keyOf} from '../kinds/kind.js'
@@ -52,6 +55,18 @@ export async function loadPlanState(
   const setsRoute = ({item}: Step) => affectsRoutes(toMap(item.definition))
   const routes = changes.some((change) => removesObject(change) || setsRoute(change)) ? 'all' : []
   return withoutTemporaryPolicies(await loadVhost(client, name, {queues: 'all', exchanges: routes, listedQueues}))
+}
+
+/** Begins or continues to observe the quorum queues that changes delete, so that all virtual hosts share one wait. */
+export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[]): Promise<IdlePeriod[]> {
+  const deletions = changes.filter(({action, effects}) => action === 'delete' && !effects.hasRisk)
+  const deleted = await mapConcurrently(deletions, async ({kind, item}) => {
+    if (kind !== vhost) return kind === queue ? [item] : []
+    const listed = await queues.list(client, String(item.name), ['name', 'type'])
+    return listed.map(({name, type}) => ({vhost: String(item.name), name, type}))
+  })
+  const quorumQueues = deleted.flat().filter(({type}) => type === 'quorum')
+  return observeQueues(client, quorumQueues.map(toResourceRef))
 }
 
 /** Predicts a virtual host after changes. The creation of an object that exists has no effect. */
@@ -110,6 +125,7 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
     cause === 'delivery-limit' && withoutClients.has(name) && before.consumers(name) === 0
   // An empty queue or an explicit TTL does not justify the loss of another queue's messages.
   const isFull = (name: string) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before)
+  const backlogRisks: Risk[] = []
   const findQueueRisks = (live: QueueRecord): Risk[] => {
     const {name, type} = live
     const successor = after.findQueue(name)
@@ -120,6 +136,7 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
         .map((risk) => ({risk, isUpdate: state.findQueue(name) === live})),
     )
     if (found.length === 0) return []
+    backlogRisks.push(...found.map(({risk}) => risk).filter(dependsOnBacklog))
     const sideEffects = successor && successor.type !== type ? findChangeRisks(withOldTypes, after, name) : []
     const toOperation = ({cause}: Risk) => (sideEffects.some((each) => each.cause === cause) ? 'convert' : 'replace')
     const isTtlExplicit = resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
@@ -127,7 +144,7 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
         (each) => plannedItems.has(each) && each?.definition['message-ttl'] === effective.definition['message-ttl'],
       ),
     )
-    const circumstances = {isEmpty: before.volume(name).messages === 0, isTtlExplicit}
+    const circumstances = {isEmpty: before.isEmpty(name), isTtlExplicit}
     const isAllowed = ({risk, isUpdate}: (typeof found)[number]) =>
       isExempt(isUpdate ? 'update' : toOperation(risk), risk, risk.displaced?.some(isFull) ? {} : circumstances)
     return found.filter((each) => !isAllowed(each) && !isUnreachable(each.risk)).map(({risk}) => risk)
@@ -139,13 +156,28 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
       ),
     )
     .filter((risk) => !isExempt('update', risk))
-  const changeRisks = [...before.queues.flatMap(findQueueRisks), ...exchangeRisks]
+  const queueRisks = selectExposedQueues(before, after, changes).flatMap(findQueueRisks)
+  const delayedRisks = findDelayedRisks(before, after, backlogRisks).filter(({name}) => !before.isEmpty(name))
+  const changeRisks = [...queueRisks, ...delayedRisks, ...exchangeRisks]
   const replacementRisks = findReplacementRisks(before, after, changes)
   // Accepting the risk of one queue does not allow it to push messages out of another.
   const displaced = [...new Set([...changeRisks, ...replacementRisks].flatMap((risk) => risk.displaced ?? []))]
     .filter((name) => before.findQueue(name))
     .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
   return [...groupValues(changeRisks, toRiskKey).map(([first]) => first), ...replacementRisks, ...displaced]
+}
+
+/**
+ * Omits the empty queues that can only lose a dead-letter route on which nothing waits. That is exempt, and slow to work
+ * out for a chain of delay queues.
+ */
+function selectExposedQueues(before: VhostState, after: VhostState, changes: readonly Change[]): QueueRecord[] {
+  const mayAddRoutes =
+    changes.some(({kind, action}) => action !== 'delete' || isPolicyKind(kind)) ||
+    before.facts.topology?.exchanges.some(({name}) => before.routing.findAlternateExchange(name) !== undefined)
+  if (mayAddRoutes || before.queues.some(({name}) => before.mayDelay(name) && !before.isEmpty(name)))
+    return before.queues
+  return before.queues.filter(({name}) => !before.isEmpty(name) || !after.findQueue(name))
 }
 
 /** Lists what has been applied after each stage that may remove something which a later one restores. */
@@ -171,10 +203,18 @@ function findReplacementRisks(before: VhostState, after: VhostState, changes: re
   const replacements = changes.filter(({action}) => action === 'replace')
   if (replacements.length === 0) return []
   const {vhost: vhostName, rules} = after.facts
-  const retentions = before.queues.flatMap(({name}) => before.possibleRetentions(name))
-  const deadLetterTargets = {
-    exchange: new Set(retentions.map((each) => each.deadLetterExchange)),
-    queue: new Set(retentions.filter((each) => each.deadLetterExchange === '').map((each) => each.deadLetterKey)),
+  const routes = before.queues.flatMap(({name}) =>
+    before.possibleRetentions(name).map((retention) => ({name, retention})),
+  )
+  const mayDeadLetter = ({name, retention}: (typeof routes)[number]) =>
+    before.consumers(name) !== 0 ||
+    before.lastCount(name) !== 0 ||
+    retention.listDroppingLimits().length > 0 ||
+    retention.deadLettersRejections
+  const directRoutes = routes.filter((each) => each.retention.deadLetterExchange === '' && mayDeadLetter(each))
+  const deadLetterSources = {
+    exchange: new Map(routes.map(({name, retention}) => [retention.deadLetterExchange, name])),
+    queue: new Map(directRoutes.map(({name, retention}) => [retention.deadLetterKey, name])),
   }
   const alternates = new Set(before.topology.exchanges.map(({name}) => before.routing.findAlternateExchange(name)))
   const oldQueues = replacements.filter(replacesQueue).flatMap(({item}) => before.findQueue(String(item.name)) ?? [])
@@ -224,12 +264,17 @@ function findReplacementRisks(before: VhostState, after: VhostState, changes: re
     const object = toRiskObject(change)
     const live = change.kind === queue && before.findQueue(object.name)
     const hazards = live ? findBacklogHazards(change, live) : []
-    if (deadLetterTargets[object.kind].has(object.name))
-      hazards.push(duringReplacement('may lose the messages dead-lettered during the replacement'))
+    const source = deadLetterSources[object.kind].get(object.name)
+    if (source !== undefined)
+      hazards.push({
+        ...duringReplacement('may lose the messages dead-lettered during the replacement'),
+        remedy: `let '${source}' dead-letter through another exchange meanwhile`,
+      })
     if (change.kind === exchange && alternates.has(object.name))
-      hazards.push(
-        duringReplacement('is an alternate exchange, and may lose the messages routed during the replacement'),
-      )
+      hazards.push({
+        ...duringReplacement('is an alternate exchange, and may lose the messages routed during the replacement'),
+        remedy: 'set another alternate exchange meanwhile',
+      })
     return hazards.map((hazard) => toRisk(object, hazard))
   })
 }

@@ -62,7 +62,7 @@ describe('a selection of queues', () => {
   it.each([['--where', 'messages=0'], ['--if-empty']])(
     'by %s needs --allow-data-loss if a count of 0 may be stale',
     async (...flags) => {
-      broker.addQueue('tmp.quorum', [], quorum)
+      broker.addQueue('tmp.stream', [], {'x-queue-type': 'stream'})
       expect(await remove('delete_queue', ...flags)).toMatchObject({exitCode: 2})
       expect(broker.writes).toEqual([])
       await remove('delete_queue', ...flags, '--allow-data-loss')
@@ -71,9 +71,10 @@ describe('a selection of queues', () => {
   )
 
   it.each([
-    [['tmp.a'], /'tmp.a' is a quorum queue .* include it, .* exclude it\./],
-    [['tmp.a', 'tmp.b'], /'tmp.a' and 'tmp.b' are quorum queues .* include them, /],
-  ])('is refused with the names of the quorum queues %j', async (names, message) => {
+    [['tmp.a'], /Raft state.* 'tmp.a' may hold .* include it, .* exclude it\./],
+    [['tmp.a', 'tmp.b'], /'tmp.a' and 'tmp.b' may hold .* include them, /],
+  ])('is refused with the names of the quorum queues %j, whose Raft state is unknown', async (names, message) => {
+    broker.on(/status$/, () => [500])
     for (const name of names) broker.addQueue(name, [], quorum)
     expect((await remove('delete_queue', '--if-empty')).stderr).toMatch(message)
   })

@@ -299,7 +299,7 @@ describe('a replacement', () => {
 
   it('changes neither the queue nor the default type if the queue has become a dead-letter target', async () => {
     const addSource = () =>
-      broker.addQueue('source', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'q'})
+      broker.addQueue('source', createMessages(1), {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'q'})
     expect(await execute({...conversion, vhosts: [{name: '/', default_queue_type: 'quorum'}]}, addSource)).toEqual([
       'skipped',
       expect.stringContaining('would now lose messages'),
@@ -319,7 +319,7 @@ describe('a replacement', () => {
   it('keeps the default type if only some of the queues can be converted', async () => {
     broker.addQueue('other')
     const addSource = () =>
-      broker.addQueue('source', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'q'})
+      broker.addQueue('source', createMessages(1), {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'q'})
     const definitions = {
       queues: [...conversion.queues, {name: 'other', type: 'quorum'}],
       vhosts: [{name: '/', default_queue_type: 'quorum'}],

@@ -41,7 +41,6 @@ type Case = [title: string, arrange: () => unknown, definitions: object, expecte
 
 describe('the deletion of a queue with a count of 0', () => {
   it.each<[string, () => unknown]>([
-    ['is a quorum queue, whose count may be stale', () => setQueue(quorum)],
     ['is a stream', () => setQueue({'x-queue-type': 'stream'})],
     ['is down', () => setQueue({}, {state: 'down'})],
     ['has a consumer', () => broker.consumedQueues.add('q')],
@@ -52,6 +51,25 @@ describe('the deletion of a queue with a count of 0', () => {
     arrange()
     expect(await listRisks(queueDeletion)).toContain('deletion')
     expect((await planDefinitions(queueDeletion)).changes.flatMap(listNeeds)).toEqual(['allow-data-loss'])
+  })
+})
+
+describe('the replacement of a queue that gets dead letters through the default exchange', () => {
+  const route = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'q'}
+  it.each<[string, () => unknown]>([
+    ['messages', () => broker.addQueue('source', [{payload: 'm'}], route)],
+    ['a consumer', () => broker.consumedQueues.add('source')],
+    ['a TTL', () => broker.addQueue('source', [], {...route, 'x-message-ttl': 1})],
+    [
+      'reject-publish-dlx',
+      () => broker.addQueue('source', [], {...route, 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx'}),
+    ],
+  ])('becomes a risk if their source has %s', async (_, arrange) => {
+    setQueue({})
+    broker.addQueue('source', [], route)
+    expect(await listRisks(queueReplacement)).toBe('')
+    arrange()
+    expect(await listRisks(queueReplacement)).toContain('replacement')
   })
 })
 

@@ -72,7 +72,7 @@ describe('--allow-data-loss-for', () => {
     broker.addQueue('b', createMessages(3))
     expect(await apply(limit, '--allow-data-loss-for', 'a')).toMatchObject({
       exitCode: 2,
-      stderr: 'Error: nothing was changed: the plan needs --allow-data-loss-for=b.\n',
+      stderr: expect.stringContaining("the plan needs --allow-data-loss-for=b. The queue 'b' is at risk"),
     })
     expect(broker.writes).toEqual([])
     expect(await apply(limit, '--allow-data-loss-for', 'a', '--allow-data-loss-for', 'b')).toMatchObject({exitCode: 0})

@@ -1,0 +1,81 @@
+// A quorum queue refreshes its counts once per tick, and the broker cannot delete one conditionally. However, every publish,
+// get, acknowledgement, new consumer and policy extends its Raft log. A count is therefore exact if the log has stood still
+// from one tick before it was read until it is used (seen on 3.13.7, 4.2.5 and 4.3.6).
+import * as queues from '../../client/api/queues/index.js'
+import {findLogPosition} from '../../client/api/queues/quorum_status.js'
+import {QueueNotFound} from '../../client/broker_errors.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {writeIf} from '../../client/http/revalidation.js'
+import {clock} from '../../lib/clock.js'
+import {getOrCompute} from '../../lib/collections.js'
+import {maxOf} from '../../lib/numbers.js'
+import {mapConcurrently} from '../../lib/parallel.js'
+import {keyOf} from '../../model/topology.js'
+import {awaitQuorumTick, type ResourceRef} from './counts.js'
+
+/** A period in which the Raft log of a quorum queue has not changed. */
+export interface IdlePeriod {
+  readonly queue: ResourceRef
+  readonly position: string
+  /** When the position was first seen, by `clock.now`. */
+  readonly since: number
+  /** Set once an exact count in this period has found no messages. */
+  isEmpty?: boolean
+}
+
+/** The latest period of each queue. The key is the change tracker, which the clients of one command share. */
+const periodsByCommand = new WeakMap<object, Map<string, IdlePeriod | undefined>>()
+
+const getPeriods = (client: HttpClient) => getOrCompute(periodsByCommand, client.changes, () => new Map())
+
+/** Returns the period in which this command has last seen a queue, if any. */
+export const findIdlePeriod = (client: HttpClient, queue: ResourceRef): IdlePeriod | undefined =>
+  getPeriods(client).get(keyOf(queue))
+
+async function observeQueue(client: HttpClient, queue: ResourceRef): Promise<IdlePeriod | undefined> {
+  const log = await findLogPosition(client, queue.vhost, queue.name)
+  const previous = findIdlePeriod(client, queue)
+  if (log?.isApplied && log.position === previous?.position) return previous
+  const period = log && {queue, position: log.position, since: clock.now()}
+  getPeriods(client).set(keyOf(queue), period)
+  return period
+}
+
+/**
+ * Reads the logs of quorum queues with `findLogPosition`, and returns their current periods. An unchanged queue keeps its
+ * period, so that a command waits only once for it. Queues whose log cannot be read are omitted.
+ */
+export const observeQueues = async (client: HttpClient, refs: readonly ResourceRef[]): Promise<IdlePeriod[]> =>
+  (await mapConcurrently(refs, (queue) => observeQueue(client, queue))).flatMap((period) => period ?? [])
+
+/**
+ * Waits until counts are exact for as long as these periods last.
+ *
+ * @param lagMs how much longer than a tick the counts take
+ * @throws ToolError (75) if the timeout would expire first
+ */
+export async function awaitExactCounts(client: HttpClient, periods: readonly IdlePeriod[], lagMs = 0): Promise<void> {
+  if (periods.length > 0) await awaitQuorumTick(client, maxOf(periods.map(({since}) => since)) + lagMs)
+}
+
+/** Whether a period still lasts. */
+export const isStillIdle = async (client: HttpClient, period: IdlePeriod): Promise<boolean> =>
+  (await observeQueue(client, period.queue)) === period
+
+/**
+ * Deletes or purges a queue if its period still lasts. A message that arrives between the two requests is lost.
+ *
+ * @param write must use the client that it is given
+ * @returns whether it has written
+ * @throws QueueNotFound (64) if the queue has been deleted meanwhile
+ */
+export async function writeIfIdle(
+  client: HttpClient,
+  period: IdlePeriod,
+  write: (client: HttpClient) => Promise<unknown>,
+): Promise<boolean> {
+  const {vhost, name} = period.queue
+  if (await writeIf(client, () => isStillIdle(client, period), write)) return true
+  if (await queues.exists(client, vhost, name)) return false
+  throw new QueueNotFound(name)
+}

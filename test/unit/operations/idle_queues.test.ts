@@ -1,0 +1,168 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {clock} from '../../../src/lib/clock.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {createMessages, FakeBroker, type FakeQueue} from '../../helpers/fake_broker.js'
+import {mockNetwork} from '../../helpers/network.js'
+import {absent, createPolicy, toFile} from '../../helpers/plans.js'
+import {run} from '../../helpers/run.js'
+
+mockNetwork()
+
+const quorum = {'x-queue-type': 'quorum'}
+const tickMs = 5500
+let broker: FakeBroker
+let queue: FakeQueue
+let sleepsMs: number[]
+beforeEach(() => {
+  sleepsMs = useFakeClock()
+  broker = new FakeBroker()
+  queue = broker.addQueue('q', [], quorum)
+})
+
+const apply = (definitions: object) => run('apply', '-p', '/', '--replace', toFile(definitions))
+const deleteSelected = () => run('delete_queue', '--match', '^q', '--if-empty', '--if-unused', '--yes')
+const prune = () => run('apply', '-p', '/', '--prune', toFile({queues: [{name: 'kept'}]}))
+const addQueues = (count: number) => Array.from({length: count}, (_, index) => broker.addQueue(`q${index}`, [], quorum))
+
+/** Publishes a message that the count omits for a while. */
+function publish(hiddenMs = 5000) {
+  queue.messages.push({payload: 'new'})
+  queue.overrides = {messages: 0, messages_ready: 0}
+  clock.setTimer(() => {
+    queue.overrides = {}
+  }, hiddenMs)
+}
+
+describe.each([
+  ['apply', () => apply(absent({queues: [{name: 'q'}]}))],
+  ['delete_queue --match', deleteSelected],
+  ['delete_queue with a name', () => run('delete_queue', 'q', '--if-empty', '--if-unused')],
+  ['purge_queue --where', () => run('purge_queue', '--where', 'messages<1', '--where', 'consumers=0', '--yes')],
+])('%s', (_, remove) => {
+  it('acts on an empty, idle quorum queue after one tick, unless its very last request shows a change', async () => {
+    expect(await remove()).toMatchObject({exitCode: 0})
+    expect(sleepsMs).toEqual([tickMs])
+    const reads = broker.requests.slice(0, broker.requests.indexOf(String(broker.writes[0])))
+    expect(broker.writes).toEqual([expect.stringMatching(/^DELETE \/queues\/q/)])
+    expect(reads.findLast((request) => request.includes('/queues'))).toMatch(/status$/)
+
+    let remaining = reads.filter((request) => request.endsWith('/status')).length
+    queue = broker.addQueue('q', [], quorum)
+    broker.on(/status$/, () => void (--remaining === 0 && publish()))
+    await remove()
+    expect(broker.writes).toHaveLength(1)
+  })
+
+  const leader = {'Raft State': 'leader', 'Last Log Index': 2, 'Last Applied': 2}
+  const setReplicas = (...replicas: object[]) => broker.on(/status$/, () => [200, replicas])
+  it.each<[string, () => unknown]>([
+    ['has just got a message', () => publish()],
+    ['gets a message during the wait', () => clock.setTimer(publish, 3000)],
+    ['has an unacknowledged message', () => Object.assign(queue.overrides, {messages: 1, messages_unacknowledged: 1})],
+    [
+      'has a consumer that appears only after the tick',
+      () => {
+        broker.consumedQueues.add('q')
+        broker.on(/^GET \/consumers/, () => (sleepsMs.length === 0 ? [200, []] : undefined))
+      },
+    ],
+    [
+      'has a longer tick',
+      () => {
+        broker.on(/^GET \/config/, () => [200, ['{quorum_tick_interval,20000}']])
+        publish(20_000)
+      },
+    ],
+    ['has an entry that is not applied', () => setReplicas({...leader, 'Last Applied': 1})],
+    ['has no leader', () => setReplicas({...leader, 'Raft State': 'follower'})],
+    ['has two leaders', () => setReplicas(leader, leader)],
+    ['has a dead replica', () => broker.on(/status$/, () => [500])],
+  ])('keeps a quorum queue that %s', async (_, arrange) => {
+    arrange()
+    expect((await remove()).exitCode).not.toBe(70)
+    expect(broker.queues.has('q')).toBe(true)
+    expect(broker.writes).not.toContain('DELETE /queues/q/contents')
+  })
+})
+
+it('a quorum queue is kept if it gets a message while its deletion is held up', async () => {
+  broker.holdUp(/^DELETE/, publish)
+  const {stderr} = await run('delete_queue', 'q', '--if-empty', '--retries', '1')
+  expect([stderr, broker.getPayloads('q')]).toEqual([expect.stringContaining('used during the check'), ['new']])
+})
+
+it.each([
+  ['apply --prune', prune],
+  ['delete_queue --match', deleteSelected],
+])('%s waits one tick for any number of quorum queues', async (_, remove) => {
+  broker.addQueue('kept')
+  addQueues(21)
+  expect(await remove()).toMatchObject({exitCode: 0})
+  expect([[...broker.queues.keys()], sleepsMs]).toEqual([['kept'], [tickMs]])
+})
+
+it('without the monitoring tag, a selection by consumers also waits for the statistics', async () => {
+  broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['management']}])
+  await run('delete_queue', '--where', 'consumers=0', '--yes')
+  expect([broker.queues.size, sleepsMs]).toEqual([0, [11_000]])
+})
+
+describe('a plan', () => {
+  it('deletes a quorum queue that has just been emptied', async () => {
+    queue.overrides = {messages: 3}
+    clock.setTimer(() => delete queue.overrides.messages, 5000)
+    expect(await prune()).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('loses')})
+  })
+
+  it('deletes a quorum queue whose log its own policy has extended', async () => {
+    broker.on(/^PUT \/policies/, () => void queue.publishCount++)
+    const policies = [createPolicy({'delivery-limit': 50})]
+    expect(await apply({policies, ...absent({queues: [{name: 'q'}]})})).toMatchObject({exitCode: 0})
+  })
+
+  it.each<[string, () => unknown]>([
+    ['is at risk, because messages are deleted with their queue: empty it with move_messages', () => publish()],
+    ['was used during the check, so it may hold messages: stop its clients', () => clock.setTimer(publish, 3000)],
+    ['has consumers: stop them', () => broker.consumedQueues.add('q')],
+    ['cannot be proven empty', () => new FakeBroker('3.12.13').addQueue('q', [], quorum)],
+  ])('is refused with the reason that the queue %s', async (reason, arrange) => {
+    arrange()
+    expect(await prune()).toMatchObject({exitCode: 2, stderr: expect.stringContaining(`The queue 'q' ${reason}`)})
+  })
+
+  const byteLimit = {policies: [createPolicy({'max-length-bytes': 2})]}
+  it('and its recheck share one tick to add max-length-bytes to empty quorum queues', async () => {
+    addQueues(3)
+    expect(await apply(byteLimit)).toMatchObject({exitCode: 0})
+    expect(sleepsMs).toEqual([tickMs])
+  })
+
+  it('measures a quorum queue again if it has changed before the recheck', async () => {
+    broker.on(/^PUT \/exchanges/, () => publish())
+    expect(await apply({...byteLimit, exchanges: [{name: 'first'}]})).toMatchObject({exitCode: 3})
+    expect(broker.policies.size).toBe(0)
+  })
+
+  const atLeastOnce = {'dead-letter-exchange': 'x', 'dead-letter-strategy': 'at-least-once', overflow: 'reject-publish'}
+  it.each<[string, number, () => unknown]>([
+    ['empty and idle', 0, () => {}],
+    ['just filled', 2, () => publish()],
+    ['in use', 2, () => clock.setTimer(publish, 3000)],
+  ])('that ends dead-lettering of a quorum queue which is %s exits with %i', async (_, exitCode, arrange) => {
+    broker.policies.set('p', createPolicy(atLeastOnce))
+    arrange()
+    expect(await apply(absent({policies: [{name: 'p'}]}))).toMatchObject({exitCode})
+  })
+
+  it.each([
+    [0, 0],
+    [1, 2],
+  ])(
+    'that removes x-dead-letter-exchange from a quorum queue with %i messages exits with %i',
+    async (count, exitCode) => {
+      broker.addQueue('q', createMessages(count), {...quorum, 'x-dead-letter-exchange': 'x'})
+      const file = toFile({queues: [{name: 'q', type: 'quorum'}]})
+      expect(await run('apply', '-p', '/', '--replace', '--dry-run', file)).toMatchObject({exitCode})
+    },
+  )
+})
