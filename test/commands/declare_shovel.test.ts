@@ -2,7 +2,7 @@ import {beforeEach, describe, expect, it} from 'vitest'
 import {declareLink} from '../../src/operations/links/declare.js'
 import {shovel} from '../../src/operations/links/shovel.js'
 import {useFakeClock} from '../helpers/clock.js'
-import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
+import {FakeBroker} from '../helpers/fake_broker.js'
 import {connectToMock} from '../helpers/mock_client.js'
 import {runAs} from '../helpers/run.js'
 
@@ -14,7 +14,7 @@ let broker: FakeBroker
 beforeEach(() => {
   broker = new FakeBroker()
   for (const name of ['a', 'b']) broker.addQueue(name)
-  broker.addQueue('short', createMessages(5), {'x-max-length': 5})
+  broker.addQueue('short', [], {'x-max-length': 5})
   for (const name of ['events', 'empty']) broker.addExchange(name, 'topic')
   broker.addExchange('inner', 'fanout', {internal: true})
   broker.bind('events', 'b', 'paid.#')

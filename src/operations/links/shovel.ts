@@ -11,14 +11,7 @@ import type {JsonObject} from '../../lib/json.js'
 import {describeRisk} from '../../model/risks/risk.js'
 import {toMap} from '../definitions/kinds/values.js'
 import {loadVhost} from '../state/load.js'
-import {
-  type End,
-  findBufferRisks,
-  findDestinationRisks,
-  findForwardedMessages,
-  fitsBacklog,
-  toEnd,
-} from '../state/shovels.js'
+import {type End, findBufferRisks, findDestinationRisks, findForwardedMessages, toEnd} from '../state/shovels.js'
 import type {Link, LinkKind} from './declare.js'
 
 /** The keys of RabbitMQ 3.6, which later versions still accept. */
@@ -46,9 +39,8 @@ export const shovel: LinkKind = {
   async check(client, link, liveValue) {
     for (const side of ['src', 'dest'] as const) await assertUsable(client, toEnd(link, side), side)
     await assertNoLoop(client, link)
-    const destination = await findDestinationRisks(loadVhost.bind(null, client), link)
-    await assertAvailable(client, toEnd(link, 'dest').localVhost ?? link.vhost, destination.receivers)
-    const risks = (await fitsBacklog(client, link, destination)) ? [] : destination.risks
+    const {risks, receivers} = await findDestinationRisks(loadVhost.bind(null, client), link)
+    await assertAvailable(client, toEnd(link, 'dest').localVhost ?? link.vhost, receivers)
     const [risk] = [...risks, ...findBufferRisks({...link, value: liveValue ?? null})]
     return risk && describeRisk(risk)
   },

@@ -1,16 +1,11 @@
 import {parseUri} from '../../client/api/shovels.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
 import {isObject, type Json} from '../../lib/json.js'
 import {type Messages, toBoundMessages} from '../../model/binding_match.js'
-import {sumOf} from '../../model/queue_counts.js'
 import {findArrivalRisks} from '../../model/risks/arrivals.js'
 import {isExempt} from '../../model/risks/exemptions.js'
 import {type Risk, toRisk} from '../../model/risks/risk.js'
 import {unknownVolume, type VhostState} from '../../model/vhost_state.js'
-import {fetchCountIfKnown} from './counts.js'
 import type {Needs} from './load.js'
-import {measureArrivalRisks} from './risks.js'
 
 /** The runtime parameter of a dynamic shovel. */
 type Shovel = {vhost?: Json; value?: Json}
@@ -29,13 +24,6 @@ export interface End {
   key: string | undefined
   /** An AMQP 1.0 address. */
   address: string | undefined
-}
-
-/** What a shovel publishes to. */
-interface Destination {
-  risks: Risk[]
-  receivers: string[]
-  state?: VhostState
 }
 
 /** Reads one end from the value of a shovel's runtime parameter. */
@@ -67,7 +55,10 @@ export async function findForwardedMessages(load: Loader, shovel: Shovel): Promi
  * broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. A destination
  * whose URI has a host is unknown, and has neither.
  */
-export async function findDestinationRisks(load: Loader, shovel: Shovel): Promise<Destination> {
+export async function findDestinationRisks(
+  load: Loader,
+  shovel: Shovel,
+): Promise<{risks: Risk[]; receivers: string[]}> {
   const {localVhost: vhost, queue, exchange = ''} = toEnd(shovel, 'dest')
   if (vhost === undefined) return {risks: [], receivers: []}
   const messages = queue === undefined ? await findForwardedMessages(load, shovel) : {routingKey: queue}
@@ -85,26 +76,11 @@ export async function findDestinationRisks(load: Loader, shovel: Shovel): Promis
     .flatMap((name) => findArrivalRisks(state, name, incoming))
     .filter((risk) => !isExempt('move', risk))
     .map((risk) => (risk.cause === 'rejection' ? {...risk, detail: rejectionDetail} : risk))
-  return {risks: routed === 'certainly' ? risks : [unroutable, ...risks], receivers, state}
+  return {risks: routed === 'certainly' ? risks : [unroutable, ...risks], receivers}
 }
 
 const rejectionDetail =
   'rejects messages when it is full, and they are dropped unless the ack mode is on-confirm and the source has no delivery limit'
-
-/**
- * Whether the only risks are length limits with room for the backlog of a local source queue, and for one more message.
- * Later messages are like those of any publisher.
- */
-export async function fitsBacklog(client: HttpClient, shovel: Shovel, {risks, receivers, state}: Destination) {
-  const {localVhost: vhost, queue: name} = toEnd(shovel, 'src')
-  if (risks.length === 0) return true
-  if (!state || vhost === undefined || name === undefined) return false
-  if (!risks.every(({cause}) => cause.startsWith('max-length'))) return false
-  const since = clock.now()
-  const messages = sumOf([await fetchCountIfKnown(client, {vhost, name}), 1])
-  const measured = await measureArrivalRisks(client, state, receivers, {source: {vhost, name}, messages}, since)
-  return measured.every((risk) => isExempt('move', risk))
-}
 
 /** With `on-confirm`, a shovel requeues a rejected message, until it exceeds any delivery limit of its source. */
 async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {

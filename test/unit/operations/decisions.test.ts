@@ -39,8 +39,8 @@ const operations: Record<string, (settings: Settings) => [present: Settings, ...
 
 /** The settings, the operations that are refused, and whether the queue has a consumer or is a quorum queue. */
 const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'quorum'][] = [
-  [{'max-length': 100}, ''],
-  [{'max-length': 100}, '', 'quorum'],
+  [{'max-length': 100}, 'shovel'],
+  [{'max-length': 100}, 'shovel', 'quorum'],
   [{'max-length': 3}, 'move restore shovel set replace'],
   [{'max-length': 2}, 'move restore shovel set replace'],
   [{'max-length': 2}, 'move restore shovel set replace', 'quorum'],
@@ -51,11 +51,11 @@ const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'q
   [{'max-length': 100, overflow: 'reject-publish-dlx', ...deadLetterTo('dead')}, 'shovel convert clear'],
   [{'max-length': 2, ...deadLetterTo('dead')}, 'set replace clear'],
   [{'max-length': 2, ...rejecting, ...deadLetterTo('dead')}, 'set clear'],
-  [{'max-length': 2, ...deadLetterTo('limited')}, 'set replace clear'],
+  [{'max-length': 2, ...deadLetterTo('limited')}, 'shovel set replace clear'],
   [{'max-length': 2, ...deadLetterTo('full')}, 'move restore shovel set replace clear'],
   [{'message-ttl': 1000, ...deadLetterTo('limited')}, 'shovel replace clear'],
   [{'message-ttl': 1000, ...deadLetterTo('full')}, 'move restore shovel set replace clear'],
-  [{'max-length-bytes': 1000}, ''],
+  [{'max-length-bytes': 1000}, 'shovel'],
   [{'max-length-bytes': 6}, 'move restore shovel set replace'],
   [{'max-length-bytes': 6, ...rejecting}, 'drop-head'],
   [{'message-ttl': 1000}, 'move restore shovel replace'],
