@@ -7,7 +7,10 @@ import {type Capability, supports} from './capabilities.js'
 import type {NamedPolicy, Policy} from './policy.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
-export type PolicyTarget = {queue: string; type: string} | {exchange: string}
+export type PolicyTarget = ({queue: string; type: string} | {exchange: string}) & {
+  /** The policy that the broker reports for the object. It comes first among those of equal priority. */
+  reported?: string | null | undefined
+}
 
 /** The policies of one virtual host, and the RabbitMQ version, such as `4.0.5`, whose matching rules apply. */
 export interface PolicyRules {
@@ -107,7 +110,8 @@ function findCandidates(policies: readonly NamedPolicy[], target: PolicyTarget, 
     if (isMatch(index)) minPriority = Number(policy.priority)
     else unknown.push(policy)
   }
-  return {candidates, unknown}
+  const isReported = ({name}: NamedPolicy) => Number(name === target.reported)
+  return {candidates: candidates.sort((a, b) => isReported(b) - isReported(a)), unknown}
 }
 
 const nameOf = (target: PolicyTarget) => ('queue' in target ? target.queue : target.exchange)
@@ -163,10 +167,10 @@ export type PolicyBlocker = {setting: string} | {policy: NamedPolicy}
  */
 export function findPolicyBlocker(
   policy: NamedPolicy,
-  queue: {name: string; type: string},
+  queue: {name: string; type: string; policy?: PolicyTarget['reported']},
   rules: PolicyRules,
 ): PolicyBlocker | undefined {
-  const target = {queue: queue.name, type: queue.type}
+  const target = {queue: queue.name, type: queue.type, reported: queue.policy}
   const {indexes, match} = compilePolicies(rules.policies)
   if (!matchesApplyTo(target, policy) || !match(queue.name)(indexes.get(policy) ?? -1)) return undefined
   const [setting] = findUnsupportedSettings(policy, queue.type, rules.version)

@@ -153,7 +153,7 @@ export class ClusterView {
    * `uncheckedPoliciesRule` reports, only the statistics of the queue are used.
    */
   resolvePolicy(queue: QueueSnapshot): EffectivePolicy {
-    const target = {queue: queue.name, type: queue.type}
+    const target = {queue: queue.name, type: queue.type, reported: queue.policy}
     const rules = this.policyRules(queue.vhost)
     if (!findUnknownPolicy(target, rules)) return resolveEffectivePolicy(target, rules)
     return {

@@ -144,12 +144,12 @@ export async function getTracking(client: HttpClient, vhost: string, name: strin
  */
 export async function getRetention(client: HttpClient, vhost: string, name: string): Promise<StreamRetention> {
   await assertSupported(client, ['streams'])
-  const queue = await queues.get(client, vhost, name, ['type', 'arguments'])
+  const queue = await queues.get(client, vhost, name, ['type', 'arguments', 'policy'])
   if (queue.type !== 'stream')
     throw new ToolError(`queue '${name}' is not a stream: retention applies only to streams.`, 'unavailable')
   // The stream's `effective_policy_definition` lags behind a policy change.
   const rules = await fetchPolicyRules(client, vhost)
-  const {policy, definition} = resolveEffectivePolicy({queue: name, type: queue.type}, rules)
+  const {policy, definition} = resolveEffectivePolicy({queue: name, type: queue.type, reported: queue.policy}, rules)
   const age = definition['max-age'] ?? queue.arguments['x-max-age']
   return {policy: policy?.name, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
 }

@@ -49,8 +49,8 @@ type QueuesByPolicy = Map<NamedPolicy | undefined, QueueSnapshot[]>
 function groupQueuesByPolicy(cluster: ClusterView, uncheckedVhosts: ReadonlySet<string>): QueuesByPolicy {
   const {queues, exchanges} = cluster.snapshot
   const queuesByPolicy: QueuesByPolicy = new Map()
-  for (const {vhost, name} of exchanges.filter(({vhost}) => !uncheckedVhosts.has(vhost)))
-    queuesByPolicy.set(resolveEffectivePolicy({exchange: name}, cluster.policyRules(vhost)).policy, [])
+  for (const {vhost, name, policy: reported} of exchanges.filter(({vhost}) => !uncheckedVhosts.has(vhost)))
+    queuesByPolicy.set(resolveEffectivePolicy({exchange: name, reported}, cluster.policyRules(vhost)).policy, [])
   for (const [policy, group] of groupBy(queues, (queue) => cluster.resolvePolicy(queue).policy))
     queuesByPolicy.set(policy, group)
   return queuesByPolicy

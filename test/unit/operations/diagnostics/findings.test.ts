@@ -379,6 +379,13 @@ describe('the rules of doctor', () => {
     )
   })
 
+  it('follow the choice of the broker between policies of equal priority', () => {
+    const policies = [policy('all', '', 1), policy('b', '^b', 1)]
+    expect(describeFindings({queues: [queue('b', {policy: 'b'})], policies})).toEqual([
+      'policy "all" has no effect on queue "b" or any other, because policy "b" takes precedence',
+    ])
+  })
+
   it('name the exchange that loses messages, but not topics without subscribers', () => {
     const losing = {publish_details: {avg_rate: 5}, drop_unroutable_details: {avg_rate: 5}}
     const channels: ChannelSnapshot[] = [{...held(0, 0, [], []), message_stats: losing}]
