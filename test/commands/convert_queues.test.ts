@@ -125,7 +125,9 @@ describe('convert_queues', () => {
     expect((await plan('--ignore-clients')).lines).toHaveLength(4)
     expect(await plan('celery')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringMatching(/^Error: nothing was changed: "celery" stays classic: .* add --ignore-clients/),
+      stderr: expect.stringMatching(
+        /^Error: nothing was changed: "celery" stays classic: .* add --ignore-clients.*--disconnect/,
+      ),
     })
   })
 

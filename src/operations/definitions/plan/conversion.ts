@@ -74,7 +74,9 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
   }
   const incompatibilities = conversions.flatMap((each) => each.incompatibilities)
   if (incompatibilities.length > 0 && (options.names.length > 0 || !conversions.some(({hasWork}) => hasWork)))
-    throw new NothingChanged(`${incompatibilities.join('. ')}. To convert anyway, add --ignore-clients.`)
+    throw new NothingChanged(
+      `${incompatibilities.join('. ')}. To convert anyway, add --ignore-clients. While clients use a queue or the default exchange, --disconnect is needed too.`,
+    )
   return {
     loaded,
     definitions: {
