@@ -4,6 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {createRemainderError, describeUntrusted, formatRequeueResult} from '../cli/views/requeue.js'
+import {pluralize} from '../lib/text.js'
 import {countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
@@ -94,6 +95,10 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
       this.printer.printNotes(outcome.notes)
+      if (backlog.messages_ready > total)
+        this.printer.printNotes([
+          `--count leaves ${pluralize(backlog.messages_ready - total, 'further message')} in '${source.name}'`,
+        ])
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, !!this.flags.count))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (filter && total > 0 && requeued.size + unmatched === 0) this.io.warn(noMatchWarning)

@@ -99,6 +99,13 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it('says how many messages are beyond --count', async () => {
+    broker.addQueue('failed', ['orders', 'orders', 'mails'].map(deadLetter))
+    expect((await run('requeue_messages', 'failed', '--count', '1')).stdout).toContain(
+      "leaves 2 further messages in 'failed'",
+    )
+  })
+
   it('says which messages keep a dead-letter routing key', async () => {
     broker.addQueue('failed', [deadLetter('orders')])
     const {stdout} = await run('requeue_messages', 'failed')

@@ -32,5 +32,6 @@ export async function countBacklog(
     const isSingle = last.messages === 1 && last.messages_ready === 1
     if (isSingle && (await peekAtQuorumQueue(client, context, source, 1))?.length === 1) return {...last, since}
   }
-  return {...(await fetchFreshDepth(client, source)), since}
+  const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
+  return {...(await context.io.withProgress(activity, () => fetchFreshDepth(client, source))), since}
 }
