@@ -4,7 +4,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {isTimeoutOrRateLimit, ToolError} from '../../lib/errors.js'
 import {type Count, countOf} from '../../model/queue_counts.js'
-import {quorumRefreshMs, type ResourceRef} from '../state/counts.js'
+import {fetchQuorumRefreshMs, type ResourceRef} from '../state/counts.js'
 import {unblockClients} from './block_clients.js'
 import {abortExchange} from './exchange.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
@@ -132,7 +132,8 @@ async function countMessages(client: HttpClient, vhost: string, names: Set<strin
     (await queues.list(client, vhost, ['name', 'type', 'messages'])).filter(({name}) => names.has(name))
   try {
     let listed = names.size > 0 ? await list() : []
-    if (listed.some(({type}) => type === 'quorum')) listed = await clock.sleep(quorumRefreshMs).then(list)
+    if (listed.some(({type}) => type === 'quorum'))
+      listed = await clock.sleep(await fetchQuorumRefreshMs(client)).then(list)
     return new Map(listed.map((queue) => [queue.name, queue.type === 'stream' ? 'unknown' : countOf(queue)]))
   } catch (error) {
     if (!(error instanceof ToolError)) throw error

@@ -72,7 +72,7 @@ export async function fetchFreshDepth(
   const initial = await fetchDepth(client, queueRef)
   if (initial.type !== 'quorum') return initial
   const until = (depth: QueueDepth) => isSufficient(depth) || !isSameDepth(initial, depth)
-  const timeoutMs = since + quorumRefreshMs - clock.now()
+  const timeoutMs = since + (await fetchQuorumRefreshMs(client)) - clock.now()
   return poll(() => fetchDepth(client, queueRef), {initial, until, intervalMs: 250, timeoutMs})
 }
 
@@ -92,11 +92,19 @@ export async function fetchMessageBytes(client: HttpClient, {vhost, name}: Resou
 
 const refreshIntervals = new WeakMap<HttpClient, Promise<number>>()
 
-/** Only administrators can see that the broker has a longer tick than the default. */
-async function fetchQuorumRefreshMs(client: HttpClient): Promise<number> {
-  const [, tickMs = 0] = /\{quorum_tick_interval,\s*(\d+)\}/.exec((await environment.findText(client)) ?? '') ?? []
-  return Math.max(quorumRefreshMs, Number(tickMs) + 500)
-}
+/**
+ * Returns the milliseconds within which quorum queues refresh their counts: `GET /api/config/effective` (cached). Only
+ * administrators can see that the broker has a longer tick than the default.
+ */
+export const fetchQuorumRefreshMs = (client: HttpClient): Promise<number> =>
+  getOrCompute(refreshIntervals, client.unguarded, async () => {
+    const text = await environment.findText(client).catch((error) => {
+      refreshIntervals.delete(client.unguarded)
+      throw error
+    })
+    const [, tickMs = 0] = /\{quorum_tick_interval,\s*(\d+)\}/.exec(text ?? '') ?? []
+    return Math.max(quorumRefreshMs, Number(tickMs) + 500)
+  })
 
 /**
  * Waits until all quorum queues have refreshed their counts after a `clock` time: `GET /api/config/effective` (cached).
@@ -104,7 +112,7 @@ async function fetchQuorumRefreshMs(client: HttpClient): Promise<number> {
  * @throws ToolError (75) if the timeout would expire first
  */
 export async function awaitQuorumTick(client: HttpClient, since: number): Promise<void> {
-  const refreshMs = await getOrCompute(refreshIntervals, client.unguarded, () => fetchQuorumRefreshMs(client))
+  const refreshMs = await fetchQuorumRefreshMs(client)
   const delayMs = Math.ceil(since + refreshMs - clock.now())
   if (delayMs > 0) await client.pause('the message counts of quorum queues', delayMs)
 }

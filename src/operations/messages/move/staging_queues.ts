@@ -11,7 +11,7 @@ import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {pluralize} from '../../../lib/text.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
-import {countReady, fetchDepth, quorumRefreshMs, type ResourceRef} from '../../state/counts.js'
+import {countReady, fetchDepth, fetchQuorumRefreshMs, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {StagedMessagesError, TemporaryRoute, withRouteCleanup} from './route.js'
@@ -173,7 +173,9 @@ export async function rollBackStaging(client: HttpClient, staging: Staging): Pro
   // Only the lagging count of a quorum queue includes the messages that a failed shovel has yet to requeue.
   const quorumQueues = staging.queues.filter(({type}) => type === 'quorum')
   if (quorumQueues.length > 0)
-    await client.waitFor('the counts of the staging queues', () => clock.sleep(quorumRefreshMs))
+    await client.waitFor('the counts of the staging queues', async () =>
+      clock.sleep(await fetchQuorumRefreshMs(client)),
+    )
   await mapConcurrently(quorumQueues, async (queue) => assertEmpty(queue, (await fetchDepth(client, queue)).messages))
   await deleteStaging(client, staging)
   if (total > 0)

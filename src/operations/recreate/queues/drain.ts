@@ -5,7 +5,7 @@ import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import {isAvailable, isElecting} from '../../../model/queue_counts.js'
-import {countReady, fetchDepth, quorumRefreshMs} from '../../state/counts.js'
+import {countReady, fetchDepth, fetchQuorumRefreshMs} from '../../state/counts.js'
 import {listBindingCopies, moveBindings} from '../bindings.js'
 import {hasOldQueue} from './definition.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
@@ -85,7 +85,7 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
  */
 export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, movedAt}: QueueReplacement) {
   if (queue?.type === 'stream') return true
-  if (queue?.type === 'quorum') await sleepUntil(movedAt + quorumRefreshMs)
+  if (queue?.type === 'quorum') await sleepUntil(movedAt + (await fetchQuorumRefreshMs(client)))
   if ((await fetchDepth(client, item)).messages > 0) return false
   if (queue?.type === 'classic') return true
   return (await consumers.listOfQueue(client, item)).length === 0 && (await countReady(client, item)) === 0

@@ -55,6 +55,14 @@ describe('a move out of a quorum queue', () => {
     expect((await move()).stdout).toBe('3 messages moved\n')
   })
 
+  it('waits for a tick that is longer than the default', async () => {
+    broker.on(/^GET \/config/, () => [200, ['{quorum_tick_interval,20000}']])
+    const queue = broker.addQueue('a', createMessages(3), quorum)
+    queue.overrides = {messages: 0, messages_ready: 0}
+    setInterval(() => (queue.overrides = {}), 19_000)
+    expect((await move()).stdout).toBe('3 messages moved\n')
+  })
+
   it('still reports that nothing was changed if a check fails after its peek', async () => {
     broker.addQueue('a', createMessages(1), quorum)
     broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': 2}}]])
