@@ -40,6 +40,7 @@ async function respond(scheme: string, request: IncomingMessage, response: Serve
   }
   const [status, content] = reply
   if (typeof content === 'string') response.writeHead(status, {'content-type': 'text/html'}).end(content)
+  else if (Buffer.isBuffer(content)) response.writeHead(status, {'content-type': 'text/plain'}).end(content)
   else
     response
       .writeHead(status, {vary: 'origin', ...(content && {'content-type': 'application/json'})})

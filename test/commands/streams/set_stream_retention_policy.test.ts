@@ -8,7 +8,7 @@ import {run} from '../../helpers/run.js'
 const argv = ['streams', 'set_stream_retention_policy', 's', '7D']
 const banner = 'Setting retention policy of stream queue s to 7D ...'
 const get = (name = 's', vhost = '%2F') =>
-  management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,arguments', disable_stats: 'true'})
+  management().get(`/api/queues/${vhost}/${name}`).query({columns: 'type,arguments,policy', disable_stats: 'true'})
 
 /** Mocks a stream, and the policy `p` if `policy` gives its definition. */
 function mockStream({policy, ...queue}: {arguments?: object; policy?: object} = {}, name = 's', vhost = '%2F') {

@@ -69,7 +69,7 @@ describe.each([
     [
       'has a longer tick',
       () => {
-        broker.on(/^GET \/config/, () => [200, ['{quorum_tick_interval,20000}']])
+        broker.on(/^GET \/config/, () => [200, Buffer.from('{quorum_tick_interval,20000}')])
         publish(20_000)
       },
     ],

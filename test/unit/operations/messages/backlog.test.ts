@@ -56,7 +56,7 @@ describe('a move out of a quorum queue', () => {
   })
 
   it('waits for a tick that is longer than the default', async () => {
-    broker.on(/^GET \/config/, () => [200, ['{quorum_tick_interval,20000}']])
+    broker.on(/^GET \/config/, () => [200, Buffer.from('{quorum_tick_interval,20000}')])
     const queue = broker.addQueue('a', createMessages(3), quorum)
     queue.overrides = {messages: 0, messages_ready: 0}
     setInterval(() => (queue.overrides = {}), 19_000)
