@@ -39,7 +39,10 @@ export async function takeQueueSnapshot(
   const pendingBase = prefetch(takeBaseSnapshot(client, vhost))
   const details = await findDetails(client, vhost, name)
   if (!details) return undefined
-  const base = await pendingBase
+  const prefetched = await pendingBase
+  // The virtual host may have been created after the requests for its policies.
+  const lacksPolicies = prefetched.hidden.some((list) => list.endsWith('policies'))
+  const base = lacksPolicies ? await takeBaseSnapshot(client, vhost) : prefetched
   try {
     return {details, snapshot: await takePartialSnapshot(client, base, details)}
   } catch (error) {
