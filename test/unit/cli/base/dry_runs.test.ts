@@ -16,6 +16,7 @@ function arrange(line: string) {
   broker.addQueue('target')
   broker.addQueue('short', [], {'x-max-length': 1})
   broker.addQueue('replicated', [], {'x-queue-type': 'quorum'})
+  broker.addQueue('log', [], {'x-queue-type': 'stream'})
   const definitions = writeDefinitionsFile('queues: [{name: new}]')
   const files = {
     DEFINITIONS: definitions,
