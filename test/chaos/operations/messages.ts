@@ -66,7 +66,7 @@ export async function requeueMessages(round: Round): Promise<void> {
       'x-first-death-reason=rejected',
     ),
     // The first writes only declare the temporary exchanges.
-    isTrigger: atWrite({position: Math.sqrt(plan.fault.position)}, 40 + 8 * origins.length),
+    isTrigger: atWrite({position: Math.sqrt(plan.fault.position)}, 24 + 8 * origins.length),
     ...checkMove(round, definitions, new Map(origins.map(({name}) => [name, tested.backlogOf(name)]))),
   })
 }
