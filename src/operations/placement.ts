@@ -1,6 +1,6 @@
 import * as nodes from '../client/api/nodes/index.js'
 import {fetchPolicyRules} from '../client/api/policies/rules.js'
-import {createRequest} from '../client/api/queues/listing.js'
+import {createRequest} from '../client/api/queues/request.js'
 import {noStatistics} from '../client/api/statistics.js'
 import type {HttpClient} from '../client/http/client.js'
 import {countBy} from '../lib/collections.js'

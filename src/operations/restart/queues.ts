@@ -1,4 +1,5 @@
-import {createRequest, indexByKey, listWithAndWithoutTotals} from '../../client/api/queues/listing.js'
+import {createRequest, indexByKey} from '../../client/api/queues/request.js'
+import {listWithAndWithoutTotals} from '../../client/api/queues/totals.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import type {Queue} from '../../model/queue.js'

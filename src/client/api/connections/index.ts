@@ -1,23 +1,17 @@
-import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
-import {HttpError, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
-import {poll} from '../../../lib/poll.js'
-import {pluralize} from '../../../lib/text.js'
 import {supports} from '../../../model/capabilities.js'
-import {ConnectionNotFound, ignoreNotFound} from '../../broker_errors.js'
 import {collectionDelayMs, selectFields} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {isLoopback} from '../../http/options.js'
-import {path} from '../../http/path.js'
-import {toPartialFailure} from '../../http/unknown_outcomes.js'
 import {awaitNewObjects} from '../new_objects.js'
-import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
+import {assertStatistics, hasStatistics, type MetricDetails} from '../statistics.js'
 import {countNodes, mayRunPlugin, nodeSupports} from '../versions.js'
 import {inferProtocols, type ProtocolName, toProtocolName} from './protocols.js'
 import {assertFieldsReported, listFromStatistics} from './statistics.js'
 import {findOtherProtocolPorts, lacksStatistics, listTracked, type TrackedConnection} from './tracked.js'
+
+export {type CloseReason, close, closeAll, closeForUser, toCloseReason} from './close.js'
 
 /** Some fields are absent without statistics, without TLS or for some protocols. */
 export interface Connection extends TrackedConnection {
@@ -241,25 +235,6 @@ export async function withClientNames<T extends {user_provided_name?: string}>(
   })
 }
 
-/** The reason for closing a connection, as the value of the `X-Reason` header and as the text that clients receive. */
-export interface CloseReason {
-  header: string
-  text: string
-}
-
-/**
- * Encodes an explanation for the `X-Reason` header, which cannot contain control characters, exceed 4096 bytes, or
- * begin or end with a space. The broker decodes it as UTF-8 up to 3.11 and as Latin-1 from 3.12 on, so non-ASCII text
- * needs the version from `GET /api/overview`.
- */
-export async function toCloseReason(client: HttpClient, explanation: string): Promise<CloseReason> {
-  const line = [...explanation.replace(/[^\P{Cc}\t]+/gu, ' ')].slice(0, 1000).join('').trim()
-  const isLatin1 = /[^\0-\x7f]/.test(line) && (await nodeSupports(client, 'latin1CloseReason'))
-  if (!isLatin1) return {header: Buffer.from(line).toString('latin1'), text: line}
-  const text = line.replace(/[^\0-\xff]/gu, '?')
-  return {header: text, text}
-}
-
 /**
  * Returns the names of the connections with a client address, such as `10.0.0.5:50123`, or a client-provided name:
  * `GET /api/connections`.
@@ -274,77 +249,6 @@ export async function findByClient(client: HttpClient, addressOrName: string): P
   return connections
     .filter((each) => each.user_provided_name === addressOrName || hasAddress(each))
     .map(({name}) => name)
-}
-
-/**
- * Closes a connection: `DELETE /api/connections/{name}`.
- *
- * @throws ConnectionNotFound (65)
- * @throws StatisticsDisabled (69) if the broker can find it only in the statistics
- */
-export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
-  const send = (query = '') => client.delete(path`/connections/${name}` + query, {headers: {'x-reason': header}})
-  try {
-    // The statistics do not have a connection in its first seconds.
-    await send('?disable_stats=true')
-    return
-  } catch (error) {
-    if (HttpError.is(error, 404)) throw new ConnectionNotFound(name)
-    // That lookup crashes in a cluster with a node of 3.13.7 or older, and on 4.2.5 for some unknown names.
-    if (!HttpError.is(error, 500)) throw error
-  }
-  const closeByStatistics = async () => {
-    const connections = await client.list<Connection>('/connections', {...noStatistics, columns: 'name'})
-    if (!connections.some((each) => each.name === name)) throw new ConnectionNotFound(name)
-    await assertStatistics(client, 'the connection to close')
-    return ignoreNotFound(send().then(() => true))
-  }
-  if (await poll(closeByStatistics, {until: Boolean, intervalMs: 500, timeoutMs: 15_000})) return
-  throw new ToolError(`connection '${name}' is not in the statistics yet: try again.`, 'unavailable')
-}
-
-/**
- * Closes connections, eight at once or sequentially with a delay: `DELETE /api/connections/{name}` for each. One that no
- * longer exists counts as closed.
- *
- * @throws ToolError (3) if only some were closed
- */
-export async function closeAll(
-  client: HttpClient,
-  names: string[],
-  reason: CloseReason,
-  delayMs: number,
-): Promise<void> {
-  client.changes.expectedCount = names.length
-  const failures: ToolError[] = []
-  let closedCount = 0
-  const closeOne = async (name: string) => {
-    if (delayMs > 0 && closedCount + failures.length > 0) await clock.sleep(delayMs)
-    try {
-      await close(client, name, reason).catch(ignoreError(ConnectionNotFound))
-      closedCount++
-    } catch (error) {
-      if (!(error instanceof ToolError)) throw error
-      failures.push(error)
-    }
-  }
-  const isResponding = () => failures.every((error) => error instanceof HttpError)
-  await consumeConcurrently([...names], closeOne, isResponding, delayMs > 0 ? 1 : undefined)
-  if (failures.length > 0)
-    throw toPartialFailure(`closed ${closedCount} of ${pluralize(names.length, 'connection')}.`, closedCount, failures)
-}
-
-/**
- * Closes all connections of a user: `DELETE /api/connections/username/{username}`.
- *
- * @throws ToolError (69) if the RabbitMQ version lacks the endpoint
- */
-export async function closeForUser(client: HttpClient, username: string, {header}: CloseReason): Promise<void> {
-  // A retry would also close clients that have since reconnected.
-  await client.delete(path`/connections/username/${username}`, {
-    headers: {'x-reason': header},
-    outcomeIfLost: 'unknown',
-  })
 }
 
 /**

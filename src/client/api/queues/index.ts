@@ -29,8 +29,10 @@ import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
 import {assertSupported, nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
-import {awaitCounts, hasCounts, list} from './listing.js'
+import {list} from './listing.js'
+import {hasCounts} from './request.js'
 import {hasOwnCounts, isNotFoundConclusive, normalizeQueue, queryQueue} from './single.js'
+import {awaitCounts} from './totals.js'
 import {listUnavailable} from './unavailable.js'
 
 export type {Queue}

@@ -1,39 +1,27 @@
-import {clock} from '../../../lib/clock.js'
-import {groupValues} from '../../../lib/collections.js'
-import {InvalidName, ignoreError, ignoreStatus, NoResponse, TimedOut, ToolError} from '../../../lib/errors.js'
+import {InvalidName, ignoreError, ignoreStatus, TimedOut} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
-import {escapePattern} from '../../../lib/text.js'
 import {countsFromStatistics, type Queue} from '../../../model/queue.js'
-import {
-  availabilityFields,
-  hasStaleCounts,
-  isAvailable,
-  totalFields,
-  withOutageState,
-} from '../../../model/queue_counts.js'
+import {availabilityFields, isAvailable, totalFields, withOutageState} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
 import {selectFields, statisticsDelayMs} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {awaitNewObjects} from '../new_objects.js'
-import {listStates} from '../nodes/index.js'
-import {assertStatistics, hasStatistics, noStatistics, queueTotalsOnly} from '../statistics.js'
+import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 import {
-  hasFoundUnresponsive,
-  hasOwnCounts,
-  isNotFoundConclusive,
-  normalizeQueue,
-  queryQueue,
-  queueTimeoutMs,
-  recheckTimeoutMs,
-} from './single.js'
-
-/** Selects the queue with a name, or up to 500 queues whose names start with a prefix. */
-interface NameFilter {
-  name?: string
-  prefix?: string
-}
+  createRequest,
+  hasCounts,
+  indexByKey,
+  isTemporary,
+  lifetimeFields,
+  type NameFilter,
+  type QueueRequest,
+  queueShape,
+  toQuery,
+} from './request.js'
+import {hasOwnCounts, isNotFoundConclusive, normalizeQueue, queryQueue} from './single.js'
+import {awaitCounts, listWithTotals} from './totals.js'
 
 interface ListOptions extends NameFilter {
   /**
@@ -125,35 +113,7 @@ export function listAtPath(client: HttpClient, path: string, fields: readonly st
 /** The fields that a count brings. They need no statistics, and may be absent. */
 const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
 
-/** Whether fields of `GET /api/queues` include a message count that needs no statistics. */
-export const hasCounts = (fields: readonly string[]) => totalFields.some((field) => fields.includes(field))
-
-/** Sends one `GET /api/queues[/{vhost}]` for a fixed set of queues. */
-type QueueRequest = (columns: readonly string[], query: Record<string, string>, sender?: HttpClient) => Promise<Queue[]>
-
-const toQuery = (columns: readonly string[], query: object) => ({columns: [...new Set(columns)].join(), ...query})
-
-/** Creates the request `GET /api/queues[/{vhost}]`, for callers that compare the sources instead of merging them. */
-export const createRequest =
-  (client: HttpClient, path: string, {name, prefix = name}: NameFilter = {}): QueueRequest =>
-  async (columns, sourceQuery, sender = client) => {
-    const query = toQuery(columns, sourceQuery)
-    // The rows are sorted later, and sorting takes 3.10.8 up to half of the request's time.
-    if (prefix === undefined)
-      return (await sender.list<Queue>(path, {...query, sort: ''}, queueShape)).map(normalizeQueue)
-    const pattern = `^${escapePattern(prefix)}${name === undefined ? '' : '$'}`
-    const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
-    const {items} = await sender.get<{items: Queue[]}>(path, {...query, ...filter}, {items: 'list'})
-    // The broker's name filter is case-insensitive.
-    return items
-      .filter((queue) => (name === undefined ? queue.name.startsWith(prefix) : queue.name === name))
-      .map(normalizeQueue)
-  }
-
-const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 const policyFields = ['operator_policy', 'effective_policy_definition']
-const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
-const lifetimeFields = ['exclusive', 'auto_delete']
 /** The fields that a running queue reports on every version. */
 const selfReportedFields = ['vhost', 'name', 'type', 'state', 'durable', ...totalFields]
 const pollIntervalMs = 500
@@ -163,10 +123,6 @@ const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => po
 /** Adds the fields from which `withEffectivePolicies` derives those that are requested. */
 const addPolicyFields = (fields: readonly string[]) =>
   hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
-
-/** Maps queues by `keyOf`. */
-export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
-const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
 
 /** @param options without a `listPath`, `request` is for a single queue */
 async function listWithStatistics(
@@ -269,159 +225,8 @@ const listCurrent = (
     ? listWithTotals(client, request, fields, mayOmitRecords)
     : request(fields, noStatistics)
 
-/**
- * Lists queues with the counts that they report themselves:
- * `GET /api/queues?disable_stats=true&enable_queue_totals=true`. Streams have no counts.
- *
- * That response omits some fields, and unresponsive queues, such as those of a killed node (3.13.7 to 4.3.6). They are
- * added from a parallel request without totals, so these queues have no counts.
- */
-async function listWithTotals(
-  client: HttpClient,
-  request: QueueRequest,
-  fields: readonly string[],
-  mayOmitRecords = false,
-): Promise<Queue[]> {
-  const [responding, declared] = await listWithAndWithoutTotals(client, request, fields, mayOmitRecords)
-  if (await awaitCounts(client, declared, fields)) return listWithTotals(client, request, fields, mayOmitRecords)
-  if (declared === responding) return responding
-  const remaining = indexByKey(declared)
-  const queues = responding.map((queue) => {
-    const key = keyOf(queue)
-    const record = remaining.get(key)
-    remaining.delete(key)
-    if (!record) return queue
-    return isAvailable(record) ? Object.assign(record, queue) : withOutageState(record)
-  })
-  for (const record of remaining.values()) {
-    if (!isAvailable(record)) queues.push(withOutageState(record))
-    // Clients create and delete temporary queues all the time, so the two responses often differ in those.
-    else if (!isTemporary(record)) queues.push(record)
-  }
-  return queues
-}
-
-/**
- * How much longer than the metadata store the queues may take to respond to a listing: ten seconds, besides a millisecond
- * for each. A short --timeout must leave time for the split requests, and a known cause need not be waited for again.
- */
-const getListingTimeoutMs = (client: HttpClient) =>
-  Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
-
-/**
- * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`. One unresponsive queue
- * blocks the first for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and after
- * that by queue.
- *
- * @param mayOmitRecords whether the reports stand in for the records if `findCompleteReports` has them
- * @returns what the queues report themselves, and their records in the metadata store
- */
-export async function listWithAndWithoutTotals(
-  client: HttpClient,
-  request: QueueRequest,
-  fields: readonly string[],
-  mayOmitRecords = false,
-): Promise<[Queue[], Queue[]]> {
-  // A queue reports the mirrors that it once had (seen on 3.13.7).
-  const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
-  const listRecords = () => request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
-  const timeoutMs = getListingTimeoutMs(client)
-  let startTimeout = (_ms: number) => {}
-  const sender = client.withResponseTimeout(
-    new Promise((resolve) => {
-      startTimeout = resolve
-    }),
-  )
-  const response = request(reportedFields, queueTotalsOnly, sender).catch(ignoreError(NoResponse))
-  const findRecords = async () => {
-    const startMs = clock.now()
-    const complete = mayOmitRecords && (await findCompleteReports(client, response, timeoutMs))
-    if (complete) return complete
-    const waitedMs = Math.min(clock.now() - startMs, timeoutMs)
-    const records = await listRecords()
-    startTimeout(timeoutMs - waitedMs + records.length)
-    return records
-  }
-  const [reports, declared] = await Promise.all([response, findRecords().finally(() => startTimeout(timeoutMs))])
-  if (reports) return [reports, declared]
-  const split = async () => {
-    // Without the field, only the listing of one virtual host can have been requested.
-    const named = fields.includes('vhost') ? declared : await request(['vhost', 'name', 'type'], noStatistics)
-    const groups = groupValues(named, ({vhost}) => vhost)
-    if (groups.length === 1) return queryEach(client, named, reportedFields)
-    const listGroup = async ([{vhost}]: (typeof groups)[number]) =>
-      vhosts.listContentsOrEmpty(client, vhost, 'queues', async (path) => {
-        const [inVhost] = await listWithAndWithoutTotals(client, createRequest(client, path), fields)
-        return inVhost
-      })
-    return (await mapConcurrently(groups, listGroup)).flat()
-  }
-  const splitReports = await client.waitFor('an unresponsive queue', split)
-  // A queue that was declared during the wait has a record, but no counts. One that was deleted has no record.
-  const currentRecords = await listRecords()
-  const existing = indexByKey(currentRecords)
-  return [splitReports.filter((queue) => existing.has(keyOf(queue))), currentRecords]
-}
-
-/** Returns the reports of queues if they arrive in time, all are running, and `GET /api/nodes` has only one node. */
-async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
-  // A reverse proxy may block this request. Any other failure recurs in the listings.
-  const nodes = await listStates(client).catch(ignoreError(ToolError))
-  if (nodes?.length !== 1 || nodes[0]?.being_drained) return undefined
-  let cancelTimer = () => {}
-  const timeout = new Promise<undefined>((resolve) => {
-    cancelTimer = clock.setTimer(() => resolve(undefined), timeoutMs)
-  })
-  const reports = await Promise.race([response, timeout]).finally(cancelTimer)
-  // A virtual host that is down may report no queues.
-  return reports?.length && reports.every(isAvailable) ? reports : undefined
-}
-
-/** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */
-const maxUnresponsiveQueues = 16
-
-/** Querying more queues would take so long that the first counts are old again. */
-const maxRequeriedQueues = 200
-
-/** Queries queues one by one, in place of a listing. Those without current counts are marked. */
-async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
-  let unresponsiveCount = 0
-  const timeoutMs = Math.min(queueTimeoutMs, client.remainingMs / 2)
-  const query = async ({vhost, name, type}: Queue): Promise<Queue> => {
-    const identity = {name, ...(fields.includes('vhost') && {vhost})} as Queue
-    const isQueried = type !== 'stream' && unresponsiveCount < maxUnresponsiveQueues
-    const report =
-      isQueried &&
-      (await queryQueue(client, {vhost, name}, [...fields, 'messages'], timeoutMs).catch(ignoreError(InvalidName)))
-    if (report && report.state === 'unresponsive') unresponsiveCount++
-    if (report && !isAvailable(report)) return {...identity, state: report.state}
-    return report && (await hasOwnCounts(client, report)) ? report : {...identity, [countsFromStatistics]: 'blocked'}
-  }
-  const reports = await mapConcurrently(queues, query)
-  if (unresponsiveCount > 0) {
-    // The others have responded before the wait for the unresponsive queue.
-    const isRequeried = queues.length <= maxRequeriedQueues && unresponsiveCount < maxUnresponsiveQueues
-    return mapConcurrently(reports.entries(), async ([index, report]): Promise<Queue> => {
-      if (!isAvailable(report) || report[countsFromStatistics]) return report
-      return isRequeried ? query(queues[index] as Queue) : {...report, [countsFromStatistics]: 'blocked'}
-    })
-  }
-  // Before 3.13.1 no request reaches a single queue.
-  if (reports.some((queue) => queue[countsFromStatistics]))
-    client.warn(`a queue in vhost '${queues[0]?.vhost}' is unresponsive, so counts may be outdated: run doctor.`)
-  return reports
-}
-
 /** Adds counts from the statistics to the queues whose own an unresponsive queue has blocked: `GET /api/queues[/{vhost}]`. */
 export async function addBlockedCounts(client: HttpClient, path: string, queues: Queue[]): Promise<Queue[]> {
   if (!queues.some((queue) => queue[countsFromStatistics] === 'blocked')) return queues
   return merge(queues, indexByKey(await createRequest(client, path)(['vhost', 'name', ...totalFields], {})))
 }
-
-/**
- * Applies `wait_for_statistics` to the counts in a response to `GET /api/queues`, whose age depends on the queue type.
- *
- * @returns whether it has waited, so that the request must be repeated
- */
-export const awaitCounts = async (client: HttpClient, queues: readonly Queue[], fields: readonly string[]) =>
-  hasCounts(fields) && queues.some(hasStaleCounts) && client.awaitStatistics()

@@ -1,0 +1,57 @@
+import {escapePattern} from '../../../lib/text.js'
+import type {Queue} from '../../../model/queue.js'
+import {totalFields} from '../../../model/queue_counts.js'
+import {keyOf} from '../../../model/topology.js'
+import type {HttpClient} from '../../http/client.js'
+import {normalizeQueue} from './single.js'
+
+/** Selects the queue with a name, or up to 500 queues whose names start with a prefix. */
+export interface NameFilter {
+  name?: string
+  prefix?: string
+}
+
+/** Whether fields of `GET /api/queues` include a message count that needs no statistics. */
+export const hasCounts = (fields: readonly string[]) => totalFields.some((field) => fields.includes(field))
+
+/** Sends one `GET /api/queues[/{vhost}]` for a fixed set of queues. */
+export type QueueRequest = (
+  columns: readonly string[],
+  query: Record<string, string>,
+  sender?: HttpClient,
+) => Promise<Queue[]>
+
+/** Returns the query of `GET /api/queues` for some columns. */
+export const toQuery = (columns: readonly string[], query: object) => ({
+  columns: [...new Set(columns)].join(),
+  ...query,
+})
+
+/** Creates the request `GET /api/queues[/{vhost}]`, for callers that compare the sources instead of merging them. */
+export const createRequest =
+  (client: HttpClient, path: string, {name, prefix = name}: NameFilter = {}): QueueRequest =>
+  async (columns, sourceQuery, sender = client) => {
+    const query = toQuery(columns, sourceQuery)
+    // The rows are sorted later, and sorting takes 3.10.8 up to half of the request's time.
+    if (prefix === undefined)
+      return (await sender.list<Queue>(path, {...query, sort: ''}, queueShape)).map(normalizeQueue)
+    const pattern = `^${escapePattern(prefix)}${name === undefined ? '' : '$'}`
+    const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
+    const {items} = await sender.get<{items: Queue[]}>(path, {...query, ...filter}, {items: 'list'})
+    // The broker's name filter is case-insensitive.
+    return items
+      .filter((queue) => (name === undefined ? queue.name.startsWith(prefix) : queue.name === name))
+      .map(normalizeQueue)
+  }
+
+/** What is validated in each queue of a response. */
+export const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
+
+/** The fields that `isTemporary` reads. */
+export const lifetimeFields = ['exclusive', 'auto_delete']
+
+/** Maps queues by `keyOf`. */
+export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
+
+/** Whether an item of `GET /api/queues` is deleted when its client leaves. */
+export const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
