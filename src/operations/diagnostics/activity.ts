@@ -35,11 +35,15 @@ export async function addHistories(client: HttpClient, snapshot: Snapshot, queue
 /** The period that `listRecentIncreases` covers. */
 export const recentSeconds = 30
 
-/** Returns by how much a counter of a queue has increased in each five seconds of `recentSeconds`, newest first. */
-export function listRecentIncreases(details: MetricDetails | undefined): number[] {
-  const values = details?.samples?.slice(0, recentSeconds / 5 + 1).map(({sample}) => sample) ?? []
+/** Returns by how much a counter of a queue has increased in each five seconds of its history, newest first. */
+function listIncreases(details: MetricDetails | undefined): number[] {
+  const values = details?.samples?.map(({sample}) => sample) ?? []
   return values.slice(1).map((older, index) => Number(values[index]) - older)
 }
+
+/** Like `listIncreases`, for `recentSeconds`. */
+export const listRecentIncreases = (details: MetricDetails | undefined): number[] =>
+  listIncreases(details).slice(0, recentSeconds / 5)
 
 /** Returns by how much a counter of a queue has increased in `recentSeconds`. */
 export const sumRecentIncreases = (details: MetricDetails | undefined): number =>
@@ -71,10 +75,18 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
   if (countPolls(queue) === 0) return false
   const takesMessages = sumRecentIncreases(stats?.get_no_ack ? stats.deliver_get_details : stats?.ack_details) > 0
   const pollers = cluster.findPollingChannels(queue)
+  if (pollers.length === 0) return takesMessages && !hasPollingStopped(queue)
   // Such a worker is busy with a message, or has nothing to do.
-  return (
-    takesMessages || (pollers.length > 0 && (queue.messages_ready === 0 || queue.messages_ready !== queue.messages))
-  )
+  return takesMessages || queue.messages_ready === 0 || queue.messages_ready !== queue.messages
+}
+
+/** Whether a queue was polled continuously, but not in the last ten seconds. A worker that runs at intervals has gaps. */
+function hasPollingStopped({message_stats: stats, messages_unacknowledged: heldCount}: QueueSnapshot): boolean {
+  if (heldCount) return false
+  const emptyPolls = listIncreases(stats?.get_empty_details)
+  const polls = listIncreases(stats?.deliver_get_details).map((count, index) => count + (emptyPolls[index] ?? 0))
+  const quietIntervals = polls.findIndex((count) => count > 0)
+  return quietIntervals >= 2 && isSustained(polls.slice(quietIntervals, quietIntervals + 3))
 }
 
 /** Whether a quorum queue has `expires`, and no worker that renews it. A declaration renews only a classic queue. */

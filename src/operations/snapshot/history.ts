@@ -25,7 +25,7 @@ export type ChannelSnapshot = Channel & {
 
 export type QueueSnapshot = Queue & {
   messages_details?: MetricDetails
-  message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver'> &
+  message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver' | 'get_empty'> &
     PollCounters &
     Partial<Record<'deliver' | 'deliver_no_ack' | 'ack' | 'publish', number>>
   /** Ten minutes of samples. See `addLongHistories`. */
@@ -117,7 +117,9 @@ const queueHistoryQuery = {
     ...['deliver', 'deliver_no_ack', 'ack', 'publish', 'publish_details.avg_rate'].map(
       (name) => `message_stats.${name}`,
     ),
-    ...['publish', 'deliver_get', 'ack', 'redeliver'].map((name) => `message_stats.${name}_details.samples`),
+    ...['publish', 'deliver_get', 'ack', 'redeliver', 'get_empty'].map(
+      (name) => `message_stats.${name}_details.samples`,
+    ),
     ...pollFields,
   ].join(),
 }

@@ -477,6 +477,16 @@ describe('the severity of a finding', () => {
   })
 
   it.each([
+    ['has stopped under load', samples(9, 9, 9, 6, 3, 0, 0), flat, 'warning'],
+    ['has stopped while mostly idle', samples(9, 9, 9, 8, 8, 8, 8), samples(9, 9, 9, 6, 3, 0, 0), 'warning'],
+    ['is restarting', samples(9, 9, 7, 6, 3, 0, 0), flat, 'none'],
+    ['runs every 20 seconds', samples(9, 9, 9, 6, 6, 6, 6, 3, 3, 3, 3, 0), flat, 'none'],
+  ])('for a polling worker without a connection that %s', (_, taken, emptyPolls, severity) => {
+    const stats = {get: 9, ack: 9, ack_details: taken, deliver_get_details: taken, get_empty_details: emptyPolls}
+    expect(judge('no-consumer', {...waiting, message_stats: stats}, {})).toBe(severity)
+  })
+
+  it.each([
     ['a shorter delay', 5000, 'work', 'none'],
     ['a longer delay', 2 * day, 'work', 'warning'],
     ['its own retry queue', 5000, 'a', 'warning'],
