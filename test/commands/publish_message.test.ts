@@ -71,6 +71,15 @@ describe('publish_message', () => {
     expect(broker.getPayloads('orders')).toHaveLength(exitCode === 0 ? 2 : 0)
   })
 
+  it('names the null headers of all messages of a file in one warning', async () => {
+    new FakeBroker().addQueue('orders')
+    const lines = ['eta', 'group'].map((name) =>
+      JSON.stringify({routing_key: 'orders', payload: '', properties: {headers: {[name]: 'undefined'}}}),
+    )
+    const {stderr} = await run('publish_message', '--from', writeDefinitionsFile(lines.join('\n')))
+    expect(stderr).toMatch(/^Warning: null values in 'eta' and 'group' are omitted.*\n$/)
+  })
+
   it.each([
     ['stranded', 69],
     ['orders', 0],

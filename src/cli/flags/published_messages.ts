@@ -61,15 +61,7 @@ export async function* readInputMessages(
   payload: string | undefined,
   flags: PublishFlags,
 ): AsyncGenerator<InputMessage> {
-  const {from} = flags
-  if (from !== undefined) {
-    // Validates the whole file first, so that one invalid line cannot leave a backup half published.
-    let total: number | undefined
-    if (from !== '-' && (await stat(from).catch(() => undefined))?.isFile())
-      for await (const _ of readRecords(io, from, flags)) total = (total ?? 0) + 1
-    for await (const message of readRecords(io, from, flags)) yield {...message, total}
-    return
-  }
+  if (flags.from !== undefined) return yield* readBackup(io, flags.from, flags)
   const template = {
     exchange: flags.exchange ?? '',
     routing_key: flags['routing-key'] ?? '',
@@ -104,12 +96,44 @@ async function parseProperties({header, property = [], transient}: PublishFlags)
   }
 }
 
-async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
+async function* readBackup(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
+  const reportedHeaders = new Set<string>()
+  const warnOfOmitted = (headers: Iterable<string>) => {
+    const names = [...headers].filter((name) => !reportedHeaders.has(name))
+    if (names.length === 0 || flags['allow-data-loss']) return
+    for (const name of names) reportedHeaders.add(name)
+    io.warn(
+      `Warning: null values in ${formatList(names.map((name) => `'${name}'`))} are omitted, as are arrays that contain one, because the management API cannot publish such headers.`,
+    )
+  }
+  // Validates the whole file first, so that one invalid line cannot leave a backup half published.
+  const isFile = file !== '-' && (await stat(file).catch(() => undefined))?.isFile()
+  const summary = isFile ? await summarizeRecords(readRecords(io, file, flags)) : undefined
+  if (summary) warnOfOmitted(summary.omittedHeaders)
+  for await (const {omittedHeaders, ...message} of readRecords(io, file, flags)) {
+    warnOfOmitted(omittedHeaders)
+    yield {...message, total: summary?.total}
+  }
+}
+
+/** A message of a backup, with the names of the headers from which values were omitted. */
+type BackupRecord = InputMessage & {omittedHeaders: readonly string[]}
+
+async function summarizeRecords(records: AsyncIterable<BackupRecord>) {
+  const summary = {total: 0, omittedHeaders: new Set<string>()}
+  for await (const {omittedHeaders} of records) {
+    summary.total++
+    for (const name of omittedHeaders) summary.omittedHeaders.add(name)
+  }
+  return summary
+}
+
+async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<BackupRecord> {
   let lineNumber = 0
   try {
     for await (const text of readTextLines(await openInput(io, file).catch(throwReadError(file)), '--from')) {
       lineNumber++
-      if (text.trim() !== '') yield {...(await parseRecord(io, text, lineNumber, flags)), line: lineNumber}
+      if (text.trim() !== '') yield {...(await parseRecord(text, lineNumber, flags)), line: lineNumber}
     }
   } catch (error) {
     if (!(error instanceof NotText)) throw error
@@ -118,7 +142,7 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
 }
 
 /** Parses a message as `get_messages` prints it. @throws ToolError (65) with the line number */
-async function parseRecord(io: Io, text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
+async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<BackupRecord> {
   const createError = (reason: string) => createLineError(line, reason)
   const value = await parseUserJson(text).catch(() => undefined)
   if (Array.isArray(value) && value.some(isObject))
@@ -140,11 +164,6 @@ async function parseRecord(io: Io, text: string, line: number, flags: PublishFla
     throw createError(
       `has a header '${binaryHeader}' that contains binary data, which the management API cannot publish: --allow-data-loss omits such headers, but also skips the check that the queue keeps the messages`,
     )
-  const omitted = listUnpublishableHeaders(originalHeaders).map((name) => `'${name}'`)
-  if (omitted.length > 0 && !flags['allow-data-loss'])
-    io.warnOnce(
-      `Warning: null values in ${formatList(omitted)} are omitted, as are arrays that contain one, because the management API cannot publish such headers.`,
-    )
   const overrides = await parseProperties({...flags, transient: true})
   const mergedHeaders: JsonObject = {...omitUnpublishable(originalHeaders), ...overrides.headers}
   const {exchange, 'routing-key': key} = flags
@@ -156,6 +175,7 @@ async function parseRecord(io: Io, text: string, line: number, flags: PublishFla
     payload_encoding: encoding,
     properties: {...properties, ...overrides, ...((headers ?? overrides.headers) && {headers: mergedHeaders})},
     ...(!isRedirected && {queue: message.queue}),
+    omittedHeaders: listUnpublishableHeaders(originalHeaders),
   }
 }
 
