@@ -27,7 +27,8 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
       'list_connections list_amqp10_connections list_mqtt_connections list_web_mqtt_connections list_stomp_connections close_all_connections status',
     notes: `- The other fields include \`state\`, \`channels\` and traffic.
 - A list of only tracked fields, such as \`list_connections name user\`, has a new connection at once: its port tells the protocol.
-  For other fields, including the default column \`state\`, a list waits up to ${collectionDelay} for the new connections of its protocol.
+  \`list_connections\` also has its \`state\` at once, unless there is an alarm: it is \`running\`, in which the connection has just opened.
+  For other fields, a list waits up to ${collectionDelay} for the new connections of its protocol.
   Those that are opened during the wait do not prolong it.
 - A list also waits if the port is unknown, as it can be behind a proxy, and for AMQP 1.0, which has no port of its own. Before 4.0,
   \`list_connections\` therefore waits if the AMQP 1.0 plugin is enabled, or if the user lacks the \`monitoring\` tag.

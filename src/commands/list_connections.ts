@@ -13,7 +13,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['connections']
   static override limitation =
-    'a pid is the connection name without spaces, which close_connection accepts; for a column that only the statistics have, such as state, the command waits until a new connection has them'
+    'a pid is the connection name without spaces, which close_connection accepts; for a column that only the statistics have, such as channels, the command waits until a new connection has them'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override printsRowByRow = true

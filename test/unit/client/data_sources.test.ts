@@ -134,6 +134,7 @@ describe('a connection that is not in the statistics', () => {
     version?: string
     plugin?: string
     tag?: string
+    alarms?: [status: number, body: object]
   }
 
   async function runList(line: string, scenario: Scenario) {
@@ -146,6 +147,7 @@ describe('a connection that is not in the statistics', () => {
       if (pathname === '/api/overview')
         return [200, {rabbitmq_version: version, ...(tag === 'monitoring' && {listeners})}]
       if (pathname === '/api/nodes') return [200, [{running: true, applications: [{name: plugin}]}]]
+      if (pathname === '/api/health/checks/alarms') return scenario.alarms ?? [200, {status: 'ok'}]
       if (!pathname.startsWith('/api/connections')) return undefined
       const all = (query.has('disable_stats') ? listOpen : listReported)(sleeps.length)
       if (query.has('name')) return [200, {items: all.filter(({name}) => name === query.get('name'))}]
@@ -169,6 +171,7 @@ describe('a connection that is not in the statistics', () => {
     ],
     ['list_connections peer_port', '1\n', {listOpen: () => [tracked(1)], tag: 'management'}],
     ['list_connections peer_port', '1\n', {listOpen: () => [tracked(1, 5800)], version: '3.13.7'}],
+    ['list_connections peer_port state', '1\trunning\n', {listOpen: () => [tracked(1, 5800)]}],
     ['list_connections state', '', {listOpen: () => [tracked(2, 1883)]}],
     ['list_mqtt_connections peer_port', '2\n', {listOpen: () => [tracked(1, 5800), tracked(2, 1883)]}],
     ['list_stomp_connections ssl', '', {listOpen: () => [tracked(1, 5800)]}],
@@ -196,6 +199,16 @@ describe('a connection that is not in the statistics', () => {
       listReported: (sleepCount) => (sleepCount < 6 ? [] : [reported(1)]),
     })
     expect(result).toMatchObject({stdout: '1\t{0,9,1}\n', stderr: '', sleepCount: 6, listings: 4, lookups})
+  })
+
+  it.each<[string, number, object]>([
+    ['there is an alarm', 503, {status: 'failed', alarms: [{node: 'n', resource: 'memory'}]}],
+    ['the alarms are unknown', 403, {}],
+  ])('is not taken for running if %s', async (_, ...alarms) => {
+    const connection = {...reported(1), ...tracked(1, 5800), state: 'blocking'}
+    const listReported = (sleepCount: number) => (sleepCount > 0 ? [connection] : [])
+    const scenario = {alarms, listOpen: () => [tracked(1, 5800)], listReported}
+    expect(await runList('list_connections state', scenario)).toMatchObject({stdout: 'blocking\n', sleepCount: 1})
   })
 
   it('is no longer waited for once it is closed', async () => {
@@ -275,6 +288,21 @@ describe('list_queues with names and counts', () => {
     })
     expect({...(await run('-s', 'list_queues', '-p', 'orders')), count}).toMatchObject({stdout, count: listings})
   })
+})
+
+it.each([
+  ['has crashed', 500, 'down\t\t\n'],
+  ['is new', 200, 'running\t0\t\n'],
+])('asks a classic queue that is missing from the totals, and %s', async (_, status, stdout) => {
+  const record = {name: 'q', type: 'classic', state: 'running'}
+  fakeServers.set(origin, (_method, {pathname, searchParams: query}) => {
+    if (pathname === '/api/queues/orders/q') return [status, record]
+    if (pathname !== '/api/queues/orders') return undefined
+    if (query.has('enable_queue_totals')) return [200, []]
+    if (query.get('columns') === 'vhost,name') return [200, [{vhost: 'orders', name: 'q'}]]
+    return [200, [query.has('disable_stats') ? record : {...record, messages: 0, consumers: 0}]]
+  })
+  expect(await run('-s', 'list_queues', '-p', 'orders', 'state', 'messages', 'policy')).toMatchObject({stdout})
 })
 
 it('counts the consumers for a deletion after the wait for a new queue', async ({onTestFinished}) => {

@@ -1,9 +1,11 @@
 import {groupValues} from '../../../lib/collections.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
 import {collectionDelayMs, selectFields} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {isLoopback} from '../../http/options.js'
+import {listAlarms} from '../health.js'
 import {awaitNewObjects} from '../new_objects.js'
 import {assertStatistics, hasStatistics, type MetricDetails} from '../statistics.js'
 import {countNodes, mayRunPlugin, nodeSupports} from '../versions.js'
@@ -114,6 +116,8 @@ interface ConnectionRequest {
   protocol?: ProtocolName
   /** Whether a new connection of that protocol is of no use without its statistics. */
   needsStatistics: boolean
+  /** Whether it is of no use without its state, which is `running` unless there is an alarm. */
+  needsState?: boolean
 }
 
 const hasStatisticsFields = (fields: string[]) => selectFields('connections', fields, 'tracking').length < fields.length
@@ -123,19 +127,22 @@ const hasStatisticsFields = (fields: string[]) => selectFields('connections', fi
  * seconds. Those whose port tells enough get an `inferredProtocol` instead.
  */
 async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
-  const {fields, vhost, protocol, needsStatistics} = request
+  const {fields, vhost, protocol, needsStatistics, needsState} = request
   const known = await listKnown(client, fields, vhost)
   const newKeys = new Set(known.filter(isUnreported).map(keyOf))
   if (newKeys.size === 0 || !(await hasStatistics(client))) return known
   const findProtocol = protocol && (await inferProtocols(client, known))
-  const needsWait = needsStatistics || (protocol === 'AMQP' && (await mayShareAmqpPort(client)))
+  const needsWait =
+    needsStatistics ||
+    (protocol === 'AMQP' && (await mayShareAmqpPort(client))) ||
+    (needsState && (await mayHaveAlarm(client)))
   const classify = (connection: Connection): Connection[] => {
     if (!isUnreported(connection)) return [connection]
     // Later connections are omitted, or the wait would never end on a busy broker.
     if (!newKeys.has(keyOf(connection))) return []
     const inferredProtocol = findProtocol?.(connection)
     const isAwaited = inferredProtocol === undefined || (inferredProtocol === protocol && needsWait)
-    return [isAwaited ? connection : {...connection, inferredProtocol}]
+    return [isAwaited ? connection : {...connection, inferredProtocol, ...(needsState && {state: 'running'})}]
   }
   const connections = await client.waitFor('the statistics of new connections', () =>
     awaitNewObjects({
@@ -159,6 +166,13 @@ const hasUnknownProtocol = (connection: Connection) => isUnreported(connection) 
 const mayShareAmqpPort = async (client: HttpClient) =>
   !(await nodeSupports(client, 'nativeAmqp10')) && mayRunPlugin(client, 'rabbitmq_amqp1_0')
 
+/**
+ * A connection is tracked when it opens, in the state `running` unless an alarm makes it `blocking` (rabbit_reader.erl). That
+ * was after the last collection, so this state is more recent than those in the statistics.
+ */
+const mayHaveAlarm = async (client: HttpClient) =>
+  (await listAlarms(client).catch(ignoreError(ToolError)))?.length !== 0
+
 const fetchConnections = (client: HttpClient, request: ConnectionRequest) =>
   listWithSharedNames(
     client,
@@ -180,7 +194,8 @@ export async function list(client: HttpClient, fields: string[], vhost?: string)
     fields: [...fields, 'protocol', 'type'],
     vhost,
     protocol: 'AMQP',
-    needsStatistics: hasStatisticsFields(fields),
+    needsStatistics: hasStatisticsFields(fields.filter((field) => field !== 'state')),
+    needsState: fields.includes('state'),
   })
   const [statisticsField] = selectFields('connections', fields, 'firstStatistics', 'statistics')
   // With `management.disable_stats`, RabbitMQ 4.3 still reports the fields of the first statistics.

@@ -33,7 +33,7 @@ interface ListOptions extends NameFilter {
   source?: 'metadata' | 'queue' | 'statistics'
   /**
    * Whether no decision depends on the list. On a single node, names and counts then take one listing. Like rabbitmqctl's,
-   * it omits a queue whose process is just being restarted.
+   * it omits a classic queue whose process has crashed.
    */
   isForDisplay?: boolean
 }

@@ -38,12 +38,28 @@ export async function listWithTotals(
     if (!record) return queue
     return isAvailable(record) ? Object.assign(record, queue) : withOutageState(record)
   })
-  for (const record of remaining.values()) {
-    if (!isAvailable(record)) queues.push(withOutageState(record))
-    // Clients create and delete temporary queues all the time, so the two responses often differ in those.
-    else if (!isTemporary(record)) queues.push(record)
-  }
-  return queues
+  // Temporary queues come and go all the time, so the two responses often differ in those.
+  const omitted = [...remaining.values()].filter((record) => !isAvailable(record) || !isTemporary(record))
+  return queues.concat(await correctStates(client, request, omitted))
+}
+
+/**
+ * Corrects the states of queues that have a record, but no report. The record of a classic queue stays `running` when its
+ * process has crashed for good (seen on 4.2.5). Only `GET /api/queues/{vhost}/{name}` tells it from a new queue.
+ */
+async function correctStates(client: HttpClient, request: QueueRequest, records: readonly Queue[]): Promise<Queue[]> {
+  const suspects = records.filter((record) => record.type === 'classic' && isAvailable(record))
+  const queried = new Set(suspects.slice(0, maxRequeriedQueues))
+  const lacksVhost = suspects.some(({vhost}) => vhost === undefined)
+  // Without the field, only the listing of one virtual host can have been requested.
+  const [sample] = lacksVhost ? await request(['vhost', 'name'], noStatistics) : []
+  return mapConcurrently(records, async (record) => {
+    if (!isAvailable(record)) return withOutageState(record)
+    const queue = {...sample, ...record}
+    if (!queried.has(record) || queue.vhost === undefined) return record
+    const report = await queryQueue(client, queue, ['messages']).catch(ignoreError(InvalidName))
+    return report?.state === 'down' ? {...record, state: 'down'} : record
+  })
 }
 
 /**
