@@ -1,6 +1,8 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/policies.js'
 import {vhost} from '../cli/parser/flags.js'
+import {ignoreError, ToolError} from '../lib/errors.js'
+import type {NamedPolicy} from '../model/policy.js'
 
 export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   static override summary = 'Create or replace a policy'
@@ -23,6 +25,20 @@ export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
 
   protected override async perform() {
     const policy = await parsePolicy(this.client, this.io, this.args, this.flags)
-    await setPolicy(this, 'policies', {vhost: this.flags.vhost, name: this.args.name}, policy)
+    const identity = {vhost: this.flags.vhost, name: this.args.name}
+    await setPolicy(this, 'policies', identity, policy)
+    // A script that sets many policies must not pay for a listing of the queues each time.
+    if (this.io.stderr.isTTY && !this.io.options.isCompatibilityMode)
+      await this.#warnOfDisplaced({...identity, ...policy})
+  }
+
+  async #warnOfDisplaced(policy: NamedPolicy) {
+    const {describeDisplacedDeadLettering} = await import('../operations/diagnostics/displaced_policies.js')
+    // The policy is set, so the command has succeeded.
+    const warnings = await describeDisplacedDeadLettering(this.client, policy).catch(ignoreError(ToolError))
+    for (const warning of warnings ?? [])
+      this.io.warn(
+        `Warning: ${warning}. To keep their dead letters, put all settings in one policy with update_policy.`,
+      )
   }
 }

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-
 import {testAction} from '../helpers/base_commands.js'
+import {FakeBroker} from '../helpers/fake_broker.js'
 import {testInvalidJson} from '../helpers/json_arguments.js'
 import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs, withStreams} from '../helpers/run.js'
 
 const put = (vhost = 'orders', name = 'limit') => management().put(`/api/policies/${vhost}/${name}`)
 const list = () => management().get('/api/policies/orders')
@@ -146,5 +146,40 @@ describe('set_policy', () => {
     mockWhoami(['policymaker'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
+  })
+})
+
+describe('set_policy beside a policy with a dead-letter exchange', () => {
+  const terminal = withStreams({stderr: {isTTY: true}})
+  const createBroker = () => {
+    const broker = new FakeBroker()
+    broker.addQueue('jobs')
+    broker.addQueue('own', [], {'x-dead-letter-exchange': 'dead'})
+    const definition = {'dead-letter-exchange': 'dead'}
+    broker.policies.set('dlx', {vhost: '/', name: 'dlx', pattern: '', 'apply-to': 'queues', priority: 1, definition})
+    return broker
+  }
+
+  it.each([
+    ['. {"max-length":5} --priority 2', /'limit' replaces 'dlx' and its dead-letter-exchange for 'jobs'\./],
+    ['. {"max-length":5} --priority 1', /'limit' may replace 'dlx'/],
+    ['. {"max-length":5} --priority 0', /^$/],
+    ['^own {"max-length":5} --priority 2', /^$/],
+    ['. {"dead-letter-exchange":"other"} --priority 2', /^$/],
+  ])('warns on a terminal only if a queue loses it: %s', async (line, warning) => {
+    createBroker()
+    const outcome = await terminal.run('set_policy', 'limit', ...line.split(' '))
+    expect(outcome).toMatchObject({exitCode: 0, stderr: expect.stringMatching(warning)})
+  })
+
+  it('succeeds if the queues cannot be listed', async () => {
+    createBroker().on(/^GET \/queues/, () => [500, {}])
+    expect(await terminal.run('set_policy', 'limit', '.', '{"max-length":5}')).toMatchObject({exitCode: 0})
+  })
+
+  it('sends one request in a script', async () => {
+    const broker = createBroker()
+    await run('set_policy', 'limit', '.', '{"max-length":5}', '--priority', '2')
+    expect(broker.requests).toHaveLength(1)
   })
 })
