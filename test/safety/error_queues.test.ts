@@ -60,6 +60,17 @@ describe.concurrent.each(['classic', 'quorum'])('a %s queue', (type) => {
       expect(await drainQueue(broker, vhost, name)).toEqual(numbers(count))
   })
 
+  it('has messages moved by a number of any AMQP type', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    for (const name of ['jobs', 'parked']) await declare(name, '--type', type)
+    for (const tries of [3, '3', {'!': 'double', value: 3}, {'!': 'long', value: 3}, 3.5])
+      await fillQueue(broker, vhost, 'jobs', 1, {headers: {tries}})
+    expect(await rmqctl('move_messages', 'jobs', 'parked', '--header', 'tries=3')).toMatchObject({
+      stdout: '4 messages moved\n',
+    })
+    expect(await drainQueue(broker, vhost, 'parked')).toHaveLength(4)
+  })
+
   it('has messages moved to another vhost by a numeric x- header', async ({isolatedVhost, onTestFinished}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
     await callApi(broker, 'PUT', `/vhosts/${segment}-to`, {})

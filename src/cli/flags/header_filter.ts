@@ -1,4 +1,5 @@
 import {UsageError} from '../../lib/errors.js'
+import {Float} from '../../lib/float.js'
 import {isObject, type Json} from '../../lib/json.js'
 import type {HeaderFilter} from '../../operations/messages/move/header_filter.js'
 import {repeatable} from '../parser/flags.js'
@@ -15,8 +16,8 @@ export const headerFilterFlag = {
 }
 
 /**
- * Parses `--header`. A value such as `3` or `true` matches both the text and the number or boolean, because the broker
- * tells them apart and the user may not know which one a publisher has sent.
+ * Parses `--header`. A value such as `3` or `true` matches the text, and the integer, float or boolean, because
+ * the broker tells them apart and the user may not know which one a publisher has sent.
  *
  * @throws UsageError (64) for a pair without `=`, and for a name that a binding cannot match
  */
@@ -28,6 +29,7 @@ export async function parseHeaderFilter(assignments: readonly string[] = []): Pr
     if (Buffer.byteLength(name) > 255) throw new UsageError('the name in --header must not be longer than 255 bytes')
     const values = new Set(filter.get(name)).add(assignment.slice(name.length + 1))
     if (value !== null && !isObject(value) && !Array.isArray(value)) values.add(value)
+    if (Number.isInteger(value)) values.add(new Float(Number(value)))
     filter.set(name, [...values])
   }
   return filter.size > 0 ? filter : undefined

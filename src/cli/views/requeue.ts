@@ -11,12 +11,8 @@ import {fromJson} from '../../output/columns.js'
  *
  * @param isLimited whether `--count` has limited the number of messages
  */
-export function formatRequeueResult(
-  source: ResourceRef,
-  {result, requeued, returned}: RequeueResult,
-  isLimited: boolean,
-) {
-  const remaining = returned + (result.isStarved ? result.rejected : Math.max(0, result.total - result.moved))
+export function formatRequeueResult(source: ResourceRef, {result, requeued}: RequeueResult, isLimited: boolean) {
+  const remaining = result.returned + (result.isStarved ? result.rejected : Math.max(0, result.total - result.moved))
   const subject = isLimited
     ? `${remaining} of the ${pluralize(result.moved + remaining, 'message')} processed`
     : pluralize(remaining, 'message')
@@ -40,7 +36,7 @@ export const describeUntrusted = (source: string, queues: readonly string[]): st
 export function createRemainderError(
   client: HttpClient,
   {vhost, name}: ResourceRef,
-  {result, returned, unmatched, unconfirmed}: RequeueResult,
+  {result, unmatched, unconfirmed}: RequeueResult,
 ): ToolError {
   const subject = pluralize(unmatched, 'message has', 'messages have')
   if (unconfirmed.length === 0) {
@@ -52,7 +48,7 @@ export function createRemainderError(
     ...describeUntrusted(name, unconfirmed),
     'To requeue to these and any others that are named, add --yes.',
   ]
-  return result.moved + returned === 0
+  return result.moved + result.returned === 0
     ? new ToolError('nothing was moved: the queues of origin were not confirmed.', 'differs', {notes})
     : new ToolError(`${subject} no confirmed queue of origin.`, 'partial', {notes})
 }

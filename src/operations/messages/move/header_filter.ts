@@ -1,6 +1,13 @@
 import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
+import {getStatistics} from '../../../client/api/queues/statistics.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
 import {isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
+import type {Queue} from '../../../model/queue.js'
+import type {Retention} from '../../../model/retention.js'
+import {findOverflows} from '../../../model/risks/arrivals.js'
+import type {ResourceRef} from '../../state/counts.js'
 
 /** Selects the messages in which every named header has one of its values. */
 export type HeaderFilter = ReadonlyMap<string, readonly Json[]>
@@ -30,3 +37,29 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
 
 /** What a destination is checked for in advance. The real volume is known once the selected messages are staged. */
 export const smallestSelection = {messages: 1, bytes: 0}
+
+/**
+ * Checks that a source could take back the messages that a filter does not select. It can be over its limit if that was
+ * lowered, or if it is a quorum queue, which overshoots. Sizes are estimated from `GET /api/queues/{vhost}/{name}`.
+ *
+ * @param messages the most that may return
+ * @throws ToolError (2)
+ */
+export async function assertUnselectedFit(
+  client: HttpClient,
+  source: ResourceRef,
+  retention: Retention,
+  messages: number,
+) {
+  const statistics = Number.isFinite(retention.limit('max-length-bytes'))
+    ? await getStatistics<Partial<Queue>>(client, source, {columns: 'messages,message_bytes'})
+    : {}
+  // Without statistics, the check before their return is the only one of their size.
+  const averageBytes = Number(statistics.message_bytes) / Number(statistics.messages) || 0
+  const [overflow] = findOverflows(retention, {messages, bytes: messages * averageBytes})
+  if (overflow)
+    throw new ToolError(
+      `nothing was moved: '${source.name}' is over its ${overflow.cause}, so the messages that --header does not select may not fit back in. Raise that limit, or move all messages to another queue first.`,
+      'differs',
+    )
+}

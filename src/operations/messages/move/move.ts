@@ -50,6 +50,7 @@ export const createResult = (total: number): MoveResult => ({
   total,
   moved: 0,
   rejected: 0,
+  returned: 0,
   isStarved: false,
   wasDisrupted: false,
 })

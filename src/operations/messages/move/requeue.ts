@@ -25,10 +25,7 @@ interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog
 }
 
 export interface RequeueResult {
-  /** Its counts omit the messages that have returned to the source. */
   result: MoveResult
-  /** The number of those. */
-  returned: number
   /** The number of messages that each origin has received. */
   requeued: Map<string, number>
   /** The number of selected messages that have stayed, because they have no origin or an unconfirmed one. */
@@ -82,7 +79,7 @@ class Requeue {
     const approved = await this.#approve([...new Set(named)])
     const isRefused = expected.length === 0 && this.#unconfirmed.size > 0
     if (approved.length === 0 && (peeked.length === total || isRefused)) return this.#leaveAll(selected.length)
-    return this.#move(approved)
+    return this.#move(approved, selected.length)
   }
 
   /** Reads the first messages, so that their origins can be checked and confirmed before any change. */
@@ -97,7 +94,7 @@ class Requeue {
 
   #leaveAll(unmatched: number): RequeueResult {
     const result = createResult(this.options.total)
-    return {result, returned: 0, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed], notes: []}
+    return {result, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed], notes: []}
   }
 
   /**
@@ -149,11 +146,11 @@ class Requeue {
     }
   }
 
-  async #move(queues: readonly string[]): Promise<RequeueResult> {
+  async #move(queues: readonly string[], selected?: number): Promise<RequeueResult> {
     const {client, options} = this
     const checks = await this.#checkOrigins(queues)
     const approve = (found: readonly string[]) => this.#approve(found)
-    const route = new RequeueRoute(client, options.source, {...options, origins: this.#origins, approve})
+    const route = new RequeueRoute(client, options.source, {...options, selected, origins: this.#origins, approve})
     await route.openTo(queues)
     // The route checks the availability of the queues that it has messages for.
     const move = () =>
@@ -163,7 +160,6 @@ class Requeue {
     })
     return {
       result: route.recount(sorted),
-      returned: route.returnedCount,
       requeued: new Map([...route.delivered].sort(([a], [b]) => (a < b ? -1 : 1))),
       unmatched: route.returned.unmatched,
       unconfirmed: [...this.#unconfirmed],

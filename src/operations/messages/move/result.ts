@@ -24,7 +24,7 @@ interface MoveReport {
  */
 export async function summarizeMove(client: HttpClient, report: MoveReport): Promise<string | undefined> {
   const {result, source, cancellation, destination} = report
-  const {total, moved, rejected, isStarved, wasDisrupted} = result
+  const {total, moved, rejected, returned, isStarved, wasDisrupted} = result
   const {name, queue} = destination ?? {}
   const target = name === undefined ? '' : ` to '${name}'`
   if (wasDisrupted) {
@@ -48,10 +48,10 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
       'partial',
     )
   }
-  const remaining = total - moved
+  const remaining = total + returned - moved
   const isInterrupted = cancellation.report(
-    `${moved} of ${pluralize(total, 'message')} ${selectPlural(moved, 'was', 'were')} moved${target}${remaining > 0 ? `, and ${pluralize(remaining, 'is', 'are')} still in '${source.name}'` : ''}.`,
-    remaining <= 0,
+    `${moved} of ${pluralize(total + returned, 'message')} ${selectPlural(moved, 'was', 'were')} moved${target}${remaining > 0 ? `, and ${pluralize(remaining, 'is', 'are')} still in '${source.name}'` : ''}.`,
+    moved >= total,
   )
   if (isInterrupted) return undefined
   if (isStarved)

@@ -43,6 +43,8 @@ export interface MoveResult extends ShovelOutcome {
    * The number of messages left in the source because they were rejected or unroutable, or because a receiver is full.
    */
   rejected: number
+  /** The number of messages that were sorted out and republished to the source. The other counts omit them. */
+  returned: number
 }
 
 export interface BindingDestination {

@@ -333,7 +333,7 @@ async function openExchangeCopy(
     const moved = (route.delivered.get(name) ?? 0) - countUnroutable()
     const total = result.total - route.returned.unselected
     const undelivered = result.wasRejected ? total - moved : countUnroutable()
-    return {...result, total, moved, rejected: undelivered}
+    return {...result, total, moved, returned: route.returned.unselected, rejected: undelivered}
   }
   return {...describeStaged(name, route), countUnroutable, recount}
 }

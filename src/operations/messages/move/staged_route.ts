@@ -19,7 +19,13 @@ import {measureArrivalRisks} from '../../state/risks.js'
 import {overridePriority} from '../../temporary.js'
 import {chooseLastingExchange, declareLastingExchange, describeLastingExchanges} from '../lasting_exchange.js'
 import {raisedLimit} from './delivery_limit.js'
-import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
+import {
+  assertUnselectedFit,
+  type HeaderFilter,
+  listCombinations,
+  smallestSelection,
+  toMatchArguments,
+} from './header_filter.js'
 import {
   type BindingDestination,
   dataLossError,
@@ -50,6 +56,8 @@ export interface StagingOptions {
   total: number
   /** Selects those of them that are sorted. */
   filter?: HeaderFilter | undefined
+  /** How many the filter is known to select. */
+  selected?: number | undefined
   isLossAllowed: boolean
 }
 
@@ -134,13 +142,15 @@ export class StagedRoute extends TemporaryRoute {
     const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
     const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.wasRejected
     const undelivered = isEstimate ? 0 : Math.max(0, sorted.moved - moved - this.returnedCount)
-    return {...sorted, total: sorted.total - this.returnedCount, moved, rejected: sorted.rejected + undelivered}
+    const returned = this.returnedCount
+    return {...sorted, total: sorted.total - returned, moved, returned, rejected: sorted.rejected + undelivered}
   }
 
   /**
    * Declares the route up to the sorting exchange, and calls `complete` for the rest.
    *
-   * @throws ToolError (2) if an operator policy could make a staging queue lose messages, (69) if they exceed `max-queues`
+   * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source could not take
+   *   back the unselected ones; (69) if the staging queues exceed `max-queues`
    */
   async openStaged({type, alternate, queueCount}: Layout, complete: () => Promise<unknown>): Promise<void> {
     const {filter} = this.#options
@@ -245,6 +255,8 @@ export class StagedRoute extends TemporaryRoute {
     ])
     if (!state.findQueue(source.name)) throw queues.notFoundError(this.vhost, source.name)
     const retention = state.retention(source.name)
+    const {filter, total, selected = smallestSelection.messages} = this.#options
+    if (filter) await assertUnselectedFit(this.#client, source, retention, total - selected)
     const isReplicated = type === 'quorum' || Boolean(mirrors?.length)
     const args = omitUndefined({
       'x-queue-type': isReplicated ? 'quorum' : 'classic',

@@ -1,4 +1,4 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -40,6 +40,17 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
       stderr: '',
     })
     expect([contents(), broker.leftovers]).toEqual([[kept, moved], []])
+  })
+
+  it.each([
+    ['x-max-length', 3, 2, ''],
+    ['x-max-length', 4, 0, 'm1'],
+    ['x-max-length-bytes', 6, 2, ''],
+    ['x-max-length-bytes', 8, 0, 'm1'],
+  ])('starts only if the others fit back under %s=%i', async (name, limit, exitCode, moved) => {
+    Object.assign(broker.queues.get('a')?.arguments ?? {}, {[name]: limit, 'x-overflow': 'reject-publish'})
+    expect(await move('b', '--header', 'task=mail')).toMatchObject({exitCode})
+    expect([contents()[1], broker.leftovers]).toEqual([moved, []])
   })
 
   it('warns if nothing matches', async () => {
@@ -140,6 +151,13 @@ describe('--header', () => {
       false,
       true,
     ])
+  })
+
+  it('counts the returned messages among those that a timeout leaves in the source', async () => {
+    broker.addQueue('a', [{payload: 'selected', headers: {task: 'pdf'}}, ...createMessages(2000)])
+    broker.once(/^PUT \/parameters/, () => void vi.advanceTimersByTime(5000))
+    const {stderr} = await move('b', '--header', 'task=pdf', '--timeout', '4')
+    expect(stderr).toContain("1 of 2001 messages was moved to 'b', and 2000 are still in 'a'")
   })
 
   describe.each(['move_messages a b', 'requeue_messages a'])('of %s', (command) => {
