@@ -16,7 +16,7 @@ export const undiciPath = createRequire(import.meta.url).resolve('undici')
 
 /** The request that `list_queues name messages` sends. */
 export const listQueuesPath =
-  '/api/queues/%2F?columns=name%2Cmessages%2Ctype%2Cstate%2Cnode%2Cmembers%2Conline&disable_stats=true&enable_queue_totals=true&sort='
+  '/api/queues/%2F?columns=name%2Cmessages%2Ctype%2Cstate%2Cmembers%2Conline&disable_stats=true&enable_queue_totals=true&sort='
 
 export const formatAuthorization = ({username, password}: Credentials) =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`

@@ -18,8 +18,9 @@ import {run} from '../helpers/run.js'
 
 const definitions = {disable_stats: 'true', sort: ''}
 const totals = {disable_stats: 'true', enable_queue_totals: 'true', sort: ''}
+const reportedFields = availabilityFields.filter((field) => field !== 'node')
 const withAvailability = (columns: string) =>
-  columns.includes('messages') ? [...new Set([...columns.split(','), ...availabilityFields])].join() : columns
+  columns.includes('messages') ? [...new Set([...columns.split(','), ...reportedFields])].join() : columns
 const get = (columns: string, query: object = definitions) =>
   management()
     .get('/api/queues/orders')
@@ -397,7 +398,7 @@ describe('list_queues', () => {
     it(`lists the queues in the vhost '${name}', which cannot be sent in a path`, async () => {
       management()
         .get('/api/queues')
-        .query({columns: 'name,messages,vhost,type,state,node,members,online', ...totals})
+        .query({columns: 'name,messages,vhost,type,state,members,online', ...totals})
         .reply(200, [
           {name: 'a', messages: 1, vhost: 'orders'},
           {name: 'b', messages: 2, vhost: name},
@@ -423,7 +424,7 @@ describe('list_queues', () => {
       exitCode: 69,
       stdout: banner,
       stderr:
-        'Error: http://localhost:15672 responded to GET /api/queues/orders?columns=name%2Cmessages%2Ctype%2Cstate%2Cnode%2Cmembers%2Conline&disable_stats=true&enable_queue_totals=true&sort= with invalid JSON.\n',
+        'Error: http://localhost:15672 responded to GET /api/queues/orders?columns=name%2Cmessages%2Ctype%2Cstate%2Cmembers%2Conline&disable_stats=true&enable_queue_totals=true&sort= with invalid JSON.\n',
     })
   })
 })

@@ -64,7 +64,9 @@ export async function list(
     (await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
       listAtPath(client, path, [...fields, ...extraFields], options),
     ))
-  return hasCounts(fields) ? queues.map((queue) => ({...queue, vhost})) : queues
+  // Copies would make a long list much slower to process.
+  if (hasCounts(fields)) for (const queue of queues) queue.vhost = vhost
+  return queues
 }
 
 /**

@@ -83,8 +83,9 @@ export async function listWithAndWithoutTotals(
   fields: readonly string[],
   mayOmitRecords = false,
 ): Promise<[Queue[], Queue[]]> {
-  // A queue reports the mirrors that it once had (seen on 3.13.7).
-  const reportedFields = fields.filter((field) => !mirrorFields.includes(field))
+  // A queue reports the mirrors that it once had (seen on 3.13.7). Without records, all are running and need no node.
+  const recordFields = mayOmitRecords ? [...mirrorFields, 'node'] : mirrorFields
+  const reportedFields = fields.filter((field) => !recordFields.includes(field))
   const listRecords = () => request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
   const timeoutMs = getListingTimeoutMs(client)
   let startTimeout = (_ms: number) => {}

@@ -163,7 +163,7 @@ describe('a command line', () => {
     management()
       .get(`/api/queues/${vhost}`)
       .query({
-        columns: 'name,messages,type,state,node,members,online',
+        columns: 'name,messages,type,state,members,online',
         disable_stats: 'true',
         enable_queue_totals: 'true',
         sort: '',
