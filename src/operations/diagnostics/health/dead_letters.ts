@@ -23,8 +23,8 @@ interface DeadEnd {
   object: FindingSubject
   /** A clause that follows the object. */
   problem: string
-  /** Which dead letters it affects. The routing keys of `some` may not be in use. */
-  affects: 'all' | 'all-without-cc' | 'some'
+  /** Which dead letters it affects. The routing keys of `some` may not be in use, or only in a `CC` header. */
+  affects: 'all' | 'all-without-cc' | 'some' | 'some-without-cc'
 }
 
 /**
@@ -51,14 +51,19 @@ export const deadLettersRule = healthRule('unroutable-dead-letters', 'data-loss'
   })
 })
 
+const exceptions: Partial<Record<DeadEnd['affects'], string>> = {
+  'all-without-cc': ', unless a CC header routes them',
+  'some-without-cc': ', unless that key is used only in CC headers',
+}
+
 /** A broken route is an error only while dead letters take it. `outcome` is a predicate about them. */
 function judgeDeadEnd(
   cluster: ClusterView,
   queue: QueueSnapshot,
   {affects}: DeadEnd,
 ): {severity: Severity; outcome: string} | undefined {
-  const verb = affects === 'some' ? 'may' : 'would'
-  const exception = affects === 'all-without-cc' ? ', unless a CC header routes them' : ''
+  const verb = affects.startsWith('some') ? 'may' : 'would'
+  const exception = exceptions[affects] ?? ''
   if (cluster.retention(queue).deadLettersAtLeastOnce) {
     const isUnused = queue.messages === 0 && queue.consumers === 0 && countPolls(queue) === 0
     return isUnused ? undefined : {severity: 'warning', outcome: `${verb} be stuck${exception}`}
@@ -189,7 +194,10 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
     uncertainRoute.arrival === 'never'
       ? `sends ${describeKeys(uncertainRoute.messages)} to no queue`
       : 'matches only some routing keys'
-  return {object, problem, affects: 'some'}
+  // rascal returns a retry to its queue by the additional key QUEUE.ROUTING_KEY.
+  const {routingKey, keyPattern = ''} = uncertainRoute.messages
+  const mayBeCcKey = uncertainRoute.arrival === 'never' && (routingKey ?? keyPattern).startsWith(`${queue.name}.`)
+  return {object, problem, affects: mayBeCcKey ? 'some-without-cc' : 'some'}
 }
 
 function explainNoArrival(cluster: ClusterView, {vhost, name}: QueueSnapshot, route: DeadLetterRoute) {

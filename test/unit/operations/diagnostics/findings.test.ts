@@ -327,6 +327,18 @@ describe('the rules of doctor', () => {
     ])
   })
 
+  it.each([
+    ['tasks.run', 'may be lost, unless that key is used only in CC headers'],
+    ['other', 'may be lost'],
+  ])('qualify the unroutable dead letters of the binding key %s', (key, outcome) => {
+    const snapshot = {
+      queues: [queue('tasks', {arguments: {'x-dead-letter-exchange': 'dlx'}}), queue('failed')],
+      exchanges: [exchange('dlx', 'topic'), exchange('service', 'topic')],
+      bindings: [bind('dlx', 'failed', 'run'), bind('service', 'tasks', 'run'), bind('service', 'tasks', key)],
+    }
+    expect(describeFindings(snapshot)).toEqual([expect.stringMatching(`"${key}".* ${outcome}$`)])
+  })
+
   it('find unroutable dead letters', () => {
     const dead = (key?: string) => ({'x-dead-letter-exchange': 'dlx', ...(key && {'x-dead-letter-routing-key': key})})
     const queues = [
