@@ -21,7 +21,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   static override isExtension = true
   static override summary = 'Show configuration drift: the changes that apply would make'
   static override description =
-    'Compare definitions files with the broker and show the changes that apply would make. If apply would fail whatever its options, show why and exit with its code. With --from, compare two clusters. This command is read-only'
+    'Compare definitions files with the broker and show the changes that apply would make. Objects that exist only on the broker count only with --prune. If apply would fail whatever its options, show why and exit with its code. With --from, compare two clusters. This command is read-only'
   static override usage = 'diff <file> [<file> ...] [--override <file>] [--prune] [--exit-code]'
   static override aliases = ['plan']
   static override examples = [
@@ -109,7 +109,9 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const failure = isForApply ? await predictFailure(client, plan, this.io.redactor) : undefined
     const report = {...comparison, missingFlags, failure: failure?.reason}
     await this.printer.printResult(renderPlan(this.io.stdout, report, this.printer.isQuiet))
-    if (plan.isPrunable && this.io.stdout.isInteractive && !this.printer.isQuiet)
+    // A drift check that passes must say what it has not compared.
+    const isPassingCheck = flags['exit-code'] && !hasWrites(plan)
+    if (plan.isPrunable && (this.io.stdout.isInteractive || isPassingCheck) && !this.printer.isQuiet)
       this.io.warn('Note: add --prune to show objects that exist only on the broker.')
     if (failure) throw new ToolError(`apply would fail: ${failure.reason}`, failure.error.exit)
     if (flags['exit-code'] && hasWrites(plan)) throw ToolError.bare('', 'differs')

@@ -86,7 +86,9 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
 
   protected override banner() {
     const {source, destination} = this.args
-    return `Moving messages from '${source}' to '${destination}' in vhost '${this.flags['to-vhost'] ?? this.flags.vhost}' ...`
+    const {vhost, 'to-vhost': toVhost = vhost} = this.flags
+    const origin = toVhost === vhost ? '' : ` in vhost '${vhost}'`
+    return `Moving messages from '${source}'${origin} to '${destination}' in vhost '${toVhost}' ...`
   }
 
   protected override async perform() {

@@ -6,6 +6,8 @@ import type {NamedPolicy} from '../model/policy.js'
 
 export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   static override summary = 'Create or replace a policy'
+  static override description =
+    'Create or replace a policy. Only one policy applies to a queue: to add a limit to queues that already have one, use update_policy or set_operator_policy'
   static override examples = [
     `<%= config.bin %> <%= command.id %> --vhost orders --apply-to queues limit '^billing' '{"max-length":1000}'`,
     `<%= config.bin %> <%= command.id %> --vhost orders limit '^billing' "@limit.json"`,
@@ -38,7 +40,7 @@ export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
     const warnings = await describeDisplacedDeadLettering(this.client, policy).catch(ignoreError(ToolError))
     for (const warning of warnings ?? [])
       this.io.warn(
-        `Warning: ${warning}. To keep their dead letters, put all settings in one policy with update_policy.`,
+        `Warning: ${warning}. To get both, clear '${policy.name}', and use update_policy, or set_operator_policy for a limit.`,
       )
   }
 }

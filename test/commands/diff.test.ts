@@ -129,7 +129,7 @@ To apply this, add --replace --allow-data-loss.
       mockBroker([...queues])
       expect(await run('diff', '--exit-code', writeDefinitionsFile('queues: [{name: a}]'))).toMatchObject({
         exitCode,
-        stderr: '',
+        stderr: exitCode === 0 ? 'Note: add --prune to show objects that exist only on the broker.\n' : '',
       })
     })
   }

@@ -162,7 +162,7 @@ describe('set_policy beside a policy with a dead-letter exchange', () => {
 
   it.each([
     ['. {"max-length":5} --priority 2', /'limit' replaces 'dlx' and its dead-letter-exchange for 'jobs'\./],
-    ['. {"max-length":5} --priority 1', /'limit' may replace 'dlx'/],
+    ['. {"max-length":5} --priority 1', /'limit' is either ignored or replaces 'dlx'/],
     ['. {"max-length":5} --priority 0', /^$/],
     ['^own {"max-length":5} --priority 2', /^$/],
     ['. {"dead-letter-exchange":"other"} --priority 2', /^$/],

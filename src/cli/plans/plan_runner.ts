@@ -26,8 +26,8 @@ import {
 import {predictFailure, preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
+import {describeReturns} from '../../operations/definitions/report/returns.js'
 import {redactRisks} from '../../operations/definitions/report/risks.js'
-import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
 import {findTrustProblem} from '../../operations/recreate/recovery.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
@@ -208,13 +208,7 @@ export class PlanRunner {
   async print(comparison: Comparison, result: Pick<PlanReport, 'failure' | 'outcomes'> = {}): Promise<void> {
     const {io, printer} = this.#command
     const report = {...comparison, ...result, missingFlags: this.#listMissingFlags(comparison)}
-    const {outcomes} = result
-    // A replacement that was rolled back has moved its messages too.
-    const changes = comparison.plan.changes.filter(
-      (each) => !outcomes || outcomes.isDone(each) || outcomes.shares.get(each),
-    )
-    const exchanges = changes.flatMap(({effects}) => effects.returnExchange ?? [])
-    if (report.missingFlags.length === 0) printer.printNotes(describeLastingExchanges(exchanges))
+    if (report.missingFlags.length === 0) printer.printNotes(describeReturns(report))
     await printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
   }
 

@@ -37,7 +37,7 @@ export async function describeDisplacedDeadLettering(client: HttpClient, policy:
   return [...byDisplaced].flatMap(([displaced, group]) => {
     if (!displaced) return []
     const names = group.map(({name}) => `'${name}'`).sort()
-    const verb = Number(displaced.priority) < Number(policy.priority) ? 'replaces' : 'may replace'
+    const verb = Number(displaced.priority) < Number(policy.priority) ? 'replaces' : 'is either ignored or replaces'
     return `only one policy applies to a queue, so '${policy.name}' ${verb} '${displaced.name}' and its dead-letter-exchange for ${formatList(names, 3)}`
   })
 }

@@ -5,7 +5,6 @@ import type {Guard} from '../../../client/http/guards.js'
 import {runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
-import {shellQuote} from '../../../lib/shell_quote.js'
 import {pluralize} from '../../../lib/text.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
@@ -74,7 +73,7 @@ export async function restoreQueues(
       reason = error.reason
     }
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)
-    if (reason) throw createLeftoverError(member, reason, await fetchMovableCount(client, tempQueue))
+    if (reason) throw createLeftoverError(group, member, reason, await fetchMovableCount(client, tempQueue))
     await moveRemainingMessages(group, member)
   })
 }
@@ -98,14 +97,24 @@ async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement
     const remainingCount = await countReady(group.client, member.tempQueue)
     if (remainingCount === 0) return
     if (remainingCount >= previousCount)
-      throw createLeftoverError(member, `'${member.item.name}' was replaced, but it rejects publishes`, remainingCount)
+      throw createLeftoverError(
+        group,
+        member,
+        `'${member.item.name}' was replaced, but it rejects publishes`,
+        remainingCount,
+      )
     previousCount = remainingCount
     await moveMessages(group, member, 'back')
   }
 }
 
-function createLeftoverError({item, tempQueue}: QueueReplacement, reason: string, remainingCount: number) {
-  const command = ['move_messages', '--vhost', shellQuote(item.vhost), tempQueue.name, shellQuote(item.name)].join(' ')
+function createLeftoverError(
+  {client}: QueueGroup,
+  {item, tempQueue}: QueueReplacement,
+  reason: string,
+  remainingCount: number,
+) {
+  const command = client.formatCommand(['move_messages', '--vhost', item.vhost, tempQueue.name, item.name])
   return new LeftoverMessagesError(
     `${reason}: ${pluralize(remainingCount, 'is', 'are')} still in '${tempQueue.name}'. Move them later with ${command}`,
     'partial',

@@ -175,3 +175,12 @@ bindings: [{source: jobs.rmqctl, destination: jobs}]`)
     expect(findLastingExchanges({exchanges, bindings: [own, incoming]})).toEqual(new Set())
   })
 })
+
+it.each([
+  [0, /^Note: if any have to be moved, messages arrive through .*\n(?!Note)/],
+  [2, /^Note: messages arrive through .*\nNote: a new quorum queue takes about five seconds/],
+])('says how the %i messages of a replaced queue have returned', async (count, notes) => {
+  broker.addQueue('weekly', createMessages(count))
+  const file = writeDefinitionsFile('queues: [{name: weekly, type: quorum}]')
+  expect((await run('apply', '--replace', file)).stdout).toMatch(notes)
+})
