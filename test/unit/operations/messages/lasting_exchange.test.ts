@@ -181,6 +181,8 @@ it.each([
   [2, /^Note: messages arrive through .*\nNote: a new quorum queue takes about five seconds/],
 ])('says how the %i messages of a replaced queue have returned', async (count, notes) => {
   broker.addQueue('weekly', createMessages(count))
+  broker.addExchange('reports', 'fanout')
+  broker.bind('reports', 'weekly')
   const file = writeDefinitionsFile('queues: [{name: weekly, type: quorum}]')
   expect((await run('apply', '--replace', file)).stdout).toMatch(notes)
 })
