@@ -37,6 +37,14 @@ const hasLostQuorum = ({type, members, online}: Availability): boolean =>
 export const isElecting = (queue: Availability): boolean =>
   queue.type === 'quorum' && queue.state === 'down' && queue.online !== undefined && !hasLostQuorum(queue)
 
+/** Whether no replica of a quorum queue is running. A declaration whose connection closes can leave it so (seen on 4.2.5). */
+export const hasNoReplica = ({type, state, online}: Availability): boolean =>
+  type === 'quorum' && state === 'down' && online?.length === 0
+
+/** For a queue of `hasNoReplica`, without a full stop. The API does not tell whether it has ever had messages. */
+export const noReplicaAdvice =
+  'If its declaration was interrupted, delete it and declare it again; otherwise restart its nodes'
+
 /** Corrects the state of an unavailable queue that still reports `running`. */
 export const withOutageState = (queue: Queue): Queue =>
   queue.state === 'running' ? {...queue, state: 'minority'} : queue

@@ -4,7 +4,7 @@ import {callApi} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, evalErlang, spawnRmqctl} from '../helpers/live/tools.js'
 import {FaultProxy} from './fault_proxy.js'
 import {blue, clusters, green, runMigrate, useClusters} from './migration_clusters.js'
 import {findPid} from './nodes.js'
@@ -21,7 +21,31 @@ async function countOn(broker: Broker, vhost: string, name: string): Promise<num
   return queues.find((queue) => queue.name === name)?.messages
 }
 
+/** RabbitMQ starts no replica of a quorum queue if the connection closes at a certain point of its declaration. */
+async function deleteHalfDeclaredQueues(vhost: string): Promise<void> {
+  const path = '/queues?disable_stats=true&enable_queue_totals=true'
+  const queues: {vhost: string; name: string; online?: string[]}[] = await sendRequest(green, 'GET', path)
+  for (const {name} of queues.filter((queue) => queue.vhost === vhost && queue.online?.length === 0))
+    await sendRequest(green, 'DELETE', `/queues/${vhost}/${name}`)
+}
+
 describe('migrate', {timeout: 600_000}, () => {
+  it('names a half-declared quorum queue, and continues once it is deleted', async () => {
+    for (const broker of [blue, green]) {
+      await createVhost(broker, 'half')
+      await sendRequest(broker, 'PUT', '/queues/half/jobs', {durable: true, arguments: {'x-queue-type': 'quorum'}})
+    }
+    await sendRequest(blue, 'PUT', '/queues/half/other', {durable: true})
+    await evalErlang(green, 'ra:force_delete_server(quorum_queues, {half_jobs, node()})')
+    expect(await runMigrate('start', '-p', 'half')).toMatchObject({
+      exitCode: 69,
+      text: expect.stringMatching(/'jobs' .* has no running replica/),
+    })
+    await deleteHalfDeclaredQueues('half')
+    for (const step of [['start'], ['switch', '--all'], ['finish']])
+      expect(await runMigrate(...step, '-p', 'half')).toMatchObject({exitCode: 0})
+  })
+
   it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
     const wire = new FaultProxy()
     const [from, to] = [await wire.proxy(blue), await wire.proxy(green)]
@@ -71,6 +95,7 @@ describe('migrate', {timeout: 600_000}, () => {
         if (changes === 1) expect(moment, stderr).toBeDefined()
         if (moment) await annotate(`killed ${argv[0]} ${moment}`)
       }
+      if (argv[0] === 'start') await deleteHalfDeclaredQueues('crash')
       const {exitCode, text} = await runMigrate(...argv, '-p', 'crash')
       expect(exitCode, text).toBe(0)
     }

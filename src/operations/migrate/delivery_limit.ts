@@ -1,8 +1,10 @@
 import * as policies from '../../client/api/policies/index.js'
+import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import {clusterSupports} from '../../client/api/versions.js'
 import {VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError} from '../../lib/errors.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
+import {hasNoReplica, noReplicaAdvice} from '../../model/queue_counts.js'
 import {isRmqctlObject, migrationPrefix} from '../temporary.js'
 
 /** Added to the priority of a copied operator policy, so that the copy takes precedence over the original. */
@@ -13,12 +15,14 @@ const priorityOffset = 1_000_000
  * the destination is full. From 4.0 on, the default delivery limit is 20; on earlier versions this does nothing.
  * Explicitly configured limits are preserved. Call it again whenever operator policies may have changed.
  *
+ * @throws ToolError (69) if a quorum queue has no running replica
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
 export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: Iterable<string>): Promise<void> {
   if (!(await clusterSupports(client, 'defaultDeliveryLimit'))) return
   for (const vhost of vhosts) {
     const operatorPolicies = await policies.listInVhost(client, 'operator-policies', vhost)
+    if (!operatorPolicies.some(({name}) => name === migrationPrefix)) await assertReplicasRun(client, vhost)
     // Only one operator policy applies to a queue, so each of them needs a copy.
     const applicablePolicies = operatorPolicies.filter(
       (policy) => !isRmqctlObject(policy.name) && ['all', 'queues', 'quorum_queues'].includes(policy['apply-to']),
@@ -36,6 +40,16 @@ export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: It
       name !== migrationPrefix && !applicablePolicies.some((policy) => name === `${migrationPrefix}${policy.name}`)
     await restoreDefaultDeliveryLimit(client, vhost, isStaleCopy)
   }
+}
+
+/** The broker does not respond to a new policy for a queue that has no running replica (seen on 4.2.5). */
+async function assertReplicasRun(client: HttpClient, vhost: string): Promise<void> {
+  const queue = (await listUnavailable(client, vhost)).find(hasNoReplica)
+  if (queue)
+    throw new ToolError(
+      `queue '${queue.name}' in vhost '${vhost}' of ${client.url} has no running replica. ${noReplicaAdvice}.`,
+      'unavailable',
+    )
 }
 
 /**

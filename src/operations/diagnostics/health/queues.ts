@@ -1,7 +1,13 @@
 import {formatQuantity} from '../../../lib/numbers.js'
 import {selectPlural} from '../../../lib/text.js'
 import {countsFromStatistics} from '../../../model/queue.js'
-import {countSpareMembers, describeState, isAvailable} from '../../../model/queue_counts.js'
+import {
+  countSpareMembers,
+  describeState,
+  hasNoReplica,
+  isAvailable,
+  noReplicaAdvice,
+} from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import {
   hasBeenDrainedByPolling,
@@ -14,11 +20,19 @@ import {
 import {healthRule} from '../cluster_view.js'
 import {findingsByVhost, queueCommandArgs, queueFinding, vhostSubject} from '../finding.js'
 
-export const queueDownRule = healthRule('queue-down', 'down', ({queues}) =>
-  queues
+export const queueDownRule = healthRule('queue-down', 'down', ({queues, snapshot: {nodes}}) => {
+  const isInService = (member: string) =>
+    nodes.some((node) => node.name === member && node.running && !node.being_drained)
+  return queues
     .filter((queue) => !isAvailable(queue) && queue.state !== 'unresponsive')
-    .map((queue) => ({...queueFinding(queue, describeState(queue)), command: ['cluster_status']})),
-)
+    .map((queue) => {
+      const message =
+        hasNoReplica(queue) && queue.members?.every(isInService)
+          ? `has no running replica, although its nodes are running. ${noReplicaAdvice}`
+          : describeState(queue)
+      return {...queueFinding(queue, message), command: ['cluster_status']}
+    })
+})
 
 /** Its process is alive but does not reply, so the broker reports it as running. */
 export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', ({queues}) => {

@@ -135,6 +135,15 @@ describe('the rules of doctor', () => {
     ])
   })
 
+  it.each([
+    [true, 'If its declaration was interrupted'],
+    [false, 'has lost quorum'],
+  ])('explain a quorum queue without replicas by whether its node is running: %s', (running, text) => {
+    const queues = [queue('jobs', {type: 'quorum', state: 'down', members: ['a'], online: []})]
+    const findings = find({nodes: [{...node('a', '4.2.5'), running}], queues})
+    expect(findings.find(({rule}) => rule === 'queue-down')?.message).toContain(text)
+  })
+
   it('find queues that are not running', () => {
     const queues = [
       queue('a', {state: 'minority'}),
