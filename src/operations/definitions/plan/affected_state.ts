@@ -44,7 +44,7 @@ export async function loadAffectedState(
 }
 
 /** Selects the names that the pattern of a policy matches, or all if one cannot be evaluated. */
-function selectMatching(policies: readonly JsonObject[], objects: readonly {name: string}[]): string[] {
+export function selectMatching(policies: readonly JsonObject[], objects: readonly {name: string}[]): string[] {
   const names = objects.map(({name}) => name)
   try {
     const tests = [...new Set(policies.map(({pattern}) => String(pattern)))].map((each) => compileBytePattern(each))

@@ -3,7 +3,6 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {omitFields} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
-import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {affectsRoutes} from '../../../model/policy.js'
 import {countOf} from '../../../model/queue_counts.js'
@@ -35,15 +34,6 @@ export const removesObject = ({kind, action}: Step): boolean =>
 
 /** Whether a change can make its virtual host lose messages. */
 export const needsState = (change: Step): boolean => isPolicyKind(change.kind) || removesObject(change)
-
-/** Whether the pattern of a policy matches one of some names, or cannot be evaluated. */
-export function mayMatch(pattern: string, names: readonly string[]): boolean {
-  try {
-    return names.some(compileBytePattern(pattern))
-  } catch {
-    return true
-  }
-}
 
 /** Loads what `findPlanRisks` needs for the changes of a virtual host. */
 export async function loadPlanState(

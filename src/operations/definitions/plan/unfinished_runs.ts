@@ -8,8 +8,9 @@ import {inspectRun, listRecoverySteps, type Selection, selectsRun, type Unfinish
 import {usesItem} from '../../recreate/shovels.js'
 import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
+import {selectMatching} from './affected_state.js'
 import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
-import {duringReplacement, mayMatch} from './risks.js'
+import {duringReplacement} from './risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 
@@ -112,7 +113,6 @@ function affects(journal: Journal, change: Change): boolean {
   const {kind, action, item, live} = change
   if (kind === vhost) return item.name === journal.vhost && action !== 'update'
   if (!isPolicyKind(kind)) return refersToItem(journal, change)
-  const names = journal.items.flatMap((replaced) => [replaced.name, temporaryObjectName(replaced)])
-  const patterns = [item, live ?? item].map(({pattern}) => String(pattern))
-  return item.vhost === journal.vhost && patterns.some((pattern) => mayMatch(pattern, names))
+  const objects = journal.items.flatMap((replaced) => [replaced, {name: temporaryObjectName(replaced)}])
+  return item.vhost === journal.vhost && selectMatching([item, live ?? item], objects).length > 0
 }

@@ -1,9 +1,9 @@
 import {existsSync, readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
 import type {JsonObject} from '../../../../src/lib/json.js'
+import {selectMatching} from '../../../../src/operations/definitions/plan/affected_state.js'
 import {planQuorumConversion} from '../../../../src/operations/definitions/plan/conversion.js'
 import {type Change, listNeeds, movesMessages} from '../../../../src/operations/definitions/plan/plan.js'
-import {mayMatch} from '../../../../src/operations/definitions/plan/risks.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages} from '../../../helpers/fake_broker.js'
 import {FakeDirectory, fullAccess} from '../../../helpers/fake_directory.js'
@@ -181,7 +181,7 @@ it.each([{'federation-upstream-pattern': '^b'}, {'federation-upstream-set': 'set
 )
 
 it('a pattern that cannot be evaluated may match any name', () => {
-  expect([mayMatch('(', ['q']), mayMatch('^a', ['q'])]).toEqual([true, false])
+  expect(['(', '^a'].map((pattern) => selectMatching([{pattern}], [{name: 'q'}]))).toEqual([['q'], []])
 })
 
 it.each<Case>([
