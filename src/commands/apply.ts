@@ -9,6 +9,7 @@ import {UsageError} from '../lib/errors.js'
 import type {DesiredState} from '../operations/definitions/load/desired_state.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {compare} from '../operations/definitions/plan/comparison.js'
+import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
 import type {Selection} from '../operations/recreate/recovery.js'
@@ -53,7 +54,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
 
   #desired: DesiredState | undefined
   readonly #planRunner = new PlanRunner(this, {
-    compare: () => this.#compare(),
+    compare: (options) => this.#compare(options),
     getFlags: () => ({...this.flags, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
@@ -68,10 +69,10 @@ export default class Apply extends ApiCommand<typeof Apply> {
   }
 
   /** The files are loaded once, because a recovery plans again and they may be standard input. */
-  async #compare() {
+  async #compare(options: AnalysisOptions) {
     const scope = toScopeOptions(this.flags)
     this.#desired ??= await loadDesiredState(this.args.file ?? [], {...this.#loadOptions, filter: scope.filter})
-    return compare(this.client, this.#desired, scope)
+    return compare(this.client, this.#desired, {...scope, ...options})
   }
 
   /** Aborts the runs that have a queue or an exchange of the files, or else those of --vhost, or else all. */

@@ -10,6 +10,7 @@ import {UsageError} from '../lib/errors.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {compare} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
+import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import type {Requirements} from '../operations/preflight.js'
 import type {Selection} from '../operations/recreate/recovery.js'
 
@@ -50,7 +51,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override effect = 'write' as const
 
   readonly #planRunner = new PlanRunner(this, {
-    compare: () => this.#compare(),
+    compare: (options) => this.#compare(options),
     getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
@@ -79,7 +80,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       : {purpose, features: ['quorumQueues'], tag: 'policymaker', needsStatistics: true}
   }
 
-  async #compare() {
+  async #compare(options: AnalysisOptions) {
     const {client, flags} = this
     const selection = this.#selection
     const vhostNames = flags['all-vhosts'] ? await vhosts.listNames(client) : [flags.vhost]
@@ -90,7 +91,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       ignoresClients: flags['ignore-clients'],
     })
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    const comparison = await compare(client, {...desired, notes}, {selection, loaded})
+    const comparison = await compare(client, {...desired, notes}, {...options, selection, loaded})
     // Without definitions files, no object is unmanaged.
     return {...comparison, plan: {...comparison.plan, unmanaged: 0}}
   }

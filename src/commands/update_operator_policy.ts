@@ -23,7 +23,7 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
   static override effect = 'write' as const
 
   readonly #planRunner: PlanRunner = new PlanRunner(this, {
-    compare: () => planUpdate(this.client, operatorPolicy, this.args, this.flags),
+    compare: (options) => planUpdate(this.client, operatorPolicy, this.args, this.flags, options),
     getFlags: () => this.flags,
   })
 

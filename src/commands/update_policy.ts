@@ -23,7 +23,7 @@ export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   static override effect = 'write' as const
 
   readonly #planRunner: PlanRunner = new PlanRunner(this, {
-    compare: () => planUpdate(this.client, policy, this.args, this.flags),
+    compare: (options) => planUpdate(this.client, policy, this.args, this.flags, options),
     getFlags: () => this.flags,
   })
 

@@ -40,8 +40,8 @@ export interface VhostFacts {
   consumers?: ReadonlyMap<string, Count> | undefined
   /** Volumes that are more recent than the counts in `queues`. */
   volumes?: ReadonlyMap<string, Volume>
-  /** The quorum queues that were used while their volumes were measured, and those whose volumes are exact. */
-  activity?: ReadonlyMap<string, 'idle' | 'active'>
+  /** Whether the volume of a quorum queue is exact, was measured while it was in use, or was deliberately not measured. */
+  activity?: ReadonlyMap<string, 'idle' | 'active' | 'unchecked'>
   /** The runtime parameters that define federation upstreams and their sets. */
   upstreams?: readonly JsonObject[] | 'unknown' | undefined
 }
@@ -169,6 +169,11 @@ export class VhostState {
   /** Returns the last known number of messages in a queue, which may be stale. */
   lastCount(name: string): Count {
     return this.facts.volumes?.get(name)?.messages ?? countOf(this.queueState(name).queue)
+  }
+
+  /** Returns the number of messages to show for a queue at risk: its last count, but 0 only if it is known to be empty. */
+  backlog(name: string): Count {
+    return this.lastCount(name) || (this.isEmpty(name) ? 0 : 'unknown')
   }
 
   /** Whether a queue is known to have no messages. A quorum queue that is in use may have more than it reports. */

@@ -11,6 +11,7 @@ import {queue, user, vhost as vhosts} from '../../operations/definitions/kinds/i
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
 import {compare} from '../../operations/definitions/plan/comparison.js'
+import type {AnalysisOptions} from '../../operations/definitions/plan/effects.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 import {assertSourceVhost} from '../../operations/definitions/plan/readable_kinds.js'
 import {OldCluster} from '../../operations/migrate/clusters.js'
@@ -53,7 +54,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected old!: OldCluster
   /** The links of the selected virtual hosts when the command started. */
   protected stored!: StoredLinks
-  protected readonly planRunner = new PlanRunner(this, {compare: () => this.compare(), getFlags: () => this.planFlags})
+  protected readonly planRunner = new PlanRunner(this, {
+    compare: (options) => this.compare(options),
+    getFlags: () => this.planFlags,
+  })
 
   protected get clients() {
     return {old: this.old.client, new: this.client}
@@ -127,14 +131,14 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
    *
    * @returns also `closingNotes`, those of the notes that still matter when the migration ends
    */
-  protected async compare() {
+  protected async compare(options: AnalysisOptions = {}) {
     const {'queue-type': type} = this.flags
     const {definitions, notes, leftBehind, queues} = await translateDefinitions(this.clients, this.explicitVhost, type)
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const isExcluded = ({action, kind, differences}: Change) =>
       action !== 'create' && (kind === user ? differences.some((each) => 'from' in each) : kind !== vhosts || !type)
     const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
-    const comparison = await compare(this.client, {...desired, notes}, {isExcluded, findMigratedQueue})
+    const comparison = await compare(this.client, {...desired, notes}, {...options, isExcluded, findMigratedQueue})
     const differences = comparison.excludedChanges.map(formatExclusionNote)
     if (this.step.createsQueues) {
       const linkedVhosts = [...desired.present.values()].flatMap(({kind, item}) =>

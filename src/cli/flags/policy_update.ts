@@ -6,6 +6,7 @@ import {UsageError} from '../../lib/errors.js'
 import {omitUndefined} from '../../lib/json.js'
 import type {Kind} from '../../operations/definitions/kinds/kind.js'
 import {expectsString} from '../../operations/definitions/load/schema.js'
+import type {AnalysisOptions} from '../../operations/definitions/plan/effects.js'
 import {planPolicyUpdate} from '../../operations/definitions/plan/policy_update.js'
 import {integer, repeatable, vhost} from '../parser/flags.js'
 import {dataLossFlags} from './data_loss.js'
@@ -53,8 +54,14 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
 }
 
 /** A value is JSON if it parses, except for keys that take a string, as in `dead-letter-routing-key=404`. */
-export async function planUpdate(client: HttpClient, kind: Kind, args: UpdateArgs, flags: UpdateFlags) {
+export async function planUpdate(
+  client: HttpClient,
+  kind: Kind,
+  args: UpdateArgs,
+  flags: UpdateFlags,
+  options: AnalysisOptions,
+) {
   const set = await parsePairs('key', args['key=value'], (key) => expectsString(['policies', 0, 'definition', key]))
   const update = {vhost: flags.vhost, name: args.name, fields: toFields(flags), set, unset: flags.unset ?? []}
-  return planPolicyUpdate(client, kind, update)
+  return planPolicyUpdate(client, kind, update, options)
 }

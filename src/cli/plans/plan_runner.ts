@@ -15,6 +15,7 @@ import {redactErrors, verifyChanges} from '../../operations/definitions/apply/re
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
+import type {AnalysisOptions} from '../../operations/definitions/plan/effects.js'
 import {Outcomes} from '../../operations/definitions/plan/outcomes.js'
 import {
   type Change,
@@ -73,7 +74,7 @@ export type PlanFlags = DataLossFlags &
 
 interface PlanSteps {
   /** Compares the desired state with the broker. */
-  compare(): Promise<Comparison>
+  compare(options: AnalysisOptions): Promise<Comparison>
   /** `trust-journal` is absent if the command lacks that option. */
   getFlags(): PlanFlags & {'trust-journal'?: readonly string[] | undefined}
 }
@@ -144,9 +145,9 @@ export class PlanRunner {
   }
 
   /** Computes the plan, prints the notes that are new, and changes nothing. */
-  async plan(): Promise<Comparison> {
+  async plan(options: AnalysisOptions = {}): Promise<Comparison> {
     const printedNotes = new Set(this.#comparison?.notes)
-    this.#comparison = await this.#steps.compare()
+    this.#comparison = await this.#steps.compare(options)
     for (const note of this.#comparison.notes) if (!printedNotes.has(note)) this.#command.io.warn(`Note: ${note}.`)
     const {risks} = this.#comparison.plan
     for (const name of this.#steps.getFlags()['allow-data-loss-for'] ?? [])
@@ -155,13 +156,19 @@ export class PlanRunner {
     return this.#comparison
   }
 
-  /** Like `plan`, once the runs that it concerns have stopped. @throws ToolError (75) if one stays active */
+  /** Like `plan`, for a plan that is applied at once. Its risks still decide whether it matches that of --expect. */
+  #planToApply(): Promise<Comparison> {
+    const flags = this.#steps.getFlags()
+    return this.plan({acceptsAllRisks: flags['allow-data-loss'] === true && flags.expect === undefined})
+  }
+
+  /** Like `#planToApply`, once the runs that it concerns have stopped. @throws ToolError (75) if one stays active */
   async #planAfterOtherRuns(): Promise<Comparison> {
-    const comparison = await this.plan()
+    const comparison = await this.#planToApply()
     const {recoveries} = comparison.plan
     for (const {run} of recoveries)
       await waitForLeaseRelease(this.#command.client, {vhost: run.leaseVhost, name: run.name})
-    return recoveries.length > 0 ? this.plan() : comparison
+    return recoveries.length > 0 ? this.#planToApply() : comparison
   }
 
   /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */
@@ -241,7 +248,7 @@ export class PlanRunner {
         if (!(error instanceof ToolError) || client.changes.effectiveCount === 0) throw error
         throw new ToolError(error.message, 'partial', {cause: error})
       })
-    const next = await this.plan()
+    const next = await this.#planToApply()
     const comparison = {...next, plan: continuePlan(next.plan, initial, {isReviewed: flags.expect !== undefined})}
     this.#comparison = comparison
     await this.#assertAllowed(comparison)

@@ -76,6 +76,7 @@ function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   if (state.consumers(name) !== 0) return [{...hazard, detail: 'has consumers', remedy: 'stop them'}]
   if (activity === 'active')
     return [{...hazard, detail: 'was used during the check, so it may hold messages', remedy: 'stop its clients'}]
+  if (activity === 'unchecked') return [{...hazard, detail: 'was not checked, so it may hold messages'}]
   if (activity === 'idle' || !hasStaleCounts(queue)) return []
   const source = queue.type === 'quorum' ? 'Raft state' : 'current count'
   const detail = `cannot be proven empty, because the broker does not report its ${source}`

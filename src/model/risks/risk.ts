@@ -79,7 +79,7 @@ export interface Risk extends RiskObject {
   lostTarget?: string | undefined
   /** A key with which messages no longer reach a queue. */
   routingKey?: string | undefined
-  /** The last known number of messages in the queue. */
+  /** The last known number of messages in the queue. A count of 0 that may be stale is unknown. */
   backlog?: Count
   /** Set if the queue is unavailable: see `describeOutage`. */
   outage?: string
@@ -107,7 +107,7 @@ export function toQueueRisks(state: VhostState, name: string, hazards: readonly 
   const {vhost} = state.facts
   const {queue} = state.queueState(name)
   const usage = {
-    backlog: state.lastCount(name),
+    backlog: state.backlog(name),
     ...(!isAvailable(queue) && {outage: describeOutage({...queue, vhost})}),
   }
   const risks = hazards.map((hazard) => toRisk({kind: 'queue', vhost, name}, {...hazard, ...usage}))

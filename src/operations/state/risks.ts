@@ -91,6 +91,16 @@ export async function measureChangeRisks(
   return {state: measured, risks: findRisks(measured)}
 }
 
+/** Like `measureChangeRisks`, without a wait: a risk that depends on an unknown volume remains. */
+export function assumeChangeRisks(
+  loaded: VhostState,
+  findRisks: (state: VhostState) => Risk[],
+): {state: VhostState; risks: Risk[]} {
+  const quorumQueues = loaded.queues.filter(({type}) => type === 'quorum')
+  const state = loaded.withFacts({activity: new Map(quorumQueues.map(({name}) => [name, 'unchecked']))})
+  return {state, risks: findRisks(state)}
+}
+
 /** Adds the quorum queues that an earlier call has proven empty, and that are unchanged since. */
 async function withProvenEmpty(client: HttpClient, state: VhostState): Promise<VhostState> {
   const candidates = state.queues.filter((queue) => isAvailable(queue) && countOf(queue) === 0)

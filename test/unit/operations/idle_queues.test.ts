@@ -166,3 +166,55 @@ describe('a plan', () => {
     },
   )
 })
+
+describe('--allow-data-loss', () => {
+  const applying = (definitions: object) => ['apply', '-p', '/', toFile(definitions)]
+  const deletion = () => applying(absent({queues: [{name: 'q'}]}))
+  const value = {'src-uri': 'amqp://', 'src-queue': 'q', 'dest-uri': 'amqp://', 'dest-queue': 'short'}
+
+  describe.each<[string, () => string[]]>([
+    ['deletes a queue', deletion],
+    ['ends dead-lettering', () => applying(absent({policies: [{name: 'p'}]}))],
+    ['starts a shovel', () => applying({parameters: [{component: 'shovel', name: 's', value}]})],
+    ['adds a length limit', () => ['update_policy', 'p', 'max-length=5']],
+    ['adds a size limit', () => ['update_policy', 'p', 'max-length-bytes=5']],
+    ['deletes in bulk', () => ['delete_queue', '--where', 'messages=0', '--yes']],
+    ['purges in bulk', () => ['purge_queue', '--where', 'messages=0', '--yes']],
+  ])('for a command that %s', (_, toArgs) => {
+    it.each([
+      ['saves the wait', ['--allow-data-loss'], false],
+      ['is not needed after the wait', [], true],
+    ])('%s', async (_, flags, waits) => {
+      broker.addQueue('short', [], {'x-max-length': 1})
+      broker.policies.set('p', {...createPolicy({'dead-letter-exchange': 'x'}), pattern: '^q$'})
+      const outcome = await run(...toArgs(), ...flags)
+      expect(outcome).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('q: holds 0')})
+      expect(broker.writes).not.toEqual([])
+      expect(sleepsMs.length > 0).toBe(waits)
+    })
+  })
+
+  it('reports a count of 0 that it has not checked as unknown', async () => {
+    publish()
+    const {stdout} = await run(...deletion(), '--allow-data-loss', '--formatter', 'json')
+    expect(JSON.parse(stdout)).toMatchObject({
+      changes: [{messages: 'unknown'}],
+      losses: [{description: expect.stringContaining('was not checked'), messages: 'unknown', backlog: 'unknown'}],
+    })
+  })
+
+  it('still measures the loss in a dry run', async () => {
+    publish()
+    expect((await run(...deletion(), '--allow-data-loss', '--dry-run')).stdout).toContain('queue q: loses 1 message')
+  })
+
+  it.each([
+    ['is still empty', 0, () => {}],
+    ['has got a message', 2, () => publish()],
+  ])('with --expect, for a queue that %s, exits with %i', async (_, exitCode, arrange) => {
+    const {stdout} = await run(...deletion(), '--dry-run', '--formatter', 'json')
+    arrange()
+    const outcome = await run(...deletion(), '--allow-data-loss', '--expect', toFile(JSON.parse(stdout)))
+    expect([outcome.exitCode, broker.queues.has('q')]).toEqual([exitCode, exitCode !== 0])
+  })
+})

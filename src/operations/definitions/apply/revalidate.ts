@@ -88,7 +88,7 @@ export const checkRisks: Check = async (execution, changes) => {
   const {client, outcomes, allowsLoss} = execution
   const parameterChanges = changes.filter(({kind}) => kind === parameter)
   const remaining = parameterChanges.length > 0 ? execution.changes.filter(outcomes.isPending) : []
-  const linkRisk = (await fetchLinkRisks(client, remaining)).find((risk) => !allowsLoss(risk))
+  const linkRisk = (await fetchLinkRisks(client, remaining, allowsLoss)).find((risk) => !allowsLoss(risk))
   if (linkRisk)
     for (const change of parameterChanges.filter(outcomes.isPending))
       outcomes.fail(change, describeNewRisk(change, linkRisk))

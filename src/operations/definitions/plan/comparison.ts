@@ -24,7 +24,7 @@ import {type DefinitionItem, keyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
 import {listDependencies} from './dependencies.js'
-import {analyseChanges, type LoadedVhost} from './effects.js'
+import {type AnalysisOptions, analyseChanges} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 import {fetchLiveState, type LiveState, toResourceRef} from './live_state.js'
 import {
@@ -40,15 +40,13 @@ import {
 } from './plan.js'
 import {planRecoveries} from './unfinished_runs.js'
 
-interface ComparisonOptions extends PruneOptions {
+interface ComparisonOptions extends PruneOptions, AnalysisOptions {
   /** Default: all objects. */
   filter?: ItemFilter
   /** Whether to exclude a change from the plan. */
   isExcluded?: (change: Change) => boolean
   /** The queues and exchanges that the command line names. Default: those of the desired state. */
   selection?: Selection
-  /** All virtual hosts of the desired state, if the command has just read them. */
-  loaded?: ReadonlyMap<string, LoadedVhost>
   findMigratedQueue?: (queue: ResourceRef) => MigratedQueue | undefined
 }
 
@@ -97,7 +95,7 @@ export async function compare(
   const analysis = await analyseChanges(
     client,
     draft.changes.filter((change) => !isExcluded(change)),
-    loaded,
+    options,
   )
   const {changes, ...shovels} = await analyseShovels(client, listedItems, analysis.changes)
   const {recoveries, notes: journalNotes} = await planRecoveries(

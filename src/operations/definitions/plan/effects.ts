@@ -26,7 +26,7 @@ import {findStaleReplicaRisk, listDownNodes} from '../../recreate/queues/members
 import {type ClientFacts, fetchClientFacts, fetchDeclarationRules} from '../../state/activity.js'
 import {listDefaultExchangePublishers} from '../../state/clients.js'
 import {loadWholeVhost} from '../../state/load.js'
-import {measureChangeRisks} from '../../state/risks.js'
+import {assumeChangeRisks, measureChangeRisks} from '../../state/risks.js'
 import {isRmqctlObject, isTemporary} from '../../temporary.js'
 import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
@@ -75,13 +75,20 @@ export interface LoadedVhost {
   clients: ClientFacts
 }
 
+export interface AnalysisOptions {
+  /** All virtual hosts of the desired state, if the command has just read them. */
+  loaded?: ReadonlyMap<string, LoadedVhost>
+  /** Whether no risk can stop the plan. It then waits for no count or size, and keeps the risks that one might rule out. */
+  acceptsAllRisks?: boolean
+}
+
 /** Reads each affected virtual host once, and returns the changes with their effects and blockers, and the risks. */
 export async function analyseChanges(
   client: HttpClient,
   changes: readonly Change[],
-  loaded?: ReadonlyMap<string, LoadedVhost>,
+  {loaded, acceptsAllRisks = false}: AnalysisOptions,
 ): Promise<Analysis> {
-  await observeDeletedQueues(client, changes)
+  if (!acceptsAllRisks) await observeDeletedQueues(client, changes)
   const since = clock.now()
   const analyses = await mapConcurrently(groupBy(changes, vhostNameOf), async ([name, group]): Promise<Analysis> => {
     if (group.some(({kind, action}) => kind === vhost && action === 'create'))
@@ -89,7 +96,7 @@ export async function analyseChanges(
     const known = loaded?.get(name)
     const state = known ? group.some(needsState) && known.state : await loadAffectedState(client, name, group)
     const analysis = state
-      ? await analyseVhost(client, group, since, {...known, state})
+      ? await analyseVhost(client, group, {since, acceptsAllRisks}, {...known, state})
       : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
     const described = await withDefaultTypeEffects(client, analysis.changes, known)
     const checked = await withDefaultTypeBlockers(client, name, described)
@@ -97,7 +104,10 @@ export async function analyseChanges(
   })
   return {
     changes: sortByKindAndName(analyses.flatMap((each) => each.changes)),
-    risks: [...analyses.flatMap((each) => each.risks), ...(await fetchLinkRisks(client, changes))],
+    risks: [
+      ...analyses.flatMap((each) => each.risks),
+      ...(await fetchLinkRisks(client, changes, () => acceptsAllRisks)),
+    ],
     notes: analyses.flatMap((each) => each.notes ?? []),
   }
 }
@@ -105,7 +115,7 @@ export async function analyseChanges(
 async function analyseVhost(
   client: HttpClient,
   planned: [Change, ...Change[]],
-  since: number,
+  {since, acceptsAllRisks}: {since: number; acceptsAllRisks: boolean},
   loaded: Partial<LoadedVhost> & {state: VhostState},
 ): Promise<Analysis> {
   const name = vhostNameOf(planned[0])
@@ -140,7 +150,10 @@ async function analyseVhost(
     const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, {users, receivers}))
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
   }
-  const {risks, state} = await measureChangeRisks(client, before, (each) => findPlanRisks(each, changes), since)
+  const findRisks = (each: VhostState) => findPlanRisks(each, changes)
+  const {risks, state} = acceptsAllRisks
+    ? assumeChangeRisks(before, findRisks)
+    : await measureChangeRisks(client, before, findRisks, since)
   const returns = await analyseReturns(client, before, changes)
   return {
     changes: returns.changes.map((change) => withDeletedContents(change, state)),
@@ -161,9 +174,13 @@ function toUsage(state: VhostState, queues: readonly QueueRecord[]): Effects {
 /** Adds the measured messages and consumers to the deletion of a queue or a virtual host. */
 function withDeletedContents(change: Change, state: VhostState): Change {
   if (change.action !== 'delete') return change
-  if (change.kind === vhost) return withEffects(change, {queues: state.queues.length, ...toUsage(state, state.queues)})
+  const toLosses = (records: readonly QueueRecord[]): Effects => ({
+    ...toUsage(state, records),
+    messages: sumOf(records.map(({name}) => state.backlog(name))),
+  })
+  if (change.kind === vhost) return withEffects(change, {queues: state.queues.length, ...toLosses(state.queues)})
   const record = change.kind === queue && state.findQueue(String(change.item.name))
-  return record ? withEffects(change, toUsage(state, [record])) : change
+  return record ? withEffects(change, toLosses([record])) : change
 }
 
 /**

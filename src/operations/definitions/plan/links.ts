@@ -19,8 +19,16 @@ import {predictState} from './risks.js'
 
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
-/** Finds the risks of the federation upstreams and shovels among the pending changes of a plan. */
-export async function fetchLinkRisks(client: HttpClient, changes: readonly Change[]): Promise<Risk[]> {
+/**
+ * Finds the risks of the federation upstreams and shovels among the pending changes of a plan.
+ *
+ * @param isAccepted selects the risks that are not worth a wait for the count of a source queue
+ */
+export async function fetchLinkRisks(
+  client: HttpClient,
+  changes: readonly Change[],
+  isAccepted: (risk: Risk) => boolean,
+): Promise<Risk[]> {
   const states = new Map<string, Promise<VhostState>>()
   const loadOrPredict: Loader = async (vhost, needs) => {
     const state = await loadVhost(client, vhost, needs).catch(ignoreError(VhostNotFound))
@@ -37,7 +45,7 @@ export async function fetchLinkRisks(client: HttpClient, changes: readonly Chang
   for (const change of shovelChanges) {
     if (change.live) risks.push(...findBufferRisks(change.live))
     if (change.action === 'delete') continue
-    const fetchWith = (load: Loader) => fetchBacklogRisks(client, load, change, changes)
+    const fetchWith = (load: Loader) => fetchBacklogRisks(client, load, change, changes, isAccepted)
     // The plan may open a route that the loader has not followed.
     const found =
       isLarge || hasSecretNames(change) ? undefined : await fetchWith(loadPart).catch(ignoreError(NotLoaded))
@@ -54,12 +62,19 @@ function hasSecretNames({item, redactedItem = item}: Change): boolean {
 }
 
 /** The destination of a shovel counts only if its source may have a backlog: future messages go where the files say. */
-async function fetchBacklogRisks(client: HttpClient, load: Loader, change: Change, changes: readonly Change[]) {
+async function fetchBacklogRisks(
+  client: HttpClient,
+  load: Loader,
+  change: Change,
+  changes: readonly Change[],
+  isAccepted: (risk: Risk) => boolean,
+) {
   const {item: shovel, redactedItem = shovel} = change
   const {localVhost: sourceVhost, queue: source} = toEnd(shovel, 'src')
   const {localVhost: vhost, queue, exchange} = toEnd(shovel, 'dest')
   if (source === undefined || vhost === undefined) return []
-  if (sourceVhost !== undefined && !(await load(sourceVhost, {queues: [source]})).findQueue(source)) return []
+  const sourceState = sourceVhost === undefined ? undefined : await load(sourceVhost, {queues: [source]})
+  if (sourceState && !sourceState.findQueue(source)) return []
   const predict: Loader = async (name, {queues = [], exchanges = []}) => {
     const planned = changes.filter((each) => vhostNameOf(each) === name)
     const withPlanned = (names: readonly string[] | 'all', kind: Kind) =>
@@ -74,7 +89,12 @@ async function fetchBacklogRisks(client: HttpClient, load: Loader, change: Chang
   if (exchange && !state.routing.findExchange(exchange)) return []
   const {risks} = await findDestinationRisks(predict, shovel)
   if (risks.length === 0) return []
-  if (sourceVhost !== undefined && (await fetchCountIfKnown(client, {vhost: sourceVhost, name: source})) === 0)
+  const skipsWait = sourceState?.findQueue(source)?.type === 'quorum' && risks.every(isAccepted)
+  if (
+    sourceVhost !== undefined &&
+    !skipsWait &&
+    (await fetchCountIfKnown(client, {vhost: sourceVhost, name: source})) === 0
+  )
     return []
   // The name of a queue that exists only in the shovel may come from a secret.
   const isUndeclared = ({name}: Risk) => name === queue && !state.findQueue(name)

@@ -8,6 +8,7 @@ import type {DesiredState} from '../load/desired_state.js'
 import {findSchemaViolations} from '../load/schema.js'
 import {findTypos} from '../load/typos.js'
 import {type Comparison, compare} from './comparison.js'
+import type {AnalysisOptions} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 
 /** A partial change to a policy or an operator policy. */
@@ -28,7 +29,12 @@ export interface PolicyUpdate {
  * @throws ToolError (65) for an invalid value, a missing policy, or a definition that would be empty
  * @throws NothingChanged (2) if the policy changes meanwhile
  */
-export async function planPolicyUpdate(client: HttpClient, kind: Kind, update: PolicyUpdate): Promise<Comparison> {
+export async function planPolicyUpdate(
+  client: HttpClient,
+  kind: Kind,
+  update: PolicyUpdate,
+  options: AnalysisOptions,
+): Promise<Comparison> {
   const {name, fields, set, unset} = update
   assertValid(update)
   const live = await getPolicy(client, kind, update)
@@ -45,7 +51,7 @@ export async function planPolicyUpdate(client: HttpClient, kind: Kind, update: P
     ...findTypos(kind, {definition: set}),
   ]
   const desired = toSingleItemState(kind, {...live, ...fields, definition}, notes)
-  const comparison = await compare(client, desired, {filter: new ItemFilter([kind.plural])})
+  const comparison = await compare(client, desired, {...options, filter: new ItemFilter([kind.plural])})
   // The plan has read the policy again, and would revert a change made between the two reads.
   if (comparison.plan.changes.some((change) => !isSameJson(change.live, live)))
     throw new NothingChanged(`${kind.name} '${name}' is being changed concurrently. Run the command again.`)
