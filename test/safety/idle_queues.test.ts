@@ -19,6 +19,9 @@ const removals: [string, (vhost: string) => string[], number][] = [
   ['delete_queue --if-empty', (vhost) => ['delete_queue', '-p', vhost, '--if-empty', 'jobs'], 69],
 ]
 
+/** How they report a message. A bulk deletion omits the queue at once if a tick has already counted it. */
+const notEmpty = /(?:loses|it has) 1 message|it no longer matches|No queues match/
+
 describe.each([1, 3])('on %i nodes', {timeout: 180_000}, (size) => {
   let leader: Broker
   /** On a cluster, a follower, which reports 0 messages for a single queue. */
@@ -49,7 +52,7 @@ describe.each([1, 3])('on %i nodes', {timeout: 180_000}, (size) => {
     it.concurrent('keeps one that gets a message right before the first reading of its log', async ({expect}) => {
       const vhost = await createQueue()
       const outcome = await runUntil(server, toArgs(vhost), /\/status/, () => fillQueue(leader, vhost, 'jobs', 1))
-      expect(outcome).toMatchObject({exitCode})
+      expect(outcome).toEqual({exitCode, output: expect.stringMatching(notEmpty)})
       expect(await drainQueue(leader, vhost, 'jobs')).toEqual(['0'])
     })
 
@@ -69,7 +72,8 @@ describe.each([1, 3])('on %i nodes', {timeout: 180_000}, (size) => {
       const channel = await connection.createChannel()
       await fillQueue(leader, vhost, 'jobs', 1)
       expect(await channel.get('jobs')).not.toBe(false)
-      expect(await remove(vhost)).toMatchObject({exitCode})
+      const outcome = await remove(vhost)
+      expect([outcome.exitCode, outcome.stdout + outcome.stderr]).toEqual([exitCode, expect.stringMatching(notEmpty)])
       expect(await sendRequest(leader, 'GET', `/queues/${vhost}?columns=name`)).toEqual([{name: 'jobs'}])
     })
   })

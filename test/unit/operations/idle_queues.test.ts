@@ -33,12 +33,38 @@ function publish(hiddenMs = 5000) {
   }, hiddenMs)
 }
 
+/** The exit code and the explanation of a command, by the reason for which it keeps a queue. */
+type Refusals = Record<'messages' | 'consumers' | 'activity' | 'raftState', [number, RegExp]>
+
+const planRefusals: Refusals = {
+  messages: [2, /queue q: loses 1 message/],
+  consumers: [2, /'q' has consumers/],
+  activity: [2, /'q' was used during the check/],
+  raftState: [2, /'q' cannot be proven empty/],
+}
+const bulkRefusals: Refusals = {
+  messages: [0, /it no longer matches|No queues match/],
+  consumers: [0, /it no longer matches/],
+  activity: [0, /it was used during the check/],
+  raftState: [2, /Without the Raft state/],
+}
+const namedRefusals: Refusals = {
+  messages: [69, /it has 1 message/],
+  consumers: [69, /it has 1 consumer/],
+  activity: [69, /it was used during the check/],
+  raftState: [69, /not supported by quorum queues/],
+}
+
 describe.each([
-  ['apply', () => apply(absent({queues: [{name: 'q'}]}))],
-  ['delete_queue --match', deleteSelected],
-  ['delete_queue with a name', () => run('delete_queue', 'q', '--if-empty', '--if-unused')],
-  ['purge_queue --where', () => run('purge_queue', '--where', 'messages<1', '--where', 'consumers=0', '--yes')],
-])('%s', (_, remove) => {
+  ['apply', () => apply(absent({queues: [{name: 'q'}]})), planRefusals],
+  ['delete_queue --match', deleteSelected, bulkRefusals],
+  ['delete_queue with a name', () => run('delete_queue', 'q', '--if-empty', '--if-unused'), namedRefusals],
+  [
+    'purge_queue --where',
+    () => run('purge_queue', '--where', 'messages<1', '--where', 'consumers=0', '--yes'),
+    bulkRefusals,
+  ],
+])('%s', (_, remove, refusals) => {
   it('acts on an empty, idle quorum queue after one tick, unless its very last request shows a change', async () => {
     expect(await remove()).toMatchObject({exitCode: 0})
     expect(sleepsMs).toEqual([tickMs])
@@ -55,12 +81,17 @@ describe.each([
 
   const leader = {'Raft State': 'leader', 'Last Log Index': 2, 'Last Applied': 2}
   const setReplicas = (...replicas: object[]) => broker.on(/status$/, () => [200, replicas])
-  it.each<[string, () => unknown]>([
-    ['has just got a message', () => publish()],
-    ['gets a message during the wait', () => clock.setTimer(publish, 3000)],
-    ['has an unacknowledged message', () => Object.assign(queue.overrides, {messages: 1, messages_unacknowledged: 1})],
+  it.each<[string, keyof Refusals, () => unknown]>([
+    ['has just got a message', 'messages', () => publish()],
+    ['gets a message during the wait', 'activity', () => clock.setTimer(publish, 3000)],
+    [
+      'has an unacknowledged message',
+      'messages',
+      () => Object.assign(queue.overrides, {messages: 1, messages_unacknowledged: 1}),
+    ],
     [
       'has a consumer that appears only after the tick',
+      'consumers',
       () => {
         broker.consumedQueues.add('q')
         broker.on(/^GET \/consumers/, () => (sleepsMs.length === 0 ? [200, []] : undefined))
@@ -68,18 +99,21 @@ describe.each([
     ],
     [
       'has a longer tick',
+      'messages',
       () => {
         broker.on(/^GET \/config/, () => [200, Buffer.from('{quorum_tick_interval,20000}')])
         publish(20_000)
       },
     ],
-    ['has an entry that is not applied', () => setReplicas({...leader, 'Last Applied': 1})],
-    ['has no leader', () => setReplicas({...leader, 'Raft State': 'follower'})],
-    ['has two leaders', () => setReplicas(leader, leader)],
-    ['has a dead replica', () => broker.on(/status$/, () => [500])],
-  ])('keeps a quorum queue that %s', async (_, arrange) => {
+    ['has an entry that is not applied', 'activity', () => setReplicas({...leader, 'Last Applied': 1})],
+    ['has no leader', 'raftState', () => setReplicas({...leader, 'Raft State': 'follower'})],
+    ['has two leaders', 'raftState', () => setReplicas(leader, leader)],
+    ['has a dead replica', 'raftState', () => broker.on(/status$/, () => [500])],
+  ])('keeps a quorum queue that %s', async (_, reason, arrange) => {
     arrange()
-    expect((await remove()).exitCode).not.toBe(70)
+    const [expectedCode, explanation] = refusals[reason]
+    const {exitCode, stdout, stderr} = await remove()
+    expect([exitCode, stdout + stderr]).toEqual([expectedCode, expect.stringMatching(explanation)])
     expect(broker.queues.has('q')).toBe(true)
     expect(broker.writes).not.toContain('DELETE /queues/q/contents')
   })
