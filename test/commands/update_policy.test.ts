@@ -88,12 +88,15 @@ describe('update_policy', () => {
     expect(await update('max-length=3', '--allow-data-loss')).toMatchObject({exitCode: 0})
   })
 
+  const excessNote = 'Note: the new length limit dead-letters the oldest messages of "orders" in vhost "/".\n'
   it.each([
-    [3, 'Note: the new length limit dead-letters the oldest messages of "orders" in vhost "/".\n'],
-    [10, ''],
-  ])('names a queue of 10 messages if a limit of %i dead-letters some', async (limit, stderr) => {
+    ['classic', 3, excessNote],
+    ['classic', 10, ''],
+    ['quorum', 3, excessNote],
+    ['quorum', 10, ''],
+  ])('names a %s queue of 10 messages if a limit of %i dead-letters some', async (type, limit, stderr) => {
     const route = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'parked'}
-    broker.addQueue('orders', createMessages(10), route)
+    broker.addQueue('orders', createMessages(10), {...route, 'x-queue-type': type})
     broker.addQueue('parked')
     expect(await update(`max-length=${limit}`)).toMatchObject({exitCode: 0, stderr})
   })

@@ -52,11 +52,11 @@ export function findChangeRisks(before: VhostState, after: VhostState, name: str
   return toQueueRisks(before, name, hazards)
 }
 
-/** Whether a queue certainly exceeds a lower length limit that it gets, and dead-letters its oldest messages as a result. */
+/** Whether the last count of a queue exceeds a lower length limit that it gets, so that it dead-letters its oldest messages. */
 export function deadLettersExcess(before: VhostState, after: VhostState, name: string): boolean {
-  const {messages, bytes} = before.volume(name)
+  const messages = before.lastCount(name)
   if (messages === 0 || after.findQueue(name) !== before.findQueue(name)) return false
-  const usage = {'max-length': messages, 'max-length-bytes': bytes}
+  const usage = {'max-length': messages, 'max-length-bytes': before.volume(name).bytes}
   const isNewlyExceeded = (from: Retention, to: Retention) =>
     lengthLimits.some((each) => to.limit(each) < Number(usage[each]) && to.limit(each) < from.limit(each))
   return listRetentionPairs(before, after, name, false).every(
