@@ -24,6 +24,9 @@ export class Retention {
   readonly #policy: Pick<EffectivePolicy, 'definition'>
   readonly #version: string
   readonly #limits = new Map<RetentionLimit, number>()
+  #hasBacklogLimit: boolean | undefined
+  #mayDiscard: boolean | undefined
+  #countsMetadata: boolean | undefined
   #dropsOldest: boolean | undefined
 
   constructor(queue: Pick<Queue, 'type' | 'arguments'>, policy: Pick<EffectivePolicy, 'definition'>, version: string) {
@@ -85,9 +88,22 @@ export class Retention {
     return !this.dropsOldest && Number.isFinite(Math.min(this.limit('max-length'), this.limit('max-length-bytes')))
   }
 
+  /** Whether the queue limits the number, the size or the age of its messages. */
+  get hasBacklogLimit(): boolean {
+    this.#hasBacklogLimit ??= [...lengthLimits, ...timeLimits].some((name) => Number.isFinite(this.limit(name)))
+    return this.#hasBacklogLimit
+  }
+
+  /** Whether a limit may make the queue drop or dead-letter messages that no consumer has received. */
+  get mayDiscard(): boolean {
+    this.#mayDiscard ??= this.deadLettersRejections || this.listDroppingLimits().length > 0
+    return this.#mayDiscard
+  }
+
   /** Whether properties and headers count toward `max-length-bytes`, in addition to bodies. */
   get countsMetadata(): boolean {
-    return this.#queue.type === 'quorum' && supports(this.#version, 'quorumMetadataSize')
+    this.#countsMetadata ??= this.#queue.type === 'quorum' && supports(this.#version, 'quorumMetadataSize')
+    return this.#countsMetadata
   }
 
   /** Whether the queue dead-letters the publishes that it rejects. */

@@ -127,26 +127,25 @@ export class Routing {
 
   /** Whether an exchange, and all behind it, have the same types, alternate exchanges and binding objects in another routing. */
   hasRoutesOf(other: Routing, exchange: string): boolean {
-    const isSame = (name: string) => {
-      const [own, others] = [this.#bySource.get(name) ?? [], other.#bySource.get(name) ?? []]
-      return (
-        this.findExchange(name)?.type === other.findExchange(name)?.type &&
-        this.findAlternateExchange(name) === other.findAlternateExchange(name) &&
-        own.length === others.length &&
-        own.every((binding, index) => binding === others[index])
-      )
-    }
+    const isSame = (name: string) =>
+      this.findExchange(name)?.type === other.findExchange(name)?.type &&
+      this.findAlternateExchange(name) === other.findAlternateExchange(name) &&
+      this.#hasBindingsOf(other, name)
     return [this, other].every((routing) => routing.findReachableExchanges(exchange).every(isSame))
   }
 
   /** Lists the bindings that messages published to an exchange may pass, but not those published to another one. */
   listLostBindings(exchange: string, other: Routing, otherExchange: string): readonly Binding[] {
-    const list = (routing: Routing, name: string) =>
-      routing.findReachableExchanges(name).flatMap((source) => routing.#bySource.get(source) ?? [])
     const cache = getOrCompute(this.#lostBindings, other, () => new Map())
     return getOrCompute(cache, JSON.stringify([exchange, otherExchange]), () => {
-      const remaining = new Set(list(other, otherExchange).map(toBindingKey))
-      return list(this, exchange).filter((binding) => !remaining.has(toBindingKey(binding)))
+      const reached = new Set(other.findReachableExchanges(otherExchange))
+      return this.findReachableExchanges(exchange).flatMap((source) => {
+        const bindings = this.#bySource.get(source) ?? []
+        if (!reached.has(source)) return bindings
+        if (this.#hasBindingsOf(other, source)) return []
+        const remaining = new Set(other.#bySource.get(source)?.map(toBindingKey))
+        return bindings.filter((binding) => !remaining.has(toBindingKey(binding)))
+      })
     })
   }
 
@@ -154,8 +153,9 @@ export class Routing {
   findReachableQueues(exchange: string, messages: Messages = {}): ReadonlySet<string> {
     const hops = this.#follow(exchange, messages)
     return getOrCompute(this.#queuesByHops, hops, () => {
-      const targets = [...hops.values()].flatMap((hop) => hop.targets)
-      return new Set(targets.filter(({isQueue}) => isQueue).map(({name}) => name))
+      const names = new Set<string>()
+      for (const {targets} of hops.values()) for (const {name, isQueue} of targets) if (isQueue) names.add(name)
+      return names
     })
   }
 
@@ -201,18 +201,7 @@ export class Routing {
   reachesQueue(exchange: string, messages: Messages = {}, counts: (queue: string) => boolean = () => true): Certainty {
     if (exchange === '' && messages.routingKey === undefined) return 'possibly'
     const hops = this.#follow(exchange, messages)
-    const safeExchanges = new Set<string | undefined>()
-    const isSafe = ({name, isQueue}: Hop['targets'][number]) => (isQueue ? counts(name) : safeExchanges.has(name))
-    const losesNothing = ({targets, isAlwaysMatched, alternate}: Hop) =>
-      targets.some((target) => target.isCertain && isSafe(target)) ||
-      (targets.every(isSafe) && (isAlwaysMatched || safeExchanges.has(alternate)))
-    // Bindings can form cycles, so the set grows from the queues backwards until it is stable.
-    const backwards = [...hops].reverse()
-    for (let size = -1; size < safeExchanges.size; ) {
-      size = safeExchanges.size
-      for (const [name, hop] of backwards) if (!safeExchanges.has(name) && losesNothing(hop)) safeExchanges.add(name)
-    }
-    if (safeExchanges.has(exchange)) return 'certainly'
+    if (deliversAll(exchange, hops, counts)) return 'certainly'
     const mayDeliver = (hop: Hop) =>
       hop.hasUnknownPolicy || hop.targets.some(({name, isQueue}) => isQueue && counts(name))
     return [...hops.values()].some(mayDeliver) ? 'possibly' : 'never'
@@ -239,6 +228,13 @@ export class Routing {
     return (this.#byQueue.get(queue) ?? []).map(({source, routing_key: key}) =>
       toBoundMessages(this.#exchanges.get(source)?.type, key),
     )
+  }
+
+  /** Whether an exchange is the source of the same binding objects in another routing. */
+  #hasBindingsOf(other: Routing, source: string): boolean {
+    const own = this.#bySource.get(source) ?? []
+    const others = other.#bySource.get(source) ?? []
+    return own.length === others.length && own.every((binding, index) => binding === others[index])
   }
 
   /** Lists the bindings of a hop by destination, and then its alternate exchange. */
@@ -299,27 +295,44 @@ export class Routing {
     const bindings = this.#bySource.get(name) ?? []
     const candidates =
       isKeyed && bindings.length > maxUnindexedBindings ? this.#getTrie(name).findCandidates(key) : bindings
-    const matches = candidates.flatMap((binding) => {
+    const targets: Hop['targets'] = []
+    for (const binding of candidates) {
       const match = matchBinding(type, binding, messages, this.#topicBudget)
-      const target = {name: binding.destination, isQueue: binding.destination_type === 'queue', binding}
-      return match === 'never' ? [] : [{...target, isCertain: match === 'certainly'}]
-    })
-    const isAlwaysMatched = matches.some(({isCertain}) => isCertain || singleTargetTypes.includes(type))
+      const isQueue = binding.destination_type === 'queue'
+      if (match !== 'never')
+        targets.push({name: binding.destination, isQueue, binding, isCertain: match === 'certainly'})
+    }
+    const isAlwaysMatched = targets.some(({isCertain}) => isCertain || singleTargetTypes.includes(type))
     const definition = policy ? this.#policies.get(policy) : {}
     // A binding to another exchange counts as a match even if that exchange drops the message.
     const alternate = isAlwaysMatched ? undefined : this.findAlternateExchange(name)
-    const unknownTargets = this.queuesWithUnknownBindings.map((queue) => ({
-      name: queue,
-      isQueue: true,
-      isCertain: false,
-    }))
+    for (const queue of this.queuesWithUnknownBindings) targets.push({name: queue, isQueue: true, isCertain: false})
     return {
-      targets: [...matches, ...unknownTargets],
+      targets,
       isAlwaysMatched,
       alternate,
       hasUnknownPolicy: !definition && !isAlwaysMatched && alternate === undefined,
     }
   }
+}
+
+/** Whether every message that takes these hops from an exchange reaches a queue that counts. */
+function deliversAll(exchange: string, hops: ReadonlyMap<string, Hop>, counts: (queue: string) => boolean): boolean {
+  const first = hops.get(exchange)
+  // The rest of the route cannot save a message that matches no binding here.
+  if (!first?.isAlwaysMatched && first?.alternate === undefined) return false
+  const safeExchanges = new Set<string | undefined>()
+  const isSafe = ({name, isQueue}: Hop['targets'][number]) => (isQueue ? counts(name) : safeExchanges.has(name))
+  const losesNothing = ({targets, isAlwaysMatched, alternate}: Hop) =>
+    targets.some((target) => target.isCertain && isSafe(target)) ||
+    (targets.every(isSafe) && (isAlwaysMatched || safeExchanges.has(alternate)))
+  // Bindings can form cycles, so the set grows from the queues backwards until it is stable.
+  const backwards = [...hops].reverse()
+  for (let size = -1; size < safeExchanges.size; ) {
+    size = safeExchanges.size
+    for (const [name, hop] of backwards) if (!safeExchanges.has(name) && losesNothing(hop)) safeExchanges.add(name)
+  }
+  return safeExchanges.has(exchange)
 }
 
 const toDefaultHop = ({routingKey}: Messages): Hop => ({

@@ -16,11 +16,12 @@ export const includesPattern = (pattern: Words, other: Words): boolean =>
 function matchesWords(pattern: Words, words: Words, isOneWord: (word: string) => boolean): boolean {
   const matchesWord = (left?: string, right?: string) =>
     right !== undefined && (left === '*' ? isOneWord(right) : left === right)
-  // Up to the first `#`, the words pair up. That decides most comparisons.
+  // Up to the first `#`, the words pair up, as do the last words unless the pattern ends with `#`. That decides most comparisons.
   let start = 0
   for (; start < pattern.length && pattern[start] !== '#'; start++)
     if (!matchesWord(pattern[start], words[start])) return false
   if (isFinalHash(pattern, start)) return true
+  if (start < pattern.length && pattern.at(-1) !== '#' && !matchesWord(pattern.at(-1), words.at(-1))) return false
   return walk(pattern.slice(start), words.slice(start), (left, right) => {
     if (left === '#') return [skipLeft, skipRight]
     return matchesWord(left, right) ? [skipBoth] : []
@@ -33,6 +34,8 @@ export function overlapsPattern(pattern: Words, other: Words): boolean {
   for (; (pattern[start] ?? '#') !== '#' && (other[start] ?? '#') !== '#'; start++)
     if (!overlapsWord(pattern[start], other[start])) return false
   if (isFinalHash(pattern, start) || isFinalHash(other, start)) return true
+  // Each pattern can absorb the whole of the other, as `a.#` and `#.b` both match `a.b`.
+  if ((pattern[start] === '#' && other.at(-1) === '#') || (other[start] === '#' && pattern.at(-1) === '#')) return true
   return walk(pattern.slice(start), other.slice(start), (left, right) => {
     if (left === '#' || right === '#') return [skipLeft, skipRight]
     return overlapsWord(left, right) ? [skipBoth] : []

@@ -37,8 +37,7 @@ export const startPath = (name: string): Path => ({
   received: new Map(),
 })
 
-const mayForward = (state: VhostState, name: string) =>
-  state.possibleRetentions(name).some((each) => each.deadLettersRejections || each.listDroppingLimits().length > 0)
+const mayForward = (state: VhostState, name: string) => state.possibleRetentions(name).some((each) => each.mayDiscard)
 
 /** Charges for all targets of a queue before any is examined, so that a search that cannot finish ends early. */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
@@ -64,6 +63,7 @@ export const findArrivalRisks = (state: VhostState, name: string, incoming: Inco
 
 function findArrivalHazards(state: VhostState, name: string, incoming: Incoming, path: Path): Hazard[] {
   const retentions = state.possibleRetentions(name)
+  if (!retentions.some((each) => each.hasBacklogLimit)) return []
   const added = state.retention(name).countsMetadata ? withMetadata(incoming) : incoming
   const total = sumVolumes([state.volume(name), added])
   const onward = {...path, volume: sumVolumes([total, incoming.elsewhere ?? unknownVolume])}

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 import {Routing} from '../../../src/model/routing.js'
-import {overlapsPattern, TopicTrie, toWords} from '../../../src/model/topics.js'
+import {includesPattern, matchesKey, overlapsPattern, TopicTrie, toWords} from '../../../src/model/topics.js'
 
 describe('TopicTrie', () => {
   const keys = fc
@@ -17,6 +17,26 @@ describe('TopicTrie', () => {
     }
     fc.assert(fc.property(fc.array(keys), keys, findsAll), {seed: 1, numRuns: 2000})
   })
+})
+
+it('short topic patterns match, overlap and include each other as their regular expressions do', () => {
+  const listUpTo = (length: number, words: string[]): string[][] =>
+    length === 0 ? [[]] : [[], ...listUpTo(length - 1, words).flatMap((rest) => words.map((word) => [word, ...rest]))]
+  const keys = listUpTo(4, ['a', 'b'])
+  const patterns = listUpTo(3, ['a', 'b', '*', '#']).map((words) => {
+    const expression = new RegExp(`^${words.join('').replaceAll('*', '.').replaceAll('#', '.*')}$`)
+    return {words, matched: keys.filter((key) => expression.test(key.join('')))}
+  })
+  for (const {words, matched} of patterns) {
+    const isMatched = (key: string[]) => matched.includes(key)
+    expect(keys.filter((key) => matchesKey(words, key))).toEqual(matched)
+    expect(patterns.filter((other) => overlapsPattern(words, other.words) !== other.matched.some(isMatched))).toEqual(
+      [],
+    )
+    expect(patterns.filter((other) => includesPattern(words, other.words) && !other.matched.every(isMatched))).toEqual(
+      [],
+    )
+  }
 })
 
 describe('following the dead letters of every queue through a topic exchange with a binding for each', () => {

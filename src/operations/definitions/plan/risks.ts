@@ -197,10 +197,7 @@ function findReplacementRisks(before: VhostState, after: VhostState, changes: re
     before.possibleRetentions(name).map((retention) => ({name, retention})),
   )
   const mayDeadLetter = ({name, retention}: (typeof routes)[number]) =>
-    before.consumers(name) !== 0 ||
-    before.lastCount(name) !== 0 ||
-    retention.listDroppingLimits().length > 0 ||
-    retention.deadLettersRejections
+    before.consumers(name) !== 0 || before.lastCount(name) !== 0 || retention.mayDiscard
   const directRoutes = routes.filter((each) => each.retention.deadLetterExchange === '' && mayDeadLetter(each))
   const deadLetterSources = {
     exchange: new Map(routes.map(({name, retention}) => [retention.deadLetterExchange, name])),

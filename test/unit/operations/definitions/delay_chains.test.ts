@@ -1,4 +1,5 @@
 import {beforeEach, expect, it, onTestFinished, vi} from 'vitest'
+import {Retention} from '../../../../src/model/retention.js'
 import {Routing} from '../../../../src/model/routing.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
@@ -69,4 +70,25 @@ it.each([
   onTestFinished(() => reachesQueue.mockRestore())
   await planDefinitions(definitions)
   expect(reachesQueue.mock.calls.length).toBeLessThanOrEqual(limit * levelCount)
+})
+
+it('a plan lists the limits of a queue once, however many routes pass through it', async () => {
+  const listLimits = vi.spyOn(Retention.prototype, 'listDroppingLimits')
+  onTestFinished(() => listLimits.mockRestore())
+  await planDefinitions({policies: [createPolicy({'delivery-limit': 5})]})
+  expect(listLimits.mock.calls.length).toBeLessThanOrEqual(broker.queues.size)
+})
+
+it('a route that may end at its first exchange is examined only up to its first queue', () => {
+  const bindings = ['a', 'b', 'c'].map((key) => ({
+    source: 'x',
+    destination: key,
+    destination_type: 'queue' as const,
+    routing_key: key,
+    arguments: {},
+  }))
+  const routing = new Routing({exchanges: [{name: 'x', type: 'topic', arguments: {}}], bindings, policies: []})
+  const counts = vi.fn(() => true)
+  expect(routing.reachesQueue('x', {}, counts)).toBe('possibly')
+  expect(counts).toHaveBeenCalledTimes(1)
 })
