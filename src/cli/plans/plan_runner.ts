@@ -197,6 +197,7 @@ export class PlanRunner {
       username: user.name,
       isAdministrator: session.isAdministrator(user),
       allowsLoss: resolveConsent(this.#steps.getFlags(), comparison.plan.risks),
+      allowsAnyLoss: this.#steps.getFlags()['allow-data-loss'] === true,
       signal: context.signal,
     }
     const isTokenExpiring = await client.login.withExpirySignal(async (expiry) => {

@@ -237,6 +237,15 @@ describe('--allow-data-loss', () => {
     })
   })
 
+  it('keeps a classic queue that gets a message after the plan has found it empty', async () => {
+    const classic = broker.addQueue('q')
+    broker.on(/^PUT \/exchanges/, () => void classic.messages.push({payload: 'new'}))
+    const args = applying({exchanges: [{name: 'first'}], ...absent({queues: [{name: 'q'}]})})
+    const {exitCode, stdout} = await run(...args, '--allow-data-loss')
+    expect([exitCode, stdout]).toEqual([3, expect.stringContaining('it has come into use')])
+    expect(broker.getPayloads('q')).toEqual(['new'])
+  })
+
   it('still measures the loss in a dry run', async () => {
     publish()
     expect((await run(...deletion(), '--allow-data-loss', '--dry-run')).stdout).toContain('queue q: loses 1 message')

@@ -10,7 +10,7 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import type {Io} from '../../../output/io.js'
 import {awaitExactCounts} from '../../state/idle_queues.js'
 import {measureChangeRisks} from '../../state/risks.js'
-import {parameter, vhost} from '../kinds/index.js'
+import {parameter, queue, vhost} from '../kinds/index.js'
 import {fetchItems, keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
@@ -33,6 +33,8 @@ export interface Execution {
   isAdministrator: boolean
   /** Whether the command line allows a queue or an exchange to lose messages. */
   allowsLoss: (object: RiskObject) => boolean
+  /** Whether `allowsLoss` is true for every object. */
+  allowsAnyLoss: boolean
   /** Once it is aborted, no further change is begun. */
   signal: AbortSignal
 }
@@ -109,7 +111,7 @@ export const checkRisks: Check = async (execution, changes) => {
       if (!(error instanceof VhostNotFound) || group.some(({action}) => action !== 'delete')) throw error
       for (const change of group) outcomes.complete(change)
     })
-    if (!state) continue
+    if (!state || (execution.allowsAnyLoss && !group.some(promisesNoLoss))) continue
     // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
     while (group.some(outcomes.isPending)) {
       const {risks} = await measureChangeRisks(client, state, findRisks, since)
@@ -122,6 +124,9 @@ export const checkRisks: Check = async (execution, changes) => {
     }
   }
 }
+
+/** Whether a plan has said that a change keeps the messages of its queue or virtual host, or that there are none. */
+const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
 /** A write was not sent, because the run was interrupted or a repeated check has failed a change. No outcome is due. */
 export class ChangeWithheld extends Error {}

@@ -92,3 +92,13 @@ it('a route that may end at its first exchange is examined only up to its first 
   expect(routing.reachesQueue('x', {}, counts)).toBe('possibly')
   expect(counts).toHaveBeenCalledTimes(1)
 })
+
+it('with --allow-data-loss, the rechecks evaluate no routes', async () => {
+  broker.queues.get('level-0')?.messages.push({payload: 'timeout'})
+  const reachesQueue = vi.spyOn(Routing.prototype, 'reachesQueue')
+  onTestFinished(() => reachesQueue.mockRestore())
+  broker.on(/^PUT \/exchanges/, () => void reachesQueue.mockClear())
+  const file = toFile({exchanges: [{name: 'first'}], ...withoutEndpoints('sales')})
+  expect(await run('apply', '-p', '/', '--allow-data-loss', file)).toMatchObject({exitCode: 0})
+  expect(reachesQueue.mock.calls.length).toBe(0)
+})

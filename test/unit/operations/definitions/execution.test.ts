@@ -32,6 +32,7 @@ const createExecution = ({changes}: Plan, allowsLoss = false): Execution => ({
   outcomes: new Outcomes(),
   username: 'guest',
   isAdministrator: true,
+  allowsAnyLoss: allowsLoss,
   allowsLoss: () => allowsLoss,
   signal: interruption.signal,
 })
