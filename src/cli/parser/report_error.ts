@@ -46,7 +46,7 @@ export async function reportError(
     if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
       const advice = await (await import('./usage_errors.js')).findConnectionAdvice(error, context, options)
-      if (advice) io.errorVerbatim(advice)
+      for (const line of advice) io.errorVerbatim(line)
     }
     if (error instanceof UnexpectedResponse && error.cause && rawArgv.includes('--print-stacktrace'))
       printStack(io, error.cause)

@@ -74,22 +74,23 @@ function findAdvice(error: UsageError, {command, args}: Invocation): string | un
   return takesVhost ? `For a virtual host, use -p ${unknown}.` : undefined
 }
 
-/** Advice for a failed connection. On first use, the URL of the broker may not be configured yet. */
+/** Advice for a failed connection, as lines. On first use, the URL of the broker may not be configured yet. */
 export async function findConnectionAdvice(
   error: ToolError,
   context: Context,
   options: Options = new Map(),
-): Promise<string | undefined> {
+): Promise<string[]> {
   const profiles = isUnreachable(error) ? await describeProfiles(context, options) : undefined
-  if (!(error instanceof ConnectionRefused)) return profiles
+  if (!(error instanceof ConnectionRefused)) return profiles ? [profiles] : []
   const doctor = `'rmqctl ${shellJoin([...toConnectionArgs(options), 'doctor'])}' diagnoses connection problems.`
-  if (profiles) return `${profiles}\n${doctor}`
+  if (profiles) return [profiles, doctor]
   const isUnset = error.url === 'http://localhost:15672' && !context.env.RMQCTL_URL
-  return isUnset
-    ? `To connect to another broker, use --url or set environment variables:
-  export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password
-${doctor}`
-    : doctor
+  if (!isUnset) return [doctor]
+  return [
+    'To connect to another broker, use --url or set environment variables:',
+    '  export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password',
+    doctor,
+  ]
 }
 
 const isUnreachable = (error: ToolError) =>

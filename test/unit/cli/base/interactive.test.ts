@@ -5,6 +5,7 @@ import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
 import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
+import {toFile} from '../../../helpers/plans.js'
 import {withStreams} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -102,6 +103,14 @@ it('names the command that checks a connection, with its options', async () => {
   const advice = "\n'rmqctl --profile prod doctor' diagnoses connection problems.\n"
   expect(await refusedAs('rmqctl')).toContain(advice)
   expect(await refusedAs('rabbitmqctl')).not.toContain('doctor')
+})
+
+it('prints the advice for a refused connection as lines after it has read a definitions file', async () => {
+  const error = Object.assign(new Error('refused'), {code: 'ECONNREFUSED'})
+  management().persist().get(/api/).replyWithError(error)
+  const {stderr} = await runAs('rmqctl', {}, 'diff', '-p', '/', toFile({queues: [{name: 'q'}]}))
+  expect(stderr).toContain("\n'rmqctl doctor' diagnoses")
+  expect(stderr).toContain('variables:\n  export RMQCTL_URL')
 })
 
 describe('a failed connection', () => {
