@@ -64,7 +64,7 @@ export async function list(
     (await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
       listAtPath(client, path, [...fields, ...extraFields], options),
     ))
-  // Copies would make a long list much slower to process.
+  // Copies would make a long list much slower to print.
   if (hasCounts(fields)) for (const queue of queues) queue.vhost = vhost
   return queues
 }

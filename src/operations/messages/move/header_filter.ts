@@ -54,9 +54,12 @@ export async function assertUnselectedFit(
   const statistics = Number.isFinite(retention.limit('max-length-bytes'))
     ? await getStatistics<Partial<Queue>>(client, source, {columns: 'messages,message_bytes'})
     : {}
-  // Without statistics, the check before their return is the only one of their size.
-  const averageBytes = Number(statistics.message_bytes) / Number(statistics.messages) || 0
-  const [overflow] = findOverflows(retention, {messages, bytes: messages * averageBytes})
+  const estimate = (messages * Number(statistics.message_bytes)) / Number(statistics.messages)
+  const bytes = Number.isFinite(estimate) ? estimate : 'unknown'
+  // An unknown size is no reason to refuse: it is measured before the messages return, and they stay staged if need be.
+  const overflow = findOverflows(retention, {messages, bytes}).find(
+    ({cause}) => cause === 'max-length' || bytes !== 'unknown',
+  )
   if (overflow)
     throw new ToolError(
       `nothing was moved: '${source.name}' is over its ${overflow.cause}, so the messages that --header does not select may not fit back in. Raise that limit, or move all messages to another queue first.`,
