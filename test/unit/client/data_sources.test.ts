@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {findByClient} from '../../../src/client/api/connections/index.js'
 import {listQueuesWithCounts} from '../../../src/client/api/consumers.js'
+import {getStatistics} from '../../../src/client/api/queues/statistics.js'
 import {readsStatistics} from '../../../src/client/data_sources.js'
 import {HttpClient} from '../../../src/client/http/client.js'
 import {useFakeClock} from '../../helpers/clock.js'
@@ -303,6 +304,13 @@ it.each([
     return [200, [query.has('disable_stats') ? record : {...record, messages: 0, consumers: 0}]]
   })
   expect(await run('-s', 'list_queues', '-p', 'orders', 'state', 'messages', 'policy')).toMatchObject({stdout})
+})
+
+it.each([404, 500])('reports the status %i that follows a 500 for the statistics of a queue', async (status) => {
+  useFakeClock()
+  management().get('/api/queues/orders/q').reply(500)
+  management().get('/api/queues/orders/q').reply(status, notFound)
+  await expect(getStatistics(connectToMock(), {vhost: 'orders', name: 'q'}, {})).rejects.toMatchObject({status})
 })
 
 it('counts the consumers for a deletion after the wait for a new queue', async ({onTestFinished}) => {
