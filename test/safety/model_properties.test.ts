@@ -36,7 +36,8 @@ async function runCase(setup: Scenario): Promise<Outcome> {
   const pauseMs = JSON.stringify(setup).includes(`message-ttl":${shortTtlMs}`) ? shortTtlMs : 0
   const subject = new Testbed(node, probePort, `subject-${pair}`, pauseMs)
   const control = new Testbed(node, probePort, `control-${pair}`, pauseMs)
-  const client = HttpClient.connect(createSettings(node.url, {password: node.password}))
+  // A busy broker may close an idle connection just as it is reused, which rmqctl's default setting covers.
+  const client = HttpClient.connect(createSettings(node.url, {password: node.password, retries: 2}))
   try {
     const outcome = await runScenario(setup, client, subject, control)
     await Promise.all([subject.clear(), control.clear()])
