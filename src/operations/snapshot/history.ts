@@ -7,7 +7,7 @@ import {listVisible} from '../../client/api/vhosts.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import {collectionDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {InvalidName, ignoreError} from '../../lib/errors.js'
+import {InvalidName, ignoreError, ignoreStatus} from '../../lib/errors.js'
 import {type PollCounters, pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
 import {countOf, isKnownToReach} from '../../model/queue_counts.js'
@@ -172,8 +172,9 @@ export const isConstant = (details: MetricDetails | undefined) =>
 
 async function fetchQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]) {
   if (queues.length <= maxHistoryRequests) {
+    // A quorum queue that is being declared or deleted can cause 500 (seen on 4.2.5).
     const fetchOne = (queue: QueueSnapshot) =>
-      findHistory(() => getStatistics<QueueSnapshot>(client, queue, queueHistoryQuery))
+      findHistory(() => getStatistics<QueueSnapshot>(client, queue, queueHistoryQuery)).catch(ignoreStatus(500))
     const entries = await Promise.all(queues.map(async (queue) => [keyOf(queue), await fetchOne(queue)] as const))
     // Only a listing tells a deleted queue from one that is named `..`, or before 3.13 from one that is down.
     if (entries.every(([, history]) => history)) return new Map(entries)

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 import {findByClient} from '../../../src/client/api/connections/index.js'
 import {listQueuesWithCounts} from '../../../src/client/api/consumers.js'
-import {getStatistics} from '../../../src/client/api/queues/statistics.js'
 import {readsStatistics} from '../../../src/client/data_sources.js'
 import {HttpClient} from '../../../src/client/http/client.js'
+import {addQueueHistories, type QueueSnapshot} from '../../../src/operations/snapshot/history.js'
 import {useFakeClock} from '../../helpers/clock.js'
 import {FakeBroker} from '../../helpers/fake_broker.js'
 import {
@@ -306,11 +306,14 @@ it.each([
   expect(await run('-s', 'list_queues', '-p', 'orders', 'state', 'messages', 'policy')).toMatchObject({stdout})
 })
 
-it.each([404, 500])('reports the status %i that follows a 500 for the statistics of a queue', async (status) => {
-  useFakeClock()
-  management().get('/api/queues/orders/q').reply(500)
-  management().get('/api/queues/orders/q').reply(status, notFound)
-  await expect(getStatistics(connectToMock(), {vhost: 'orders', name: 'q'}, {})).rejects.toMatchObject({status})
+it.each([
+  ['was being deleted', []],
+  ['still exists', [{vhost: 'orders', name: 'q'}]],
+])('lists the histories if the request fails for a queue that %s', async (_, listed) => {
+  const queue = {vhost: 'orders', name: 'q'} as QueueSnapshot
+  management().get('/api/queues/orders/q').query(true).reply(500)
+  management().get('/api/queues/orders').query(true).reply(200, listed)
+  expect(await addQueueHistories(connectToMock(), [queue], new Set([queue]))).toMatchObject(listed)
 })
 
 it('counts the consumers for a deletion after the wait for a new queue', async ({onTestFinished}) => {

@@ -1,5 +1,4 @@
-import {clock} from '../../../lib/clock.js'
-import {HttpError, onStatus} from '../../../lib/errors.js'
+import {HttpError} from '../../../lib/errors.js'
 import {toPrefixPattern} from '../../../model/byte_pattern.js'
 import type {Queue} from '../../../model/queue.js'
 import {availabilityFields, isAvailable, totalFields} from '../../../model/queue_counts.js'
@@ -80,22 +79,12 @@ export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueS
     .filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))
 }
 
-/**
- * Fetches the columns and samples of a queue that a query selects: `GET /api/queues/{vhost}/{name}`. A quorum queue that is
- * being declared or deleted can cause 500 (seen on 4.2.5), so the request is then repeated once.
- *
- * @throws HttpError (404) if the queue does not exist
- */
-export function getStatistics<T>(
+/** Fetches the columns and samples of a queue that a query selects: `GET /api/queues/{vhost}/{name}`. */
+export const getStatistics = <T>(
   client: HttpClient,
   queue: Pick<Queue, 'vhost' | 'name'>,
   query: Record<string, string>,
-): Promise<T> {
-  const request = () => client.get<T>(path`/queues/${queue.vhost}/${queue.name}`, query)
-  return request().catch(onStatus([500], () => clock.sleep(transitionMs).then(request)))
-}
-
-const transitionMs = 1000
+) => client.get<T>(path`/queues/${queue.vhost}/${queue.name}`, query)
 
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
