@@ -1,3 +1,4 @@
+import {areAllInService} from '../../client/api/nodes/index.js'
 import * as policies from '../../client/api/policies/index.js'
 import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import {clusterSupports} from '../../client/api/versions.js'
@@ -45,11 +46,13 @@ export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: It
 /** The broker does not respond to a new policy for a queue that has no running replica (seen on 4.2.5). */
 async function assertReplicasRun(client: HttpClient, vhost: string): Promise<void> {
   const queue = (await listUnavailable(client, vhost)).find(hasNoReplica)
-  if (queue)
-    throw new ToolError(
-      `queue '${queue.name}' in vhost '${vhost}' of ${client.url} has no running replica. ${noReplicaAdvice}.`,
-      'unavailable',
-    )
+  if (!queue) return
+  // A queue on a stopped node may have messages, so its deletion must not be suggested.
+  const advice = (await areAllInService(client)) ? noReplicaAdvice : 'Try again when all nodes are running'
+  throw new ToolError(
+    `queue '${queue.name}' in vhost '${vhost}' of ${client.url} has no running replica. ${advice}.`,
+    'unavailable',
+  )
 }
 
 /**
