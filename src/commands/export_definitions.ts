@@ -39,7 +39,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   }
 
   protected override get avoidsVia() {
-    return this.args.file_path !== '-'
+    return this.args.file_path !== '-' && !this.hidesLocalTool
   }
 
   protected override validate() {

@@ -52,7 +52,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   }
 
   protected override get avoidsVia() {
-    return this.args.file_path !== undefined
+    return this.args.file_path !== undefined && !this.hidesLocalTool
   }
 
   protected override validate() {

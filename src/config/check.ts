@@ -20,6 +20,7 @@ import {
   type SourcedValue,
   secretKeys,
 } from './layers.js'
+import {localVia} from './local_via.js'
 import {qualifyNodeName} from './node_name.js'
 import {findOAuthSettings, parseIssuer} from './oauth/settings.js'
 import {currentProfileKey, type Profiles} from './profiles.js'
@@ -218,6 +219,7 @@ async function checkSecretCommand(layer: SettingsLayer, {env}: Context, key: Sec
 
 async function checkVia(layer: SettingsLayer, {env}: Context): Promise<void> {
   const via = findSetting([layer], 'via')
+  if (via?.value === localVia) return
   const [program = ''] = via ? parseTemplate(via) : []
   checkExecutable(env, program, program, layer.source('via'))
 }

@@ -5,6 +5,7 @@ import type {Context} from '../output/context.js'
 import {toConnectionArgs} from './connection_args.js'
 import {CredentialResolver} from './credentials.js'
 import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
+import {localVia} from './local_via.js'
 import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
 import {resolveProxy} from './proxies.js'
 import {findTlsFiles, readLayers} from './sources.js'
@@ -35,8 +36,11 @@ export interface Settings extends ClientOptions {
   isDryRun?: boolean
   /** Whether every command is delegated to RabbitMQ's CLI tools (--via-always). */
   isViaAlways?: true
-  /** Whether RabbitMQ's CLI tools are available for what the API does not support (--via). */
-  hasVia?: true
+  /** Present if RabbitMQ's CLI tools are available for what the API does not support (--via). */
+  via?: {
+    /** Whether they run on this machine, and so see the same files as rmqctl. */
+    isLocal: boolean
+  }
 }
 
 export interface TargetNode {
@@ -74,6 +78,7 @@ export async function resolveSettings(
   const targets = await resolveTargets(layers, urlSources, {resolver, tunnel}, context)
   const connectionArgs = toConnectionArgs(new Map(Object.entries(flags)))
   if (connectionArgs.length > 0) for (const target of targets) target.connectionArgs = connectionArgs
+  const via = findSetting(layers, 'via')
   const order = findSetting(layers, 'endpoint_order')
   return {
     targets: order ? await (await import('./endpoint_order.js')).orderEndpoints(targets, order, env) : targets,
@@ -86,7 +91,7 @@ export async function resolveSettings(
     ...(profile !== undefined && {profile}),
     ...(node && {node}),
     ...(findSetting(layers, 'via_always')?.value && {isViaAlways: true}),
-    ...(findSetting(layers, 'via') && {hasVia: true}),
+    ...(via && {via: {isLocal: via.value === localVia}}),
     traceHttp: flags['trace-http'] ?? parseBoolean('RMQCTL_TRACE_HTTP', env.RMQCTL_TRACE_HTTP ?? ''),
   }
 }

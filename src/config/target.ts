@@ -8,6 +8,7 @@ import {
   settingKeys,
   settingSpecs,
 } from './layers.js'
+import {assertLocalViaMatchesTarget} from './local_via.js'
 import {qualifyNodeName} from './node_name.js'
 import {isSocksProxy} from './proxies.js'
 import {type ParsedUrl, parseUrl} from './urls.js'
@@ -60,6 +61,7 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
   })
   assertOneRoute(restricted)
   assertSameBroker(restricted)
+  assertLocalViaMatchesTarget(restricted)
   assertViaMatchesTunnel(restricted)
   return restricted
 }

@@ -2,6 +2,7 @@ import {ConfigError, UsageError} from '../lib/errors.js'
 import {assertTrusted} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
 import {type ConnectionFlags, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
+import {localVia} from './local_via.js'
 import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
 import {readLayers} from './sources.js'
 import {findKubernetesTarget, hasAddress} from './target.js'
@@ -14,7 +15,9 @@ import {
 } from './via_template.js'
 
 export interface ViaSettings {
+  /** Empty for `local`, which starts the tool itself. */
   template: ViaTemplate
+  isLocal: boolean
   placeholders: Partial<NodePlaceholders>
   /** The flag, environment variable or profile key that supplied the template. */
   source: string
@@ -40,6 +43,7 @@ export async function resolveViaSettings(
   const nodeSetting = findSetting(layers, 'node')
   const node = nodeSetting && {...nodeSetting, value: qualifyPodName(nodeSetting.value, kubernetes)}
   const common = {
+    isLocal: via?.value === localVia,
     allowsSecretsInArgv: findSetting(layers, 'via_secrets_in_argv')?.value ?? false,
     forwardedFlags: {
       node: node?.value,
@@ -73,7 +77,7 @@ const resolveKubernetesCluster = async (context: Context, layers: readonly Setti
   (await import('./tunnels/kubernetes.js')).KubernetesCluster.resolve(context, layers)
 
 async function resolveTemplate(via: SourcedValue<string>, node: SourcedValue<string> | undefined, hasUrl: boolean) {
-  const template = parseTemplate(via)
+  const template = via.value === localVia ? [] : parseTemplate(via)
   if (via.layer.file !== undefined) await assertTrusted(via.layer.file, `${via.source} is not run`)
   if (!node && hasNodePlaceholder(template))
     throw new UsageError(`${via.source} requires a node name: specify it with --node.`, 'usage', 'Error')

@@ -75,6 +75,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return false
   }
 
+  /** Whether the caller has meant the very tool that `via` runs: rmqctl has its name, and `via` is `local`. */
+  protected get hidesLocalTool(): boolean {
+    return this.invocation.tool.isCompatibilityMode && this.connection.settings.via?.isLocal === true
+  }
+
   override async init(): Promise<void> {
     await super.init()
     const {parent, connection, invocation} = this.scope
@@ -126,7 +131,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
       )
     }
     if (settings.isViaAlways) return 'via'
-    if ((settings.hasVia || settings.kubernetes) && !isShared && !this.avoidsVia) this.via.fallbackFor = this.connection
+    if ((settings.via || settings.kubernetes) && !isShared && !this.avoidsVia) this.via.fallbackFor = this.connection
     return 'http'
   }
 

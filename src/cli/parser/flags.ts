@@ -106,7 +106,7 @@ export const connectionFlags = {
   via: Flags.string({
     helpValue: '<command>',
     summary:
-      "Command template that runs the CLI tools on a node when the API is insufficient, for example 'ssh {host} {command}'",
+      "Command template that runs the CLI tools on a node when the API is insufficient, for example 'ssh {host} {command}', or 'local' for those in PATH",
   }),
   'via-always': Flags.boolean({allowNo: true, summary: "Run every command with the node's CLI tools"}),
   'via-secrets-in-argv': Flags.boolean({

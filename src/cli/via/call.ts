@@ -1,4 +1,6 @@
 import type {ConnectionFlags} from '../../config/layers.js'
+import {explainRemoteTarget} from '../../config/local_via.js'
+import {readLayers} from '../../config/sources.js'
 import {resolveViaSettings, type ViaSettings} from '../../config/via.js'
 import {fillTemplate, findRemoteShell} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'
@@ -11,6 +13,7 @@ import {isJsonFile} from '../parser/json_source.js'
 import {findSecretArg} from '../parser/redact_argv.js'
 import {getToolName} from '../parser/tools.js'
 import {listMarkerFlags} from './delegation.js'
+import {getLocalTool, listLocalTools} from './local_tools.js'
 
 /** An invocation of the node's CLI tool (`--via`). */
 export interface ViaCall {
@@ -47,10 +50,8 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   const via = await resolveViaSettings(flags, context)
   if (!via) {
     if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or the profile key via.')
-    throw new ToolError(
-      `${name} must run ${tool} on the node, because ${reason}: add an option such as --via ${shellQuote('ssh {host} {command}')}, or set via in the profile or environment (RMQCTL_VIA) that supplies the URL.`,
-      'unavailable',
-    )
+    const advice = await suggestVia(context, flags, tool)
+    throw new ToolError(`${name} must run ${tool} on the node, because ${reason}: ${advice}.`, 'unavailable')
   }
   const formatter = flags.formatter?.toLowerCase()
   if (formatter === 'yaml' || formatter === 'markdown')
@@ -58,9 +59,12 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   const secretIndex = findSecretArg(invocation.command.Class.args).index
   const usesSsh = findRemoteShell(via.template) !== undefined
   const markers = invocation.tool.isCompatibilityMode ? listMarkerFlags(context.env, tool, usesSsh) : []
+  const program = via.isLocal ? getLocalTool(context.env, tool, via.source) : tool
+  // The script has put its arguments into the process list of this machine, and has meant them for this tool.
+  const isScriptsOwnCall = via.isLocal && invocation.tool.isCompatibilityMode && !options.argValues.some(isJsonFile)
   const {argv, redactedArgv, stdin} = buildToolCommandLine(
     inlineJsonFiles(options),
-    {secretIndex, readsStdin, markers},
+    {program, secretIndex, readsStdin, markers, isScriptsOwnCall},
     via,
   )
   return {
@@ -71,6 +75,16 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     readsStdin,
     stdin,
   }
+}
+
+/** Tells how to reach the node's CLI tool, as an imperative clause. */
+async function suggestVia(context: Context, flags: ConnectionFlags, tool: string): Promise<string> {
+  const mayBeLocal = explainRemoteTarget(await readLayers(flags, context)) === undefined
+  const [localTool] = mayBeLocal ? listLocalTools(context.env, tool) : []
+  const option = localTool
+    ? `if ${localTool} belongs to this broker, add --via local`
+    : `add an option such as --via ${shellQuote('ssh {host} {command}')} or --via ${shellQuote('docker exec -i CONTAINER')}`
+  return `${option}, or set via in the profile or environment (RMQCTL_VIA) that supplies the URL`
 }
 
 /** The node's tool does not know `@FILE`, so it gets the JSON. It also gets --quiet, since its banner would print that. */
@@ -103,20 +117,30 @@ interface Token {
   flagName?: string
 }
 
+interface CommandLineOptions {
+  /** The name or the path of the tool. */
+  program: string
+  /** The index of the secret argument, or -1. */
+  secretIndex: number
+  /** Whether the tool reads rmqctl's stdin. */
+  readsStdin: boolean
+  /** The result of `listMarkerFlags`. */
+  markers: readonly string[]
+  /** Whether the tool would have received the same arguments if no link to rmqctl hid it. */
+  isScriptsOwnCall: boolean
+}
+
 /**
  * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only
  * rmqctl has. A secret argument is passed on the tool's stdin.
  *
- * @param secretIndex the index of the secret argument, or -1
- * @param readsStdin whether the tool reads rmqctl's stdin
- * @param markers the result of `listMarkerFlags`
  * @throws ToolError (64) for any other secret, unless the settings allow secrets in argv, where every user of the
  *   machine can see them
  */
 function buildToolCommandLine(
   {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,
-  {secretIndex, readsStdin, markers}: {secretIndex: number; readsStdin: boolean; markers: readonly string[]},
-  {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
+  {program, secretIndex, readsStdin, markers, isScriptsOwnCall}: CommandLineOptions,
+  {forwardedFlags, allowsSecretsInArgv, isLocal}: ViaSettings,
 ): Pick<ViaCall, 'argv' | 'redactedArgv' | 'stdin'> {
   const tool = getToolName(topic)
   // rmqctl's dry run prints the command line of the real run.
@@ -137,7 +161,7 @@ function buildToolCommandLine(
   const stdin = isReadable && !allowsSecretsInArgv ? `${password}\n` : undefined
   if (stdin !== undefined) args.splice(secretIndex, 1)
   const secret = [...flagTokens, ...args].find(({text, redacted}) => text !== redacted)
-  if (secret && !allowsSecretsInArgv) {
+  if (secret && !allowsSecretsInArgv && !isScriptsOwnCall) {
     const location = secret.flagName === undefined ? 'an argument' : `--${secret.flagName}`
     throw new ToolError(
       `${location} contains a secret that ${tool} cannot read from stdin. Other users could see it in the process list: add --via-secrets-in-argv to allow that.`,
@@ -145,8 +169,9 @@ function buildToolCommandLine(
     )
   }
   if (args.some(({text}) => isFlag(text))) flagTokens.push(toPlainToken('--'))
-  const needsPrefix = tool === 'rabbitmqctl' && flagTokens.length > 0 && (readsStdin || stdin !== undefined)
-  const command = needsPrefix ? [...stdinPrefix, tool, name] : [tool, name]
+  const hasUnixLauncher = tool === 'rabbitmqctl' && !(isLocal && process.platform === 'win32')
+  const needsPrefix = hasUnixLauncher && flagTokens.length > 0 && (readsStdin || stdin !== undefined)
+  const command = needsPrefix ? [...stdinPrefix, program, name] : [program, name]
   const tokens = [...command.map(toPlainToken), ...flagTokens, ...args]
   return {argv: tokens.map(({text}) => text), redactedArgv: tokens.map(({redacted}) => redacted), stdin}
 }

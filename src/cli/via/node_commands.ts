@@ -15,6 +15,7 @@ import {shellJoin} from '../../lib/shell_quote.js'
 import type {NodeCommand, NodeCommands} from '../../operations/restart/nodes.js'
 import type {Context} from '../../output/context.js'
 import {whileDelegating} from './delegation.js'
+import {getLocalTool} from './local_tools.js'
 import {runStep} from './run.js'
 
 /**
@@ -62,7 +63,11 @@ export async function resolveNodeCommands(
   const via = await resolveViaSettings({...flags, node}, context, 'explicit')
   if (!via) return {restart}
   const toViaCommand = async (name: string): Promise<NodeCommand> => {
-    const command = await toCommand(via.template, via.source, ['rabbitmq-upgrade', name, '--node', node])
+    const tool = 'rabbitmq-upgrade'
+    const args = [name, '--node', node]
+    const command = via.isLocal
+      ? await toCommand([getLocalTool(env, tool, via.source)], via.source, args)
+      : await toCommand(via.template, via.source, [tool, ...args])
     const run = (timeoutMs: number) =>
       whileDelegating(env, (markedEnv) => runStep(markedEnv, command.argv, via.source, timeoutMs))
     return {...command, run}

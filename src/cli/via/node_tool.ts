@@ -26,7 +26,7 @@ export class NodeTool {
 
   /** Without --via, `kubectl exec` runs only what would otherwise fail, since many users may not use it. */
   get #hasVia(): boolean {
-    return this.fallbackFor?.settings.hasVia === true
+    return this.fallbackFor?.settings.via !== undefined
   }
 
   /**

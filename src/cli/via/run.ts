@@ -1,9 +1,8 @@
 import type {ChildProcess} from 'node:child_process'
 import {once} from 'node:events'
-import {realpathSync} from 'node:fs'
 import {constants} from 'node:os'
 import {isatty} from 'node:tty'
-import {listExecutables, spawnProgram, withoutOwnVariables} from '../../config/executables.js'
+import {spawnProgram, withoutOwnVariables} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
 import {AlreadyReported, ConfigError, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
@@ -11,6 +10,7 @@ import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import type {ViaCall} from './call.js'
 import {countDelegations, whileDelegating} from './delegation.js'
+import {listLocalTools} from './local_tools.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
@@ -38,7 +38,7 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
 }
 
 /**
- * Runs the tool that a link to rmqctl hides, after `via` has started that link. A wrapper script or another installation
+ * Runs the tool that a link to rmqctl hides, after `via` has started that link. An unknown wrapper script
  * is recognised only when it starts rmqctl again, which then tries the next program in PATH.
  *
  * @param linkCount how many programs with the name of the tool have turned out to be rmqctl
@@ -50,8 +50,7 @@ export async function runHiddenTool(
   args: readonly string[],
   linkCount: number,
 ): Promise<void> {
-  const ownPath = realpathSync(process.argv[1] ?? '')
-  const path = listExecutables(env, tool).filter((each) => realpathSync(each) !== ownPath)[linkCount - 1]
+  const path = listLocalTools(env, tool)[linkCount - 1]
   if (path === undefined)
     throw new ConfigError(
       `via has started rmqctl itself, and PATH has no other ${tool}: make via reach the tool that comes with RabbitMQ.`,

@@ -1,0 +1,43 @@
+import {readFileSync, realpathSync, statSync} from 'node:fs'
+import {basename} from 'node:path'
+import {listExecutables} from '../../config/executables.js'
+import {ToolError} from '../../lib/errors.js'
+
+/** The file names of rmqctl's entry points: in the npm package, and in the packages that include Node.js. */
+const entryPoints = ['run.cjs', 'rmqctl']
+
+/** A wrapper script has a few lines. */
+const maxWrapperBytes = 1024
+
+/**
+ * Lists the paths of the programs in PATH that have the name of one of RabbitMQ's CLI tools, without links to rmqctl and the
+ * wrapper scripts of its guides. Any other wrapper is recognised only when it starts rmqctl; see `runHiddenTool`.
+ */
+export const listLocalTools = (env: NodeJS.ProcessEnv, tool: string): string[] =>
+  listExecutables(env, tool).filter((path) => !isRmqctl(path))
+
+/**
+ * Returns the path of the tool that `--via local` runs.
+ *
+ * @param source the setting that has the value `local`
+ * @throws ToolError (69) if PATH has none
+ */
+export function getLocalTool(env: NodeJS.ProcessEnv, tool: string, source: string): string {
+  const [path] = listLocalTools(env, tool)
+  if (path !== undefined) return path
+  throw new ToolError(
+    `${source} is 'local', but RabbitMQ's own ${tool} is not in PATH: add its directory, such as /usr/sbin.`,
+    'unavailable',
+  )
+}
+
+function isRmqctl(path: string): boolean {
+  try {
+    const target = realpathSync(path)
+    if (entryPoints.includes(basename(target)) || target === realpathSync(process.argv[1] ?? '')) return true
+    return statSync(target).size <= maxWrapperBytes && /\brmqctl\S* +--script-name/.test(readFileSync(target, 'latin1'))
+  } catch {
+    // A program can be executable without being readable.
+    return false
+  }
+}

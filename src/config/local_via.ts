@@ -1,0 +1,44 @@
+import {hostname} from 'node:os'
+import {isLoopback} from '../client/http/options.js'
+import {findSetting, type SettingsLayer} from './layers.js'
+import {qualifyNodeName} from './node_name.js'
+import {isSocksProxy} from './proxies.js'
+import {parseUrl} from './urls.js'
+
+/** The value of `via` that stands for the CLI tools of RabbitMQ on this machine. */
+export const localVia = 'local'
+
+/**
+ * Explains why the target is not a broker on this machine, as a clause.
+ *
+ * @param layers only the settings that apply to the target
+ * @returns `undefined` if it may be one. A loopback URL can still lead to a container or to a tunnel of another program.
+ */
+export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | undefined {
+  const proxy = findSetting(layers, 'proxy')
+  const socksProxy = isSocksProxy(proxy?.value) ? proxy : undefined
+  const tunnel = findSetting(layers, 'ssh') ?? findSetting(layers, 'kubernetes') ?? socksProxy
+  if (tunnel) return `${tunnel.source} opens a tunnel`
+  const urls = findSetting(layers, 'url')
+  if (urls) {
+    const isLocal = urls.value.every((text) => isLoopback(parseUrl(text, urls.layer).url.hostname))
+    return isLocal ? undefined : `${urls.source} is not a loopback URL`
+  }
+  // Without a URL, --node supplies the host.
+  const node = findSetting(layers, 'node')
+  if (!node?.value || node.layer.kind !== 'flags') return undefined
+  const [, host = ''] = qualifyNodeName(node.value).split('@')
+  const isOwnHost = isLoopback(host) || [hostname(), hostname().split('.')[0]].includes(host)
+  return isOwnHost ? undefined : `${node.source} names another host`
+}
+
+/** @throws UsageError (64) or ConfigError (78) if `via` is `local`, and its tools would act on another broker than the API */
+export function assertLocalViaMatchesTarget(layers: readonly SettingsLayer[]): void {
+  const via = findSetting(layers, 'via')
+  if (via?.value !== localVia) return
+  const reason = explainRemoteTarget(layers)
+  if (reason !== undefined)
+    throw via.layer.createError(
+      `${via.source} is 'local', but ${reason}: set a URL such as http://localhost:15672, or a via that reaches this broker.`,
+    )
+}
