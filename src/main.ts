@@ -110,9 +110,9 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
 }
 
 /** Runs the node's real CLI tool if `via` has started rmqctl in its place. @returns whether it has done so */
-async function passOnIfDelegated({env}: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
-  const linkCount = countDelegations(env) || Number(hasMarkerFlags(tool.name, argv))
-  if (linkCount > 0) await (await import('./cli/via/run.js')).runHiddenTool(env, tool.name, argv, linkCount)
+async function passOnIfDelegated(context: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
+  const linkCount = countDelegations(context.env) || Number(hasMarkerFlags(tool.name, argv))
+  if (linkCount > 0) await (await import('./cli/via/run.js')).runHiddenTool(context, tool.name, argv, linkCount)
   return linkCount > 0
 }
 

@@ -162,6 +162,17 @@ describe('standard input with --via', () => {
     expect((await runRabbitmqctl(broker, ['authenticate_user', user, 'hunter2'])).exitCode).toBe(0)
   })
 
+  it('prints what rabbitmqctl prints for a password among the arguments', async () => {
+    for (const command of ['add_user', 'change_password', 'authenticate_user']) {
+      const args = [command, user, 'bunny']
+      const reset = () => command === 'add_user' && callApi(broker, 'DELETE', `/users/${user}`)
+      await reset()
+      const expected = await runRabbitmqctl(broker, args)
+      await reset()
+      expect(await runAndRecord(['--via-always', ...args])).toMatchObject({exitCode: 0, stdout: expected.stdout})
+    }
+  })
+
   it('supplies an expression and definitions to a command with options', async () => {
     expect(await runAndRecord([...always, 'eval'], {env, stdin: '6 * 7.'})).toMatchObject({exitCode: 0, stdout: '42\n'})
     const stdin = JSON.stringify({users: [{name: user, password_hash: '', tags: ['imported']}]})

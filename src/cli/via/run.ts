@@ -11,6 +11,7 @@ import type {Context} from '../../output/context.js'
 import type {ViaCall} from './call.js'
 import {countDelegations, whileDelegating} from './delegation.js'
 import {listLocalTools} from './local_tools.js'
+import {printWithoutPrompt} from './password_prompt.js'
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
@@ -22,7 +23,7 @@ const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignal
 const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit' : 'ignore')
 
 /**
- * Runs a program in place of rmqctl: it inherits stdout and stderr, receives the signals, and determines the exit code.
+ * Runs a program in place of rmqctl: it writes to stdout and stderr, receives the signals, and determines the exit code.
  * A preview prints the redacted command line instead.
  *
  * @throws AlreadyReported if the program fails, ToolError (69) if it cannot be started
@@ -34,7 +35,7 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
     throw new ConfigError(
       `via has started rmqctl itself, so ${call.source} is not run again: make it reach the node's CLI tool.`,
     )
-  await whileDelegating(env, (markedEnv) => runInPlace(markedEnv, call))
+  await whileDelegating(env, (markedEnv) => runInPlace({io, env: markedEnv}, call))
 }
 
 /**
@@ -45,7 +46,7 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
  * @throws ConfigError (78) if PATH has no further one, and as `runProgram` does
  */
 export async function runHiddenTool(
-  env: NodeJS.ProcessEnv,
+  {io, env}: Context,
   tool: string,
   args: readonly string[],
   linkCount: number,
@@ -56,11 +57,14 @@ export async function runHiddenTool(
       `via has started rmqctl itself, and PATH has no other ${tool}: make via reach the tool that comes with RabbitMQ.`,
     )
   await whileDelegating(env, (markedEnv) =>
-    runInPlace(markedEnv, {argv: [path, ...args], source: 'via', readsStdin: true}),
+    runInPlace({io, env: markedEnv}, {argv: [path, ...args], source: 'via', readsStdin: true}),
   )
 }
 
-async function runInPlace(env: NodeJS.ProcessEnv, call: Omit<ViaCall, 'redactedArgv' | 'isPreview'>): Promise<void> {
+async function runInPlace(
+  {io, env}: Pick<Context, 'io' | 'env'>,
+  call: Omit<ViaCall, 'redactedArgv' | 'isPreview'>,
+): Promise<void> {
   const {argv, source, stdin, readsStdin} = call
   const [program = '', ...args] = argv
   // Avoids `process.stdin`: accessing it makes a pipe non-blocking for the child process too, and most programs cannot
@@ -77,12 +81,14 @@ async function runInPlace(env: NodeJS.ProcessEnv, call: Omit<ViaCall, 'redactedA
   for (const signal of handledSignals) process.on(signal, forward)
   try {
     child = spawnProgram(program, args, {
-      stdio: [stdin === undefined ? chooseStdin(readsStdin) : 'pipe', 'inherit', 'inherit'],
+      stdio: stdin === undefined ? [chooseStdin(readsStdin), 'inherit', 'inherit'] : ['pipe', 'pipe', 'inherit'],
       env: withoutOwnVariables(env),
     })
     // A program may close its stdin without reading it, which is not an error.
     child.stdin?.on('error', () => {}).end(stdin)
-    const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
+    const output = child.stdout && printWithoutPrompt(io, child.stdout)
+    const [status] = await Promise.all([once(child, 'close'), output])
+    const [code, signal] = status as [number | null, NodeJS.Signals | null]
     const exitCode = code ?? 128 + constants.signals[signal ?? 'SIGKILL']
     if (exitCode !== 0) throw new AlreadyReported(exitCode)
   } catch (error) {

@@ -42,6 +42,13 @@ describe('--via local', () => {
     expect(await runLink('stop_app')).toEqual({exitCode: 7, stdout: 'real stop_app\n', stderr: ''})
   })
 
+  it('omits the prompt for a password that was an argument, and only for that', async () => {
+    const script = String.raw`printf 'Adding\nPass'; printf 'word: \n'; read password; printf "Done$password"`
+    writeFileSync(join(host.tools, 'rabbitmqctl'), `#!/bin/sh\n${script}\n`)
+    expect((await runLink('--via-always', 'add_user', 'web', 'bunny')).stdout).toBe('Adding\nDonebunny')
+    expect((await runLink('--via-always', 'add_user', 'web')).stdout).toBe('Adding\nPassword: \nDone')
+  })
+
   it.each(localTargets)('is accepted with %s', async (target) => {
     const {stdout} = await runOnHost(`stop_app --via local --dry-run ${target}`)
     expect(stdout).toContain(`${host.tools}/rabbitmqctl stop_app`)
