@@ -17,9 +17,9 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override defaultTimeout = 300
   static override effect = 'read' as const
 
-  /** The command waits for the API, so an unreachable API is no reason to use the node's CLI tool. */
-  protected override get avoidsVia() {
-    return true
+  /** A script on the broker's host may enable the management plugin only after this command. */
+  protected override get waitsForApi() {
+    return !this.hidesLocalTool
   }
 
   /** With `--timeout 0` it checks once. */

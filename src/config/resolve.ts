@@ -40,6 +40,8 @@ export interface Settings extends ClientOptions {
   via?: {
     /** Whether they run on this machine, and so see the same files as rmqctl. */
     isLocal: boolean
+    /** Whether it was configured for this URL: on the command line, or with no other source that supplies the URL. */
+    belongsToUrl: boolean
   }
 }
 
@@ -91,9 +93,14 @@ export async function resolveSettings(
     ...(profile !== undefined && {profile}),
     ...(node && {node}),
     ...(findSetting(layers, 'via_always')?.value && {isViaAlways: true}),
-    ...(via && {via: {isLocal: via.value === localVia}}),
+    ...(via && {via: describeVia(via, layers)}),
     traceHttp: flags['trace-http'] ?? parseBoolean('RMQCTL_TRACE_HTTP', env.RMQCTL_TRACE_HTTP ?? ''),
   }
+}
+
+function describeVia({value, layer}: SourcedValue<string>, layers: readonly SettingsLayer[]) {
+  const addressLayer = layers.find(hasAddress) ?? layer
+  return {isLocal: value === localVia, belongsToUrl: layer.kind === 'flags' || layer === addressLayer}
 }
 
 /** If both RMQCTL_URL and RMQCTL_PROFILE supply a URL, tells the user which takes precedence. */

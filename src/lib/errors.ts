@@ -33,7 +33,14 @@ export const toExitName = (code: number): ExitName =>
 /** How rabbitmqctl prints a message: on the same line as `Error:`, on the lines below it, or without that prefix. */
 export type ErrorLayout = 'inline' | 'block' | 'bare'
 
+/**
+ * What the broker has refused: the login, or access to a virtual host or its objects. For policies and parameters, it gives
+ * the same reason for a missing permission and for a missing `policymaker` tag.
+ */
+export type Denial = 'login' | 'permission' | 'tagOrPermission'
+
 interface ToolErrorOptions extends ErrorOptions {
+  denial?: Denial | undefined
   layout?: ErrorLayout
   /** Overrides the code that `exit` maps to. */
   exitCode?: number
@@ -64,6 +71,8 @@ export class ToolError extends Error implements Explanation {
   readonly detail: string | undefined
   /** Whether the user lacks access to the virtual host `/`, which is the default. */
   deniesDefaultVhost: boolean
+  /** Set if the broker itself has denied access, unless only a tag is missing. It is inherited from `cause`. */
+  denial: Denial | undefined
 
   /** An error that is printed on the lines below `Error:`, as most errors of rabbitmqctl are. */
   static block = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'block'})
@@ -82,6 +91,7 @@ export class ToolError extends Error implements Explanation {
     this.exitCode = options.exitCode ?? exitCodes[exit]
     this.layout = options.layout ?? 'inline'
     this.deniesDefaultVhost = options.cause instanceof ToolError && options.cause.deniesDefaultVhost
+    this.denial = options.denial ?? (options.cause instanceof ToolError ? options.cause.denial : undefined)
   }
 
   /** The text to print on stderr, without a trailing newline. */
@@ -173,8 +183,8 @@ export class ConnectionRefused extends ToolError {
  * so that code that tolerates a missing permission does not ignore it.
  */
 export class LoginRefused extends ToolError {
-  constructor(message: string | Explanation) {
-    super(message, 'noPermission')
+  constructor(message: string | Explanation, denial?: Denial) {
+    super(message, 'noPermission', {denial})
   }
 }
 

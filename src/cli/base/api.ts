@@ -75,6 +75,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return false
   }
 
+  /** Whether the command waits for the API, so that an unreachable API is no reason to use the node's CLI tool. */
+  protected get waitsForApi(): boolean {
+    return false
+  }
+
   /** Whether the caller has meant the very tool that `via` runs: rmqctl has its name, and `via` is `local`. */
   protected get hidesLocalTool(): boolean {
     return this.invocation.tool.isCompatibilityMode && this.connection.settings.via?.isLocal === true
@@ -145,7 +150,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     // A dry run of RabbitMQ's CLI tools does not contact the node.
     const isOffline = this.isDryRun && this.invocation.tool.isCompatibilityMode
     const checksNode = node && !node.isVerified && !isOffline
-    if (checksNode || !this.isDryRun) await this.via.assertApiResponds()
+    if ((checksNode || !this.isDryRun) && !this.waitsForApi) await this.via.assertApiResponds()
     // A node of another cluster is rejected before anything is read or changed.
     if (checksNode) await this.verifyNode(node)
     if (this.statics.actsOnNode) this.flags.node = await this.node.getName()

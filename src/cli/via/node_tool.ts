@@ -1,4 +1,5 @@
 import * as overview from '../../client/api/overview.js'
+import {findDenial} from '../../client/api/session/denials.js'
 import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import type {Connection} from '../connection/connection.js'
@@ -7,15 +8,22 @@ import type {ViaCall, ViaCallOptions} from './call.js'
 
 type CommandLine = Omit<ViaCallOptions, 'reason'>
 
+const denialTexts = {
+  login: "the management API refused rmqctl's login",
+  permission: "rmqctl's user lacks a permission in the virtual host",
+}
+
 /**
  * Runs a command with the node's CLI tool (--via): from the start, or as a fallback when the management API lacks a
- * feature or is unreachable.
+ * feature, is unreachable, or denies a script the access that rabbitmqctl has.
  */
 export class NodeTool {
   /** The connection that the tool can replace; `undefined` if there is no fallback. */
   fallbackFor: Connection | undefined
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
+  /** Whether the API has accepted the first request, after which the command may have consumed stdin. */
+  #hasResponded = false
   readonly #command: {readonly context: Context}
   readonly #commandLine: CommandLine
 
@@ -27,6 +35,13 @@ export class NodeTool {
   /** Without --via, `kubectl exec` runs only what would otherwise fail, since many users may not use it. */
   get #hasVia(): boolean {
     return this.fallbackFor?.settings.via !== undefined
+  }
+
+  /** A script for rabbitmqctl does not know that there is a login, so it may change its password or leave it no permissions. */
+  get #mayBypassLogin(): boolean {
+    return (
+      this.fallbackFor?.settings.via?.belongsToUrl === true && this.#commandLine.invocation.tool.isCompatibilityMode
+    )
   }
 
   /**
@@ -69,21 +84,34 @@ export class NodeTool {
     if (!this.fallbackFor || !this.#hasVia) return
     await overview.get(this.fallbackFor.client).catch((error) => {
       this.#outage = describeOutage(error)
-      if (this.#outage !== undefined) throw error
+      if (this.#outage !== undefined || (error instanceof ToolError && error.denial && this.#mayBypassLogin))
+        throw error
     })
+    this.#hasResponded = true
   }
 
   /** Runs a command that has failed over HTTP. @throws the error, if the tool would not help */
   async takeOverAfter(error: unknown): Promise<void> {
     const {io} = this.#command.context
-    const isMissing = error instanceof MissingFromApi
-    const reason = isMissing ? error.limitation : this.#outage
+    const denial = await this.#describeDenial(error)
+    const reason = error instanceof MissingFromApi ? error.limitation : (this.#outage ?? denial)
     const call = reason === undefined ? undefined : await this.#planFallback(reason)
     if (!call) throw error
     // The tool prints its own banner.
     io.deferLine(undefined)
-    if (!isMissing) io.warn(`Note: ${reason}, so the node's CLI tool is used.`)
+    const note = `Note: ${reason}, so the node's CLI tool is used.`
+    // The tool has more rights than the login, so even the log of a script must show that it took over.
+    if (denial !== undefined) io.alert(note)
+    else if (this.#outage !== undefined) io.warn(note)
     await this.run(call)
+  }
+
+  /** Describes a denial of access as a clause, if the tool may take over after it. */
+  async #describeDenial(error: unknown): Promise<string | undefined> {
+    if (!this.#mayBypassLogin || !this.fallbackFor?.isOpen) return undefined
+    if (this.#commandLine.readsStdin && this.#hasResponded) return undefined
+    const denial = await findDenial(this.fallbackFor.client, error)
+    return denial && denialTexts[denial]
   }
 
   /** Returns `undefined` if the tool cannot run the command, or if the command has already made a change. */

@@ -359,7 +359,7 @@ export const noAccessError = (username: string, name: string) =>
   denyAccess(name, `user '${username}' has no access to virtual host '${name}'.`)
 
 const denyAccess = (name: string, message: string) =>
-  Object.assign(new ToolError(message, 'noPermission'), {deniesDefaultVhost: name === '/'})
+  Object.assign(new ToolError(message, 'noPermission', {denial: 'permission'}), {deniesDefaultVhost: name === '/'})
 
 /**
  * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The

@@ -16,7 +16,7 @@ export class ChangeTracker {
 
   /** Whether the broker's state may already have changed. */
   get hasStarted(): boolean {
-    return this.completedCount > 0 || this.inFlight.size > 0
+    return this.completedCount > 0 || this.effectiveCount > 0 || this.inFlight.size > 0
   }
 
   /** Stops counting one successful write, which the broker turns out to have ignored. */

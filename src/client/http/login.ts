@@ -1,7 +1,7 @@
 import {clock} from '../../lib/clock.js'
-import {type Explanation, isTransient, LoginRefused} from '../../lib/errors.js'
+import {isTransient, LoginRefused} from '../../lib/errors.js'
 import {type Credentials, readExpiry} from './auth.js'
-import {describeFailedLogin, isFailedLogin, type RequestAttempt} from './response.js'
+import {describeFailedLogin, type HttpResponse, isFailedLogin, type RequestAttempt, readDenial} from './response.js'
 
 /** How long a node gets to finish booting or stopping, before credentials that it has refused are tried once more. */
 const confirmationDelayMs = 3000
@@ -127,13 +127,13 @@ export class Login {
       }
       if (isRepeated) return attempt
       // Requests that were in flight together share one recovery.
-      if (this.#recovery === recovery) this.#recovery = this.#recover(probe, describeFailedLogin(response))
+      if (this.#recovery === recovery) this.#recovery = this.#recover(probe, response)
       await this.#recovery
     }
   }
 
   /** Decides with at most one login whether a refusal is final. */
-  async #recover(probe: Send, message: Explanation): Promise<void> {
+  async #recover(probe: Send, refusal: HttpResponse): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)
     if (hasWorked) await clock.sleep(confirmationDelayMs)
     if (this.#isRenewable) await this.#renew().catch((error) => this.#failRenewal(error))
@@ -141,7 +141,7 @@ export class Login {
       const {response} = await probe(await this.getCredentials())
       if (!response || !isFailedLogin(response)) return
     }
-    this.#refusal = new LoginRefused(message)
+    this.#refusal = new LoginRefused(describeFailedLogin(refusal), readDenial(refusal))
   }
 
   #failRenewal(error: Error): never {

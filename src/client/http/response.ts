@@ -1,5 +1,5 @@
 import {mapValues} from '../../lib/collections.js'
-import {type Explanation, HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
+import {type Denial, type Explanation, HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import {isTooDeep, smallJsonLength} from '../../lib/json.js'
 import {toClause} from '../../lib/text.js'
 import type {CredentialsDescription} from './auth.js'
@@ -69,7 +69,7 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
     return new StatisticsDisabled(describeResource(path))
   const error = new HttpError(status, reason, describeError(request, response, reason), body, parseCause(reason))
   const deniesDefaultVhost = status === 401 && /\/%2F([/?]|$)/.test(path) && /not authorised/i.test(reason)
-  return Object.assign(error, {deniesDefaultVhost})
+  return Object.assign(error, {deniesDefaultVhost, denial: readDenial(response)})
 }
 
 const unavailableError = (summary: string, detail: string) => new ToolError({summary, detail}, 'unavailable')
@@ -119,6 +119,17 @@ export function isFailedLogin(response: HttpResponse): boolean {
   return reason === undefined
     ? response.header('www-authenticate') !== ''
     : failedLoginPattern.test(formatReason(reason))
+}
+
+/** Classifies a 401 or 403 by the reason of RabbitMQ (rabbit_web_dispatch_access_control.erl, rabbit_mgmt_util.erl). */
+export function readDenial(response: HttpResponse): Denial | undefined {
+  if (response.status !== 401 && response.status !== 403) return undefined
+  const reason = formatReason(readErrorBody(response)?.reason ?? '')
+  if (failedLoginPattern.test(reason) || /^User can only log in via localhost/i.test(reason)) return 'login'
+  if (/^User not authorised to access object/i.test(reason)) return 'tagOrPermission'
+  return /^(User not authorised to access virtual host|(403 )?Access.refused|access to .* refused)/is.test(reason)
+    ? 'permission'
+    : undefined
 }
 
 /** Names the URL, the user and the setting to check. */

@@ -3,13 +3,14 @@ import {Connection} from '../../../../src/cli/connection/connection.js'
 import {NodeTool} from '../../../../src/cli/via/node_tool.js'
 import {MissingFromApi} from '../../../../src/lib/errors.js'
 import {useFakeClock} from '../../../helpers/clock.js'
+import {useConfigFile} from '../../../helpers/config_file.js'
 import {createTestContext} from '../../../helpers/context.js'
 import {FakeDirectory} from '../../../helpers/fake_directory.js'
 import {origin} from '../../../helpers/management.js'
 import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {toFile} from '../../../helpers/plans.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {run, runAs, withStreams} from '../../../helpers/run.js'
 import {createSettings} from '../../../helpers/settings.js'
 import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
@@ -77,4 +78,65 @@ it('a command that only rmqctl has uses the API, even with --via-always', async 
   broker.addExchange('old', 'direct')
   expect(await usesTool('delete_exchange', 'old', '--via-always')).toBe(false)
   expect(broker.writes).toEqual(['DELETE /exchanges/old'])
+})
+
+describe('a script that the broker denies access', () => {
+  const config = useConfigFile()
+  const deny = (requests: RegExp, reason: string) => broker.on(requests, () => [401, {error: 'not_authorised', reason}])
+  const runScript = (line: string, env = {}) => runAs('rabbitmqctl', {RMQCTL_VIA: via, ...env}, ...line.split(' '))
+  const takeOver = {stdout: '', stderr: expect.stringMatching(/^Note: .*CLI tool is used.\n.*no such program/)}
+
+  it.each(['list_users', 'add_user web', 'authenticate_user web s3cret', 'await_startup'])(
+    'runs %s with the tool if the login is refused',
+    async (line) => {
+      deny(/./, 'Login failed')
+      expect(await runScript(line)).toMatchObject(takeOver)
+    },
+  )
+
+  it.each(['purge_queue q', 'delete_queue q'])('runs %s with the tool if a permission is missing', async (line) => {
+    broker.addQueue('q')
+    deny(/^DELETE/, 'Access refused.')
+    expect(await runScript(line)).toMatchObject(takeOver)
+  })
+
+  it.each(['Not management user', 'Not administrator user', 'Not monitor user', 'Blocked by the gateway'])(
+    'fails for the reason "%s"',
+    async (reason) => {
+      deny(/./, reason)
+      expect(await runScript('delete_vhost old')).toMatchObject({exitCode: 77})
+    },
+  )
+
+  it.each([
+    ['policymaker', takeOver],
+    ['management', {exitCode: 77}],
+  ])('tells a missing permission from a missing tag for a user with the %s tag', async (tag, outcome) => {
+    broker.responses.set('/whoami', {name: 'guest', tags: [tag]})
+    deny(/policies/, 'User not authorised to access object')
+    expect(await runScript('set_policy limit .* {"max-length":1}')).toMatchObject(outcome)
+  })
+
+  it('fails under the name rmqctl', async () => {
+    deny(/./, 'Login failed')
+    expect(await run('list_users', '--via', via)).toMatchObject({exitCode: 77})
+  })
+
+  it('fails if the URL comes from a profile, and via from the environment', async () => {
+    deny(/./, 'Login failed')
+    config.write(`[default]\nurl = "${origin}"\n`)
+    const env = {RMQCTL_URL: '', RMQCTL_CONFIG: config.file}
+    expect(await runScript('list_users', env)).toMatchObject({exitCode: 77})
+    expect(await runScript(`list_users --via ${via}`, env)).toMatchObject(takeOver)
+  })
+
+  it('fails once the command has consumed its input', async () => {
+    deny(/^POST/, 'Access refused.')
+    const {runAs} = withStreams({stdin: '{}'})
+    expect(await runAs('rabbitmqctl', {RMQCTL_VIA: via}, 'import_definitions')).toMatchObject({exitCode: 77})
+  })
+
+  it('keeps the lockout protection', async () => {
+    expect(await runScript('delete_user guest')).toMatchObject({exitCode: 2})
+  })
 })
