@@ -8,6 +8,17 @@ import type {BrokerVersion} from './versions.js'
  */
 export const imageName = (version: BrokerVersion) => `rabbitmq:${version}-management`
 
+/** The environment variables by which the Docker client finds its engine, and logs in to it. */
+const engineVariablePattern =
+  /^(DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS|TLS_VERIFY|API_VERSION|DEFAULT_PLATFORM)|SSH_AUTH_SOCK|XDG_RUNTIME_DIR)$/
+
+const readEngineVariables = (): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(process.env)
+      .filter(([name]) => engineVariablePattern.test(name))
+      .map(([name, value = '']) => [name, value]),
+  )
+
 const publishArgs = (port: number) => ['--publish', `127.0.0.1:${port}:${port}`]
 
 function buildRunArgs({node, home, directory, ports}: NodeSettings, image: string) {
@@ -29,7 +40,7 @@ export const createDockerInstallation = (path: string, home: string, image: stri
   listenAddress: '0.0.0.0',
   isSingleNodeOnly: true,
   launch([settings]) {
-    const env = {PATH: path, HOME: home}
+    const env = {...readEngineVariables(), PATH: path, HOME: home}
     const container = basename(settings.home)
     return {
       plan: {

@@ -11,7 +11,7 @@ import {
 import {homedir, tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 
-import {afterEach, beforeEach, describe, expect, it} from 'vitest'
+import {afterEach, beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {installOnce} from '../../helpers/broker/cache.js'
 import {createDebianChroot} from '../../helpers/broker/chroot.js'
@@ -146,6 +146,15 @@ describe('any version', () => {
     ])
     expect(plan.end?.argv.join(' ')).toBe('docker rm --force --volumes rmqctl-x7f3')
     expect(tools).toMatchObject([{prefix: ['docker', 'exec', '-i', 'rmqctl-x7f3', 'env'], bin: ''}])
+  })
+
+  it('runs, reaches and removes its container on the engine of DOCKER_HOST', () => {
+    tool('bin/docker')
+    vi.stubEnv('DOCKER_HOST', 'unix:///run/user/1000/docker.sock')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const {plan, tools} = locateHere().launch(nodes())
+    for (const command of [...plan.processes, plan.end, ...tools])
+      expect(command?.env).toMatchObject({DOCKER_HOST: 'unix:///run/user/1000/docker.sock'})
   })
 
   it('is an error of three lines, with the reason of each source, if there is none', () => {
