@@ -82,7 +82,11 @@ const socketFaults: Fault[] = [
   {
     fault: 'connection refused',
     route: (proxy) => proxy.refuseConnections(),
-    ...forReadAndChange({exitCode: 69, message: /refused the connection: is the broker running/, requests: 0}),
+    ...forReadAndChange({
+      exitCode: 69,
+      message: /refused the connection: .*await_startup.* is the broker running/,
+      requests: 0,
+    }),
   },
   {
     fault: 'connection accepted, no response (-t 1)',

@@ -107,6 +107,9 @@ function translateProxyError(
   return unavailableError(cause, summary, 'check --proxy, HTTP_PROXY and HTTPS_PROXY.')
 }
 
+/** Docker accepts connections to a published port at once, and closes them until the broker listens. */
+const bootingHint = 'if the broker is still booting, wait for it with await_startup.'
+
 const stoppedHint =
   'it responded earlier, so the broker or the rabbitmq_management plugin may have stopped: see its log.'
 
@@ -116,7 +119,7 @@ const tooLargeCodes = /^(RES_EXCEEDED_MAX_SIZE|ERR_BUFFER_TOO_LARGE)$/
 function translateNetworkError(cause: SocketError, code: string, context: ConnectionErrorContext) {
   const {url, label, limits, hasRespondedBefore} = context
   if (code === 'ECONNREFUSED') {
-    const hint = `is the broker running, is the rabbitmq_management plugin enabled, and is this the management port (usually ${defaultPort(url)})?`
+    const hint = `${bootingHint} Otherwise, is the broker running, is the rabbitmq_management plugin enabled, and is this the management port (usually ${defaultPort(url)})?`
     if (!hasRespondedBefore && !context.proxy) return new ConnectionRefused(label, hint, {cause})
     return unavailableError(cause, `${label} refused the connection`, hasRespondedBefore ? stoppedHint : hint)
   }
@@ -193,6 +196,6 @@ function connectionLostError(cause: Error, code: string, context: ConnectionErro
   if (tunnel && hasRespondedBefore)
     return unavailableError(cause, summary, 'the tunnel or the broker may have stopped.')
   const requirement = url.protocol === 'https:' ? 'a client certificate (--cert and --key)' : 'https://'
-  const hint = `is this the management port (usually ${defaultPort(url)}), and does it need ${requirement}?`
+  const hint = `${bootingHint} Otherwise, is this the management port (usually ${defaultPort(url)}), and does it need ${requirement}?`
   return unavailableError(cause, summary, hasRespondedBefore ? stoppedHint : hint)
 }
