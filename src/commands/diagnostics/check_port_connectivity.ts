@@ -4,8 +4,10 @@ import {timeout} from '../../cli/parser/flags.js'
 import {createReachableResult, createUnreachableResult} from '../../cli/views/checks.js'
 import {sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
-import {nodeSupports} from '../../client/api/versions.js'
-import {findUnreachablePorts} from '../../operations/diagnostics/connectivity/network.js'
+import {countNodes, nodeSupports} from '../../client/api/versions.js'
+import {getHost} from '../../config/urls.js'
+import {MissingFromApi} from '../../lib/errors.js'
+import {checkDns, findUnreachablePorts} from '../../operations/diagnostics/connectivity/network.js'
 import type {CheckResult} from '../../output/check_result.js'
 import {machineReadableFormatters} from '../../output/formatters/index.js'
 
@@ -14,9 +16,9 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   static override examples = ['<%= config.bin %> <%= command.id %> --address 10.0.0.7']
   static override guides = ['networking', 'monitoring']
   static override limitation =
-    "connects from this machine to the host in the node's name, like rabbitmq-diagnostics; if this machine cannot reach that host, use --address"
+    'without --via, it connects from this machine. On a single node, a closed inter-node port is only a warning, and the host of the URL replaces one that does not resolve'
   static override access =
-    'the management tag; the monitoring tag for another node, JSON, YAML or the protocols of closed ports'
+    'the management tag; the monitoring tag for another node, a container, JSON, YAML or the protocols of closed ports'
   static override flags = {
     address: Flags.string({
       char: 'a',
@@ -31,6 +33,9 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   #isTerse = false
 
   protected override async prepare() {
+    await this.via.prefer("cannot open connections from the node's machine")
+    if (this.via.fallbackFor?.settings.kubernetes && !this.flags.address)
+      throw new MissingFromApi('the tunnel to a pod forwards only the management port')
     await super.prepare()
     this.#isTerse = !this.flags.address && !(await nodeSupports(this.client, 'cliNamesAddress'))
   }
@@ -43,29 +48,49 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
 
   protected override async probe(): Promise<CheckResult> {
     const {node = '', address, timeout = 30} = this.flags
-    const host = address ?? node.slice(node.indexOf('@') + 1)
+    const host = address ?? (await this.#chooseHost(node))
     // No listener has the port 0, so the result has all ports.
     const found = await cluster.findListener(this.client, node, 'port', 0)
     const ports = found.listeners ? sortListeners(found.listeners).map(({port}) => port) : found.values
     const closedPorts = await findUnreachablePorts(host, ports, timeout * 1000, (line) => this.#logAttempt(line))
     const metrics = [{label: 'unreachable_listeners', value: closedPorts.length}]
-    if (closedPorts.length > 0) {
-      const listeners = sortListeners(found.listeners ?? (await cluster.findListeners(this.client)) ?? [])
-      return {
-        ...createUnreachableResult(
-          node,
-          closedPorts,
-          listeners.filter((each) => each.node === node),
-        ),
-        metrics,
-      }
-    }
-    // A large broker takes seconds for the details of its listeners.
-    const listeners = this.printer.isObjectFormat
-      ? sortListeners(found.listeners ?? (await cluster.listListeners(this.client, node)))
-      : []
     const method = address ? `using ${address} for target IP address` : 'using node hostname resolution'
-    return {...createReachableResult(node, ports, listeners, this.#isTerse ? undefined : method), metrics}
+    const qualifier = this.#isTerse ? undefined : method
+    if (closedPorts.length === 0) {
+      // A large broker takes seconds for the details of its listeners.
+      const listeners = this.printer.isObjectFormat
+        ? sortListeners(found.listeners ?? (await cluster.listListeners(this.client, node)))
+        : []
+      return {...createReachableResult(node, ports, listeners, qualifier), metrics}
+    }
+    const allListeners = found.listeners ?? (await cluster.findListeners(this.client)) ?? []
+    const listeners = sortListeners(allListeners.filter((each) => each.node === node))
+    if (!areUnpublishedPorts(closedPorts, listeners) || !(await this.#isSingleNode()))
+      return {...createUnreachableResult(node, closedPorts, listeners), metrics}
+    const open = listeners.filter(({port}) => !closedPorts.includes(port))
+    const result = createReachableResult(
+      node,
+      open.map(({port}) => port),
+      open,
+      qualifier,
+    )
+    const warning = `cannot connect to ${closedPorts.join(', ')} on ${host}, which clients of a single node do not need. To test all ports from inside a container, use --via`
+    if (!this.printer.isNagios) this.warn(`${warning}.`)
+    return {...result, status: 'WARNING', summary: `${result.summary}, but ${warning}`, text: result.summary, metrics}
+  }
+
+  /** The host name of a container resolves only inside it. In a cluster, the URL may lead to another node. */
+  async #chooseHost(node: string): Promise<string> {
+    const host = node.slice(node.indexOf('@') + 1)
+    const hasTunnel = this.connection.settings.targets.some(({tunnel}) => tunnel)
+    if (hasTunnel || (await checkDns(host)).addresses.length > 0 || !(await this.#isSingleNode())) return host
+    const urlHost = getHost(new URL(this.client.url))
+    if (!this.printer.isNagios) this.io.warn(`Note: ${host} does not resolve, so the host of the URL is used.`)
+    return urlHost
+  }
+
+  async #isSingleNode(): Promise<boolean> {
+    return (await countNodes(this.client)) === 1
   }
 
   /**
@@ -74,4 +99,17 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   #logAttempt(line: string): void {
     if (!this.#isTerse && !machineReadableFormatters.has(this.printer.formatterName)) this.io.logVerbatim(line)
   }
+}
+
+/**
+ * Whether the closed ports are those that a healthy container does not publish: the inter-node port, and possibly that of the
+ * Prometheus plugin, which the official image enables, or that of the API, which has responded on the port of the URL.
+ */
+function areUnpublishedPorts(closedPorts: readonly number[], listeners: readonly cluster.Listener[]): boolean {
+  const protocols = closedPorts.map((port) => listeners.find((each) => each.port === port)?.protocol ?? 'unknown')
+  return (
+    closedPorts.length < listeners.length &&
+    protocols.some((protocol) => protocol.startsWith('clustering')) &&
+    protocols.every((protocol) => /^(clustering.*|https?|https?\/prometheus)$/.test(protocol))
+  )
 }

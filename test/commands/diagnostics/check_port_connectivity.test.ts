@@ -2,14 +2,15 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {fileURLToPath} from 'node:url'
 
-import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {Servers} from '../../helpers/servers.js'
 
 // nock would make every connection succeed, so the command runs in a separate process.
 const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
 const argv = ['diagnostics', 'check_port_connectivity']
-const node = 'rabbit@127.0.0.1'
+let node = 'rabbit@127.0.0.1'
+let otherNodes: string[] = []
 let brokerVersion = '4.3.6'
 let listeners: {node: string; port: number}[] = []
 let hidesListeners = false
@@ -25,7 +26,9 @@ beforeAll(async () => {
     if (request.url === '/api/health/checks/port-listener/0') {
       const ports = listeners.filter((listener) => listener.node === node).map(({port}) => port)
       response.writeHead(503).end(JSON.stringify({status: 'failed', reason: 'No active listener', ports}))
-    } else response.end(JSON.stringify({node, rabbitmq_version: brokerVersion, ...(!hidesListeners && {listeners})}))
+    } else if (request.url?.startsWith('/api/nodes'))
+      response.end(JSON.stringify([node, ...otherNodes].map((name) => ({name, running: true}))))
+    else response.end(JSON.stringify({node, rabbitmq_version: brokerVersion, ...(!hidesListeners && {listeners})}))
   })
   url = `http://127.0.0.1:${port}`
   const other = new Servers()
@@ -136,5 +139,54 @@ describe('check_port_connectivity', () => {
     const {exitCode, stdout} = await check('-q', '-a', 'nosuchhost.invalid')
     expect(exitCode).toBe(69)
     expect(stdout).toMatch(/Error connecting to nosuchhost\.invalid:\d+: nxdomain\n$/)
+  })
+})
+
+describe('check_port_connectivity for a container', () => {
+  const discardPort = 9
+  beforeEach(() => {
+    brokerVersion = '4.3.6'
+    hidesListeners = false
+    listeners = [createListener(open), createListener(closedPort, 'clustering')]
+  })
+  afterEach(() => {
+    node = 'rabbit@127.0.0.1'
+    otherNodes = []
+  })
+
+  it('warns of a closed inter-node port on a single node, and fails in a cluster', async () => {
+    expect(await check()).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining(`Successfully connected to ports ${open} on`),
+      stderr: expect.stringContaining(`Warning: cannot connect to ${closedPort} on`),
+    })
+    otherNodes = ['rabbit@two']
+    expect(await check()).toMatchObject({exitCode: 69})
+  })
+
+  it.each([
+    ['http/prometheus', 0],
+    ['http/web-stomp', 69],
+  ])('exits for a closed port of %s with %i', async (protocol, exitCode) => {
+    listeners.push(createListener(discardPort, protocol))
+    expect(await check()).toMatchObject({exitCode})
+  })
+
+  it('fails for a closed Prometheus port if the inter-node port is open', async () => {
+    listeners = [createListener(open, 'clustering'), createListener(closedPort, 'http/prometheus')]
+    expect(await check()).toMatchObject({exitCode: 69})
+  })
+
+  it('replaces a host name that does not resolve, but not in a cluster', async () => {
+    // The resolver rejects an empty label without asking a name server.
+    node = 'rabbit@container..invalid'
+    listeners = [createListener(open)]
+    expect(await check()).toMatchObject({exitCode: 0, stdout: expect.stringContaining(`to 127.0.0.1:${open}`)})
+    otherNodes = ['rabbit@two']
+    expect(await check()).toMatchObject({exitCode: 69})
+  })
+
+  it('runs inside it with --via', async () => {
+    expect((await check('--via', 'echo')).stdout).toBe('rabbitmq-diagnostics check_port_connectivity\n')
   })
 })
