@@ -17,7 +17,7 @@ export default class Status extends StatusCommand<typeof Status> {
   static override examples = ['<%= config.bin %> <%= command.id %> --unit mb']
   static override guides = ['monitoring']
   static override limitation =
-    'the API does not report the operating system, the configured memory high watermark, the number of open files and, up to 4.0, the crypto library; the plugins file and the Raft data directory are shown only to administrators, from 3.10.13 on; numbers can be a few seconds old'
+    'the API does not report the operating system, a memory high watermark that was set at runtime, the number of open files and, up to 4.0, the crypto library; the watermark, the plugins file and the Raft data directory are shown only to administrators, from 3.10.13 on; numbers can be a few seconds old'
   static override access = 'the monitoring tag'
   static override flags = {
     unit: Flags.string({

@@ -26,7 +26,12 @@ const beyond = isOld
   : !isVersionAtLeast('4.2')
     ? /^(OS|Crypto library): .*$/
     : /^(OS): .*$/
-const missingFields = ['os', 'vm_memory_high_watermark_setting', 'file_descriptors', 'release_series_support_status']
+const missingFields = [
+  'os',
+  ...(isOld ? ['vm_memory_high_watermark_setting'] : []),
+  'file_descriptors',
+  'release_series_support_status',
+]
 const missingInOlder = version.startsWith('4.3') ? [] : ['crypto_lib_version']
 const missingInOldest = isOld ? ['enabled_plugin_file', 'raft_data_directory'] : []
 
@@ -40,7 +45,7 @@ function steady(text: string): string {
     .map((line) =>
       line
         .replace(/^(Uptime.*|Erlang processes|Scheduler run queue|Total memory used|Free disk space): .*/, '$1: …')
-        .replace(/^(Memory high watermark setting): .*(, computed to.*)/, '$1: …$2')
+        .replace(/^(Memory high watermark setting): .*(, computed to.*)/, isOld ? '$1: …$2' : '$&')
         .replace(/^(Total): .*(, limit.*)/, '$1: …$2')
         .replace(/^([a-z_]+): [\d.e-]+ (\w+) \(.*%\)$/, '$1: … $2')
         .replace(beyond, '$1: …'),
@@ -181,7 +186,9 @@ describe('status', () => {
       const [actual, expected] = [membersOf(rmqctlOutcome.stdout), membersOf(rabbitmqctlOutcome.stdout)]
       const lacking = [...expected.keys()].filter((name) => !actual.has(name))
       expect([...actual.keys()].filter((name) => !expected.has(name))).toEqual([])
-      expect(lacking.sort()).toEqual(['crypto_lib_info', 'os', 'vm_memory_high_watermark', ...missingInOldest].sort())
+      expect(lacking.sort()).toEqual(
+        ['crypto_lib_info', 'os', ...(isOld ? ['vm_memory_high_watermark'] : []), ...missingInOldest].sort(),
+      )
       const withoutNumbers = (text = '') => text.replace(/\s/g, '').replace(/\d+/g, 'N').split(',')
       const withoutOrder = (text = '') =>
         text
@@ -231,6 +238,10 @@ describe('a node with alarms', () => {
       expect(steady(rmqctlOutcome.stdout).match(/.*computed to.*/)?.[0]).toBe(
         steady(rabbitmqctlOutcome.stdout).match(/.*computed to.*/)?.[0],
       )
+      await runRabbitmqctl(alarmed, ['set_vm_memory_high_watermark', '0.5'])
+      await expect
+        .poll(async () => (await runRmqctl(alarmed, ['status'])).stdout, {timeout: 30_000, interval: 500})
+        .toContain('Memory high watermark setting: unknown')
     } finally {
       await alarmed.stop()
     }

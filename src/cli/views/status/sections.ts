@@ -1,4 +1,6 @@
+import {formatNumberTerm} from '../../../lib/erlang/print.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
+import type {MemoryWatermark} from '../../../model/memory_watermark.js'
 import {type Field, field, type Line, orNone, type Section, section} from '../../../output/sections.js'
 import {formatAlarm} from '../checks.js'
 import {formatListenerLine} from '../listeners.js'
@@ -63,13 +65,18 @@ function formatRuntime(values: StatusValues): Line[] {
 
 const formatTags = ({tags = {}}: StatusValues) => Object.entries(tags).map(([name, value]) => `${name}: ${value}`)
 
-function formatMemory({node}: StatusValues, unit: string): Line[] {
+const formatWatermark = (watermark: MemoryWatermark, unit: string) =>
+  'relative' in watermark
+    ? `${formatNumberTerm(watermark.relative)} of available memory`
+    : formatBytes(watermark.absolute, unit)
+
+function formatMemory({node, watermark}: StatusValues, unit: string): Line[] {
   const {memory, mem_calculation_strategy: strategy, mem_limit} = node
   return [
     field('Total memory used', formatBytes(memory?.total[strategy ?? memory.strategy], unit)),
     field('Calculation strategy', strategy ?? memory?.strategy),
     [
-      ['Memory high watermark setting', undefined],
+      ['Memory high watermark setting', watermark && formatWatermark(watermark, unit)],
       ['computed to', formatBytes(mem_limit, unit)],
     ],
     '',

@@ -1,4 +1,5 @@
 import {atom, atomPairs, atoms, type Term, Tuple, termMap} from '../../../lib/erlang/term.js'
+import type {MemoryWatermark} from '../../../model/memory_watermark.js'
 import {toCharlist} from '../../../output/cell.js'
 import {fromJson} from '../../../output/columns.js'
 import {toListenerMap} from '../listeners.js'
@@ -41,7 +42,7 @@ export function toStatusObject(values: StatusValues): Term {
     uptime: fromJson(values.uptime),
     vm_memory_calculation_strategy: fromJson(mem_calculation_strategy),
     vm_memory_high_watermark_limit: fromJson(mem_limit),
-    vm_memory_high_watermark_setting: null,
+    vm_memory_high_watermark_setting: values.watermark ? termMap(values.watermark) : null,
   })
 }
 
@@ -63,6 +64,7 @@ export function toStatusTerm(values: StatusValues): Term {
     is_under_maintenance: values.isUnderMaintenance,
     listeners: values.listeners?.map(toListenerTuple),
     vm_memory_calculation_strategy: mem_calculation_strategy && atom(mem_calculation_strategy),
+    vm_memory_high_watermark: values.watermark && toWatermarkTerm(values.watermark),
     vm_memory_limit: mem_limit,
     disk_free_limit,
     disk_free,
@@ -86,3 +88,6 @@ export function toStatusTerm(values: StatusValues): Term {
 const toOptionalCharlist = (value: string | undefined) => (value === undefined ? undefined : toCharlist(value))
 
 const toTagTuples = ({tags}: StatusValues) => Object.entries(tags ?? {}).map((tag) => new Tuple(tag))
+
+const toWatermarkTerm = (watermark: MemoryWatermark): Term =>
+  'relative' in watermark ? watermark.relative : new Tuple([atom('absolute'), watermark.absolute])

@@ -1,11 +1,14 @@
+import {totalmem} from 'node:os'
 import {listApplications} from '../../../client/api/nodes/environment.js'
 import {toAlarms} from '../../../client/api/nodes/index.js'
 import type {NodeDetails, NodeStatus} from '../../../client/api/nodes/status.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
+import type {Term} from '../../../lib/erlang/term.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {supports} from '../../../model/capabilities.js'
 import {isCoreApplication} from '../../../model/erlang_applications.js'
+import {findCurrentWatermark} from '../../../model/memory_watermark.js'
 import {sortListeners} from '../listeners.js'
 
 /** RabbitMQ uses fewer file descriptors than the system allows: 19903 of 20000. */
@@ -38,6 +41,7 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     /** Defined only for distributions with a different product name or version. */
     product: isDistribution ? {name: product_name, version: product_version} : undefined,
     pluginsFile: termToString(getProplistValue(settings, 'rabbit', 'enabled_plugins_file')),
+    watermark: findWatermark(settings, node),
     raftDirectory: raftDirectory && `${raftDirectory}/${node.name}`,
     uptime: node.uptime === undefined ? undefined : Math.trunc(node.uptime / 1000),
     /**
@@ -54,6 +58,12 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     /** `status` shows file descriptors up to 4.2. */
     showsFileDescriptors: supports(rabbitmq_version, 'cliFileDescriptors'),
   }
+}
+
+function findWatermark(settings: Term, {mem_limit: limit}: NodeDetails) {
+  const watermark = getProplistValue(settings, 'rabbit', 'vm_memory_high_watermark')
+  const totalOverride = getProplistValue(settings, 'rabbit', 'total_memory_available_override_value')
+  return typeof limit === 'number' ? findCurrentWatermark({watermark, totalOverride}, limit, totalmem()) : undefined
 }
 
 /** The API reports the operating system's count of open files, not RabbitMQ's. */
@@ -80,7 +90,7 @@ export function listUnreported(values: StatusValues): string[] {
     'its tags': values.hasNodeTags ? values.tags : [],
     'its enabled plugins file': values.pluginsFile,
     'its Raft data directory': values.raftDirectory,
-    'the configured memory high watermark': undefined,
+    'the configured memory high watermark': values.watermark,
     [openFiles]: values.showsFileDescriptors ? undefined : 0,
   })
   return valuesByDescription.flatMap(([description, value]) => (value === undefined ? [description] : []))
