@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {management} from '../helpers/management.js'
 
 import {commands, listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
 import {run} from '../helpers/run.js'
@@ -12,10 +13,11 @@ describe.each(all)('$id without --via', ({id, viaReason}) => {
   const tool = argv.length > 1 ? `rabbitmq-${argv[0]}` : 'rabbitmqctl'
 
   it('names the command, the reason and the setting, and exits with 69', async () => {
+    if (id.startsWith('plugins:')) management().get('/api/config/effective').reply(503)
     const {exitCode, stdout, stderr} = await run(...argv, ...splitArgs(nodeCommands[id]?.validArgs ?? ''))
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
     expect(viaReason).toMatch(/^\w.* .*[^.]$/)
-    expect(stderr).toBe(
+    expect(stderr.replace(/^The enabled plugins could not be checked: .*\n/m, '')).toBe(
       `Error: ${name} must run ${tool} on the node, because ${viaReason}: add an option such as --via 'ssh {host} {command}' or --via 'docker exec -i CONTAINER', or set via in the profile or environment (RMQCTL_VIA) that supplies the URL.\n`,
     )
   })

@@ -52,6 +52,16 @@ afterAll(async () => {
   rmSync(directory, {recursive: true})
 })
 
+it.each([
+  'enable rabbitmq_management',
+  'enable -q --offline rabbitmq_web_dispatch',
+  'disable rabbitmq_auth_backend_ldap',
+])('prints what rabbitmq-plugins prints for %s, without --via', async (line) => {
+  const tool = 'rabbitmq-plugins'
+  const actual = await runRmqctl(broker, line.split(' '), {link: createToolLink(tool)})
+  expect(actual).toEqual(await runRabbitmqctl(broker, line.split(' '), {tool}))
+})
+
 describe('with --via', () => {
   for (const [tool, ...args] of [
     // From 4.x on the API has the environment.

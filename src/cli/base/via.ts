@@ -35,7 +35,6 @@ export const followsNodeReason = 'it streams from the node, which the management
 export const listenersReason = 'the management API has no endpoint for it, and is itself one of the listeners'
 export const maintenanceReason = 'the management API cannot put a node into maintenance mode or take it out'
 export const clusterMembershipReason = 'the management API is down while a node joins or leaves a cluster'
-export const pluginsFileReason = "the enabled plugins are listed in a file on the node's machine"
 export const replicasReason = 'the management API cannot change the replicas of streams'
 export const runtimeStateReason = 'the management API does not expose this runtime information'
 export const nodeSettingReason = 'the management API cannot change the settings of a running node'

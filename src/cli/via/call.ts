@@ -45,13 +45,11 @@ export interface ViaCallOptions {
 /** @throws ToolError if `--via` is not configured, or if the tool cannot run the command */
 export async function planViaCall(context: Context, options: ViaCallOptions): Promise<ViaCall> {
   const {invocation, flags, readsStdin, reason} = options
-  const {topic, name} = invocation
-  const tool = getToolName(topic)
+  const tool = getToolName(invocation.topic)
   const via = await resolveViaSettings(flags, context)
   if (!via) {
     if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or the profile key via.')
-    const advice = await suggestVia(context, flags, tool)
-    throw new ToolError(`${name} must run ${tool} on the node, because ${reason}: ${advice}.`, 'unavailable')
+    throw await createViaRequiredError(context, options, reason)
   }
   const formatter = flags.formatter?.toLowerCase()
   if (formatter === 'yaml' || formatter === 'markdown')
@@ -75,6 +73,26 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     readsStdin,
     stdin,
   }
+}
+
+/**
+ * Creates the error (69) for a command that needs the node's CLI tool, but has no `via`.
+ *
+ * @param reason why the management API cannot run the command, as a clause
+ */
+export async function createViaRequiredError(
+  context: Context,
+  {invocation, flags}: Pick<ViaCallOptions, 'invocation' | 'flags'>,
+  reason: string,
+  notes: readonly string[] = [],
+): Promise<ToolError> {
+  const tool = getToolName(invocation.topic)
+  const advice = await suggestVia(context, flags, tool)
+  return new ToolError(
+    `${invocation.name} must run ${tool} on the node, because ${reason}: ${advice}.`,
+    'unavailable',
+    {notes},
+  )
 }
 
 /** Tells how to reach the node's CLI tool, as an imperative clause. */

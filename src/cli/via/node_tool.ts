@@ -54,6 +54,11 @@ export class NodeTool {
     return (await import('./call.js')).planViaCall(this.#command.context, {...this.#commandLine, reason})
   }
 
+  /** Creates the error (69) that asks for --via. @param reason why the management API cannot run the command, as a clause */
+  async createRequiredError(reason: string, notes?: readonly string[]): Promise<ToolError> {
+    return (await import('./call.js')).createViaRequiredError(this.#command.context, this.#commandLine, reason, notes)
+  }
+
   /** @throws AlreadyReported if the tool fails */
   async run(call: ViaCall): Promise<void> {
     const {context} = this.#command

@@ -1,6 +1,6 @@
 import type {Plugin} from '../../client/api/nodes/plugins.js'
 import {sortEntries} from '../../lib/byte_order.js'
-import {atom, atomMap, type Term} from '../../lib/erlang/term.js'
+import {atom, atomMap, atoms, type Term} from '../../lib/erlang/term.js'
 
 /** A limitation of the management API, and a reason to prefer the node's CLI tool (`--via`). */
 export const pluginDelayLimitation = 'takes a few seconds to show that a plugin was enabled or disabled'
@@ -54,3 +54,36 @@ function toPluginMap({name, isExplicit, version, description}: Plugin, detail: P
     ...(detail === 'verbose' && {dependencies: null, description: description ?? null}),
   })
 }
+
+export type PluginAction = 'enable' | 'disable' | 'set'
+
+/** The result of a command that had no plugin to change. */
+interface UnchangedPlugins {
+  action: PluginAction
+  /** The names of the explicitly and implicitly enabled plugins. */
+  configured: string[]
+  node: string
+  isOffline: boolean
+}
+
+/** Formats the result as lines, in the words of rabbitmq-plugins. */
+export function formatUnchangedPlugins({action, configured, node, isOffline}: UnchangedPlugins): string[] {
+  const setResult = isOffline ? `set ${configured.length} plugins.` : 'nothing to do.'
+  return [
+    'The following plugins have been configured:',
+    ...configured.map((name) => `  ${name}`),
+    `Applying plugin configuration to ${node}...`,
+    action === 'set' ? setResult : 'Plugin configuration unchanged.',
+  ]
+}
+
+/** Returns the two terms that rabbitmq-plugins passes to a machine-readable formatter. */
+export const toUnchangedPluginTerms = ({action, configured, isOffline}: UnchangedPlugins): Term => [
+  atoms(configured),
+  toSortedAtomMap({
+    ...(action !== 'set' && {[`${action}d`]: []}),
+    ...(!isOffline && {started: [], stopped: []}),
+    mode: atom(isOffline ? 'offline' : 'online'),
+    set: atoms(configured),
+  }),
+]

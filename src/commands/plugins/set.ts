@@ -1,18 +1,27 @@
+import {isDeepStrictEqual} from 'node:util'
 import * as Args from '@oclif/core/args'
-import {pluginsFileReason, ViaCommand} from '../../cli/base/via.js'
+import {PluginsCommand} from '../../cli/base/plugins.js'
 import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
+import type {Plugin} from '../../client/api/nodes/plugins.js'
 
-export default class SetPlugins extends ViaCommand<typeof SetPlugins> {
+export default class SetPlugins extends PluginsCommand<typeof SetPlugins> {
   static override summary = 'Enable the given plugins and disable all others'
+  static override description =
+    'Enable the given plugins and disable all others. Without --via, it succeeds only if that is already so'
   static override usage = 'set <plugin1> [ <plugin2>] [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_management rabbitmq_stream']
-  static override section = 'Plugin Management'
-  static override guides = ['plugins']
-  static override viaReason = pluginsFileReason
   static override args = {plugin: Args.string({multiple: true, description: 'Plugins to enable'})}
   static override flags = pluginModeFlags
 
+  protected readonly action = 'set'
+
   protected override validate() {
     assertSingleMode(this.flags)
+  }
+
+  protected isSatisfiedBy(active: readonly Plugin[]) {
+    const explicit = active.filter(({isExplicit}) => isExplicit)
+    const areRunning = explicit.every(({version}) => version !== undefined)
+    return areRunning && isDeepStrictEqual(new Set(explicit.map(({name}) => name)), new Set(this.names))
   }
 }

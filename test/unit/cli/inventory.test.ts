@@ -125,7 +125,8 @@ describe('every command', () => {
 
   testRule('sets verifyWith if and only if it writes through the API', ({id, Class}) => {
     // In a batch, each line has its own. For `api`, it depends on the path.
-    const isWrite = Class.prototype instanceof ApiCommand && Class.effect === 'write' && !['api', 'batch'].includes(id)
+    const usesApi = Class.prototype instanceof ApiCommand && Class.viaReason === undefined
+    const isWrite = usesApi && Class.effect === 'write' && !['api', 'batch'].includes(id)
     return (Class.verifyWith !== undefined) === isWrite
   })
 

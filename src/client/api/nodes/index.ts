@@ -112,6 +112,17 @@ export function get<T extends ClusterNode = ClusterNode>(
   return awaitStatistics(client, request, (node) => !node.running || (hasReported(node) && isCurrent(node)))
 }
 
+/** Waits until a node has refreshed its statistics, which it does every five seconds: `GET /api/nodes/{name}`. */
+export async function awaitNextStatistics(client: HttpClient, name: string): Promise<void> {
+  const request = () => client.get<ClusterNode>(path`/nodes/${name}`, {columns: 'name,uptime'})
+  const initial = await request()
+  if (initial.uptime === undefined) return
+  const until = ({uptime}: ClusterNode) => uptime !== initial.uptime
+  await client.waitFor('the statistics to refresh', () =>
+    poll(request, {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}),
+  )
+}
+
 /** Lists whether each node is running or drained: `GET /api/nodes`. `undefined` if the user lacks the monitoring tag. */
 export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefined> =>
   list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))

@@ -38,6 +38,18 @@ export async function listActive(client: HttpClient, node: string): Promise<Plug
 }
 
 /**
+ * Like `listActive`, but reflects a change of the last seconds. Unless `GET /api/config/effective` can verify the node's
+ * statistics, it waits up to five seconds for the next ones.
+ */
+export async function listCurrent(client: HttpClient, node: string): Promise<Plugin[]> {
+  if ((await findEnvironment(client, node)) === undefined) await nodes.awaitNextStatistics(client, node)
+  return listActive(client, node)
+}
+
+const findEnvironment = async (client: HttpClient, node: string) =>
+  (await overview.get(client)).node === node ? environment.findText(client) : undefined
+
+/**
  * Lists the names of the running plugins and their dependencies: `GET /api/nodes/{name}`.
  *
  * @throws ToolError (69) if the node does not report its plugins
@@ -47,7 +59,7 @@ export const listRunning = async (client: HttpClient, node: string): Promise<str
 
 async function getStatistics(client: HttpClient, node: string) {
   const query = {columns: 'running,uptime,enabled_plugins,applications'}
-  const settings = (await overview.get(client)).node === node ? await environment.findText(client) : undefined
+  const settings = await findEnvironment(client, node)
   const {enabled_plugins, applications} = await nodes.get(
     client,
     node,
@@ -63,6 +75,26 @@ async function getStatistics(client: HttpClient, node: string) {
 /** Whether an application is a plugin rather than a library that a plugin depends on. */
 export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
+
+/** Matches the plugins that depend on a plugin, beyond those named after it. The API does not report dependencies. */
+const dependents = new Map([
+  ['rabbitmq_management', /_management$|^rabbitmq_(top|tracing)$/],
+  ['rabbitmq_management_agent', /_management$|^rabbitmq_(top|tracing|prometheus)$/],
+  ['rabbitmq_web_dispatch', /_management$|^rabbitmq_(top|tracing|prometheus)$/],
+  ['rabbitmq_mqtt', /^rabbitmq_web_mqtt/],
+  ['rabbitmq_stomp', /^rabbitmq_web_stomp/],
+])
+
+/**
+ * Whether a plugin is known to start again after a restart, given the result of `listActive`. One that was disabled with
+ * `--offline` still runs, and looks like a dependency.
+ */
+export function staysEnabled(name: string, active: readonly Plugin[]): boolean {
+  const enablers = ['', '_management', '_examples'].map((suffix) => name + suffix)
+  return active.some(
+    (each) => each.isExplicit && (enablers.includes(each.name) || dependents.get(name)?.test(each.name)),
+  )
+}
 
 /** The plugins that rmqctl's operations need. */
 export type RequiredPlugin = 'rabbitmq_federation' | 'rabbitmq_shovel' | 'rabbitmq_shovel_management'
