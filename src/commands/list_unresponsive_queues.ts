@@ -1,10 +1,22 @@
 import * as Flags from '@oclif/core/flags'
 
-import {columnArgs} from '../cli/base/list.js'
-import {columnNames, ViaCommand} from '../cli/base/via.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
+import {queueColumns} from '../cli/views/queues.js'
+import * as queues from '../client/api/queues/index.js'
+import {queueTimeoutMs} from '../client/api/queues/single.js'
+import {isReplicated, selectUnresponsive} from '../client/api/queues/unresponsive.js'
+import {groupValues} from '../lib/collections.js'
+import {UsageError} from '../lib/errors.js'
+import {mapConcurrently} from '../lib/parallel.js'
+import {availabilityFields} from '../model/queue_counts.js'
+import {unavailable} from '../output/columns.js'
 
-export default class ListUnresponsiveQueues extends ViaCommand<typeof ListUnresponsiveQueues> {
+const {name, type, durable, auto_delete, pid} = queueColumns
+
+const replicaLimitation = 'shows whether a quorum queue or stream is available, but not whether its leader responds'
+
+export default class ListUnresponsiveQueues extends ListCommand<typeof ListUnresponsiveQueues, queues.Queue> {
   static override summary = 'List the queues that do not respond in time'
   static override usage =
     'list_unresponsive_queues [--local] [--queue-timeout <seconds>] [<column> ...] [--no-table-headers]'
@@ -12,13 +24,54 @@ export default class ListUnresponsiveQueues extends ViaCommand<typeof ListUnresp
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders name']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues', 'monitoring']
-  static override viaReason = 'the management API cannot probe every type of queue'
-  static override columns = columnNames('name', 'durable', 'auto_delete', 'arguments', 'pid', 'recoverable_slaves')
+  static override limitation =
+    `the API ${replicaLimitation}; before 3.13.1, it cannot name an unresponsive classic queue`
+  static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {
     local: Flags.boolean({summary: 'Check only the queues on the node itself'}),
-    'queue-timeout': Flags.integer({helpValue: '<time>', summary: 'How long to wait for each queue'}),
+    'queue-timeout': Flags.integer({helpValue: '<seconds>', summary: 'How long to wait for each queue (default: 15)'}),
     ...vhost,
     ...timeout,
+  }
+  static override printsRowByRow = true
+  static override columns = {
+    name,
+    type,
+    durable,
+    auto_delete,
+    arguments: queueColumns.arguments,
+    pid,
+    ...unavailable({recoverable_slaves: 'pid', recoverable_mirrors: 'pid'}),
+  }
+  static override defaultColumns = ['name']
+
+  protected get listing() {
+    return {subject: 'unresponsive queues', vhost: this.flags.vhost}
+  }
+
+  get #queueTimeoutMs() {
+    const seconds = this.flags['queue-timeout']
+    return seconds === undefined ? queueTimeoutMs : seconds * 1000
+  }
+
+  protected override async prepare() {
+    await this.via.prefer(replicaLimitation)
+    if (this.#queueTimeoutMs <= 0) throw new UsageError('--queue-timeout must be at least 1')
+    await super.prepare()
+  }
+
+  protected override async items(requiredFields: string[], vhost: string | undefined) {
+    const fields = [...requiredFields, 'vhost', 'leader', ...availabilityFields]
+    const records = await queues.list(this.client, vhost, fields, {source: 'metadata'})
+    const node = this.flags.local ? await this.node.getName() : undefined
+    const candidates = records.filter((queue) => node === undefined || (queue.leader ?? queue.node) === node)
+    const groups = await mapConcurrently(
+      groupValues(candidates, (queue) => queue.vhost),
+      (group) => selectUnresponsive(this.client, group, this.#queueTimeoutMs),
+    )
+    if (candidates.some(isReplicated))
+      this.io.warnOnce(`Note: the management API ${replicaLimitation}. To test that, use --via.`)
+    return groups.flat()
   }
 }

@@ -343,6 +343,7 @@ const topology: Record<string, Case | Case[]> = {
     {args: 'amq.topic', shows: /-> queue orders/},
     {args: 'amq.default --routing-key stranded', when: hasDownNode, shows: /Queue stranded is \w+ on node/},
   ],
+  list_unresponsive_queues: {since: '3.8'},
   list_exchanges: {shows: /^amq\.topic\ttopic$/m},
   declare_binding: {
     args: 'events target --routing-key k',

@@ -88,10 +88,6 @@ export const nodeCommands: Record<string, NodeCommand> = {
     ],
   },
   list_trust_store_certificates: {validArgs: 'x y', ignoresExtraArgs: true},
-  list_unresponsive_queues: {
-    validArgs: 'name',
-    invalidCases: [unsupportedInfoKeys('bogus', 'bogus'), invalidFlag('--queue-timeout x', '--queue-timeout', 'x')],
-  },
   reconcile_vhosts: {},
   refresh_trust_store: {validArgs: 'x y', ignoresExtraArgs: true},
   rename_cluster_node: {validArgs: 'a b', invalidCases: [tooFewArgs('a')]},

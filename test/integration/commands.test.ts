@@ -368,6 +368,7 @@ async function createBinding() {
 const topology: Record<string, Test> = {
   describe_exchange: prints('Routed to 1 queue: quorum.', ...inVhost, 'amq.default', '--routing-key', 'quorum'),
   declare_queue: creates(`/queues/${v}/new`, {type: 'quorum'}, ...inVhost, 'new', '--type', 'quorum'),
+  list_unresponsive_queues: prints(/^$/, ...inVhost),
   list_queues: (run) => expectRow(run, inVhost, {name: 'classic', messages: 3}),
   describe_queue: eventuallyPrints(/3 ready|ready\s+3/i, ...inVhost, 'classic'),
   check_queue: eventuallyPrints('is as expected', ...inVhost, 'classic', 'messages=3'),

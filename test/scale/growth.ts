@@ -19,7 +19,7 @@ interface Exception {
 /** The commands whose cost must grow. The first row that matches applies. */
 export const exceptions: readonly Exception[] = [
   {
-    commands: ['list_queues', 'list_exchanges', 'list_bindings'],
+    commands: ['list_queues', 'list_unresponsive_queues', 'list_exchanges', 'list_bindings'],
     growth: 'vhost',
     reason: 'it lists the objects of the virtual host',
   },

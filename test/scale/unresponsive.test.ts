@@ -59,6 +59,16 @@ describe.concurrent('while one queue is unresponsive', () => {
     },
   )
 
+  it('list_unresponsive_queues names it, or says that it cannot', async () => {
+    const list = (...args: string[]) => run('list_unresponsive_queues', '--silent', '--queue-timeout', '5', ...args)
+    expect(await list('-p', 'shop')).toMatchObject(
+      canQueryOneQueue
+        ? {exitCode: 0, stdout: 'stuck\n'}
+        : {exitCode: 69, stderr: expect.stringContaining('cannot tell which')},
+    )
+    expect(await list('-p', 'web')).toMatchObject({exitCode: 0, stdout: ''})
+  })
+
   it('declare_queue and delete_queue work', async () => {
     expect(await runInShop('declare_queue', 'new')).toMatchObject({exitCode: 0})
     expect(await runInShop('delete_queue', 'obsolete')).toMatchObject({exitCode: 0})

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {formatterNames} from '../../../../src/output/formatters/index.js'
 import {management, notFound} from '../../../helpers/management.js'
-import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
+import {mockNetwork, omittedQueues, useSettledStatistics} from '../../../helpers/network.js'
 import {run, withStreams} from '../../../helpers/run.js'
 import {manifest} from '../../../helpers/sources.js'
 
@@ -62,6 +62,7 @@ const toArgv = (id: string) => [...id.split(':'), ...(/user_.*permissions/.test(
 
 describe('--all-vhosts', () => {
   it.each(lists.filter(hasVhosts).map(({id}) => id))('makes %s show the virtual host in every format', async (id) => {
+    if (id === 'list_unresponsive_queues') omittedQueues.push({vhost, name: 'stuck', type: 'quorum', state: 'minority'})
     for (const name of formatterNames) {
       const {stdout, stderr} = await run(...toArgv(id), '--formatter', name)
       expect(stdout, `${name}: ${stderr}`).toContain(vhost)

@@ -1,6 +1,8 @@
 import {expect, it, vi} from 'vitest'
 import {list} from '../../../../src/client/api/queues/listing.js'
 import {queryQueue} from '../../../../src/client/api/queues/single.js'
+import {selectUnresponsive} from '../../../../src/client/api/queues/unresponsive.js'
+import type {Queue} from '../../../../src/model/queue.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {brokerHeaders, useConnections} from '../../../helpers/connections.js'
 
@@ -39,4 +41,24 @@ it('omits a queue that is deleted while a listing waits for an unresponsive one'
   })
   const listed = await list(open(`http://127.0.0.1:${port}`), 'shop', ['vhost', 'name', 'messages'], {source: 'queue'})
   expect(listed).toMatchObject([{name: 'stuck', state: 'unresponsive'}])
+})
+
+it.each([
+  ['names a queue that is slower than the timeout', 1000, true, ['slow']],
+  ['accepts a queue that is faster than the timeout', 5000, true, []],
+  ['fails if no request reaches a single queue', 1000, false, 'MissingFromApi'],
+])('selectUnresponsive %s', async (_, timeoutMs, reachesQueue, expected) => {
+  useFakeClock()
+  const queue = {vhost: 'shop', name: 'slow', type: 'classic', state: 'running'} as Queue
+  const port = await servers.http(({url = ''}, response) => {
+    const isSingle = url.includes('/slow?')
+    if (url.includes('enable_queue_totals') && (reachesQueue || !isSingle)) vi.advanceTimersByTime(3000)
+    const other = url.includes('/overview') ? {rabbitmq_version: '3.13.0'} : []
+    response.writeHead(200, brokerHeaders).end(JSON.stringify(isSingle ? queue : other))
+  })
+  const result = await selectUnresponsive(open(`http://127.0.0.1:${port}`), [queue], timeoutMs).then(
+    (queues) => queues.map(({name}) => name),
+    (error) => error.name,
+  )
+  expect(result).toEqual(expected)
 })
