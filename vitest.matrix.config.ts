@@ -111,6 +111,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/shell': ['3.10.8'],
   'system/single_sign_on': ['3.13.7', '4.2.5', '4.3'],
   'system/ssh': ['4.2.5'],
+  'system/stock_broker': ['3.13.7', '4.2.5', '4.3'],
   'system/system_ca': ['4.2.5'],
   'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],

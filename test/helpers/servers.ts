@@ -29,11 +29,11 @@ export class Servers {
   }
 
   /** Starts a server of any other kind. */
-  async listen(server: Server, port = 0): Promise<number> {
+  async listen(server: Server, port = 0, host = '127.0.0.1'): Promise<number> {
     const sockets = new Set<Socket>()
     server.on('connection', (socket) => sockets.add(socket)).on('tlsClientError', () => {})
     this.#running.push({server, sockets})
-    server.listen(port, '127.0.0.1')
+    server.listen(port, host)
     await once(server, 'listening')
     return (server.address() as AddressInfo).port
   }

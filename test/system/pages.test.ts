@@ -2,7 +2,7 @@ import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it
 
 import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {GuideRunner, toOutputPattern} from '../helpers/live/guide_runner.js'
+import {GuideRunner} from '../helpers/live/guide_runner.js'
 import {pages, parseSteps} from '../helpers/pages.js'
 
 // doctor and check_upgrade would find what other tests leave on a shared broker.
@@ -23,15 +23,8 @@ const threeInvoices = `${queues}
 
 const endpoints = '"src-uri": "amqp:///orders", "dest-uri": "amqp:///orders"'
 
-const isNew = 'rmqctl config remove default'
-
 /** The prerequisites of the pages. */
 const prepared: Record<string, string> = {
-  'README.md': `
-    rmqctl declare_queue invoices
-    ${isNew}
-    export RMQCTL_URL=https://mq.example`,
-  'docs/getting-started.md': isNew,
   'docs/guides/bulk-operations.md': `${threeInvoices}
     for number in 1 2 3; do rmqctl declare_queue --vhost orders tmp.$number; done
     rmqctl publish_message --vhost orders --routing-key tmp.3 hello`,
@@ -47,7 +40,6 @@ const prepared: Record<string, string> = {
     rmqctl set_parameter --vhost reports shovel export '{"src-uri": "amqp:///reports", "src-queue": "daily", "dest-uri": "amqp:///reports", "dest-exchange": "amq.fanout"}'`,
   'docs/guides/managed-brokers.md': queues,
   'docs/guides/policies.md': threeInvoices,
-  'docs/guides/replace-rabbitmqctl.md': threeInvoices,
   'docs/guides/shovels-and-federation.md': `
     rmqctl declare_queue --vhost orders paid
     rmqctl declare_queue --vhost orders archive`,
@@ -64,8 +56,15 @@ const prepared: Record<string, string> = {
     rmqctl await check_queue --vhost orders invoices --min consumers=1`,
 }
 
-/** Other tests run these pages, on several nodes or clusters. */
-const excluded = ['docs/guides/clustering.md', 'docs/guides/blue-green-migration.md']
+/** Other tests run these pages, on a stock broker or on several nodes. */
+const excluded = [
+  'README.md',
+  'docs/getting-started.md',
+  'docs/guides/docker.md',
+  'docs/guides/replace-rabbitmqctl.md',
+  'docs/guides/clustering.md',
+  'docs/guides/blue-green-migration.md',
+]
 
 for (const [page, text] of Object.entries(pages)) {
   if (parseSteps(text).length === 0 || excluded.includes(page)) continue
@@ -87,11 +86,7 @@ for (const [page, text] of Object.entries(pages)) {
     })
 
     it('has examples that run in order and print the documented output', async () => {
-      for (const step of guide.steps) {
-        const {exitCode, output} = await guide.runStep(step)
-        expect(exitCode, `${step.script}\n${output}`).toBe(step.exitCode)
-        if (step.isTested && step.output) expect(output).toMatch(toOutputPattern(step.output))
-      }
+      await guide.expectStepsToMatch()
     })
   })
 }

@@ -2,6 +2,7 @@ import {execFile} from 'node:child_process'
 import {mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {delimiter, join} from 'node:path'
+import {expect} from 'vitest'
 
 import type {Broker} from '../broker/index.js'
 import {type GuideStep, parseSteps} from '../pages.js'
@@ -66,6 +67,15 @@ export class GuideRunner {
   /** Runs a step, unless it cannot be tested. `test/unit/project/pages.test.ts` checks the command lines of such steps. */
   async runStep({script, isTested}: GuideStep): Promise<ScriptOutcome> {
     return isTested ? this.run(script) : {exitCode: 0, output: ''}
+  }
+
+  /** Runs all steps in order, and compares each exit code and output with those on the page. */
+  async expectStepsToMatch(): Promise<void> {
+    for (const step of this.steps) {
+      const {exitCode, output} = await this.runStep(step)
+      expect(exitCode, `${step.script}\n${output}`).toBe(step.exitCode)
+      if (step.isTested && step.output) expect(output).toMatch(toOutputPattern(step.output))
+    }
   }
 
   remove = () => rmSync(this.directory, {recursive: true})
