@@ -34,7 +34,7 @@ describe('login', () => {
     mockDeviceCode().post('/token').reply(400, {error: 'access_denied', error_description: 'Not you'})
     expect(await run('login')).toMatchObject({
       exitCode: 77,
-      stderr: expect.stringContaining(`Error: the issuer ${issuer} refused the login (access_denied): Not you.\n`),
+      stderr: expect.stringContaining(`Error: the issuer ${issuer} refused the login (400 access_denied): Not you.\n`),
     })
     expect(listFiles()).toEqual([])
   })
@@ -190,6 +190,67 @@ describe('a stored login', () => {
 })
 
 describe('a client secret', () => {
+  const bothMethods = {token_endpoint_auth_methods_supported: ['client_secret_basic', 'client_secret_post']}
+  const basic = `Basic ${btoa('cli:hunter2')}`
+  const sentAs = {
+    basic: (path: string) =>
+      nock(issuer)
+        .matchHeader('authorization', basic)
+        .post(path, (form) => !form.client_secret),
+    post: (path: string) =>
+      nock(issuer, {badheaders: ['authorization']}).post(path, (form) => form.client_secret === 'hunter2'),
+  }
+
+  it.each([
+    ['basic', 'post', bothMethods],
+    ['post', 'basic', {}],
+  ] as const)(
+    'is sent as %s after %s was rejected, to log in, renew and revoke',
+    async (accepted, rejected, metadata) => {
+      writeProfile({oauth_client_secret: 'hunter2'})
+      async function expectSuccess(command: string, path: string) {
+        mockDiscovery(metadata)
+        const scopes = [sentAs[rejected](path).reply(401), sentAs[accepted](path).reply(200, toTokenResponse(command))]
+        expect(await run(command)).toMatchObject({exitCode: 0, stderr: ''})
+        for (const scope of scopes) scope.done()
+      }
+      acceptToken('login')
+        .get('/api/whoami')
+        .reply(200, {name: 'cli', tags: ['management']})
+      await expectSuccess('login', '/token')
+      makeTokenDue()
+      expectUsersWith('list_users')
+      await expectSuccess('list_users', '/token')
+      await expectSuccess('logout', '/revoke')
+    },
+  )
+
+  it.each([
+    [401, '', 2, 77, 'refused the client "cli" (401)'],
+    [403, '<html>', 2, 77, 'refused the client "cli" (403)'],
+    [400, {error: 'invalid_client', error_description: `hunter2, ${basic}`}, 2, 77, ': ****, Basic ****.'],
+    [400, {error: 'invalid_scope'}, 1, 77, '(400 invalid_scope)'],
+    [400, {error: 'temporarily_unavailable'}, 1, 69, '(400 temporarily_unavailable)'],
+    [404, '<html>', 1, 69, '(404)'],
+    [408, {error: 'timeout'}, 1, 69, 'returned 408'],
+    [503, '<html>', 1, 69, 'returned 503'],
+  ])('that gets %d %j is sent %d times, and exits with %d', async (status, body, times, exitCode, message) => {
+    writeProfile({oauth_client_secret: 'hunter2'})
+    const scope = mockDiscovery().post('/token').times(times).reply(status, body)
+    expect(await run('list_users')).toMatchObject({exitCode, stderr: expect.stringContaining(message)})
+    scope.done()
+  })
+
+  it('that is wrong shows the reason for each method, also beside a challenge', async () => {
+    writeProfile({oauth_client_secret: 'hunter2'})
+    mockDiscovery()
+    sentAs
+      .basic('/token')
+      .reply(401, {error: 'invalid_client', error_description: 'expired'}, {'www-authenticate': 'Basic realm="sso"'})
+    sentAs.post('/token').reply(401, {error: 'invalid_client', error_description: 'wrong method'})
+    expect((await run('list_users')).stderr).toContain('(401 invalid_client): expired; wrong method.')
+  })
+
   it('gets a token for each command, with the scope and the parameters', async () => {
     writeProfile({oauth_client_secret: 'hunter2', oauth_scope: 'a b', oauth_parameters: 'audience=rabbitmq'})
     const form = {
@@ -199,7 +260,7 @@ describe('a client secret', () => {
       scope: 'a b',
       audience: 'rabbitmq',
     }
-    mockDiscovery().post('/token', form).reply(200, toTokenResponse('client'))
+    mockDiscovery(bothMethods).post('/token', form).reply(200, toTokenResponse('client'))
     expectUsersWith('client')
     expect(await run('list_users')).toMatchObject({exitCode: 0})
     expect(listFiles()).toEqual([])

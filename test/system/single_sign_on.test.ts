@@ -29,6 +29,7 @@ afterAll(() => Promise.all([broker?.stop(), provider?.stop()]))
 beforeEach(() => {
   user = new Workstation(broker)
   Object.assign(provider.tokens, {lifetime: 300, deviceCodeLifetime: 600})
+  Object.assign(provider.secrets, {method: 'any', rejectedCount: 0})
   useProfile()
 })
 
@@ -111,7 +112,7 @@ describe('login with the device flow', () => {
     makeTokenDue()
     expect(await user.run(['list_users'])).toMatchObject({
       exitCode: 77,
-      stderr: `Error: the issuer ${provider.issuer} refused to renew the login (invalid_grant): run rmqctl --profile default login.\n`,
+      stderr: `Error: the issuer ${provider.issuer} refused to renew the login (400 invalid_grant): run rmqctl --profile default login.\n`,
     })
   })
 
@@ -127,7 +128,10 @@ describe('login with the device flow', () => {
 
   it('reports a denied login and an expired code, and stores nothing', async () => {
     const denied = await logIn((code) => provider.deny(code))
-    expect(denied).toMatchObject({exitCode: 77, stderr: expect.stringContaining('refused the login (access_denied): ')})
+    expect(denied).toMatchObject({
+      exitCode: 77,
+      stderr: expect.stringContaining('refused the login (400 access_denied): '),
+    })
     provider.tokens.deviceCodeLifetime = 2
     expect(await logIn(() => {})).toMatchObject({exitCode: 75, stderr: expect.stringContaining('The code has expired')})
     expect(listTokenFiles()).toEqual([])
@@ -206,6 +210,21 @@ describe('client credentials', () => {
     expect(listTokenFiles()).toEqual([])
   })
 
+  it.each([
+    ['basic', 1],
+    ['post', 0],
+  ] as const)('work with client_secret_%s alone, after %d rejections', async (method, rejectedCount) => {
+    provider.secrets.method = method
+    provider.tokens.lifetime = 4
+    const before = provider.grantCounts.client_credentials
+    const {child, output, outcome} = user.start(['list_users', '--watch', '1'], clientSecret)
+    await expect.poll(() => provider.grantCounts.client_credentials - before, polling).toBeGreaterThan(1)
+    await expect.poll(() => output.stdout, polling).toContain('guest')
+    child.kill()
+    await outcome
+    expect(provider.secrets.rejectedCount).toBe(rejectedCount)
+  })
+
   it('share one token after login, also with steps that lack the secret', async () => {
     const before = provider.grantCounts.client_credentials
     expect(await user.run(['login'], clientSecret)).toMatchObject({exitCode: 0, stderr: ''})
@@ -220,7 +239,7 @@ describe('client credentials', () => {
     const {exitCode, stderr} = await user.run(['list_users'], {env: {RMQCTL_OAUTH_CLIENT_SECRET: 'hunter2'}})
     expect({exitCode, stderr}).toEqual({
       exitCode: 77,
-      stderr: `Error: the issuer ${provider.issuer} refused the client "rmqctl" (invalid_client): client authentication failed.\n`,
+      stderr: `Error: the issuer ${provider.issuer} refused the client "rmqctl" (401 invalid_client): client authentication failed.\n`,
     })
   })
 })

@@ -10,10 +10,12 @@ import {createPool} from '../../client/http/transport.js'
 import {ConfigError, LoginRefused, TimedOut, ToolError} from '../../lib/errors.js'
 import {toClause} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
+import {Redactor} from '../../output/redactor.js'
 import {findSetting, type SettingsLayer} from '../layers.js'
 import {resolveProxy} from '../proxies.js'
 import {readSystemCa} from '../system_ca.js'
 import {loadTls} from '../tls.js'
+import {type ErrorReply, formatReply, isRefusal, mayRejectMethod, readErrorReply} from './error_reply.js'
 import type {OAuthSettings} from './settings.js'
 
 export type TokenResponse = openid.TokenEndpointResponse
@@ -33,7 +35,10 @@ export class Issuer {
   readonly #layers: readonly SettingsLayer[]
   readonly #settings: OAuthSettings
   readonly #timeout: number
-  #configuration: openid.Configuration | undefined
+  /** Knows the secrets that were sent, which an issuer may quote in an error. */
+  readonly #redactor = new Redactor()
+  /** One for each way to authenticate the client, in the order in which to try them. */
+  #configurations: openid.Configuration[] | undefined
 
   constructor(context: Context, layers: readonly SettingsLayer[], settings: OAuthSettings) {
     this.#context = context
@@ -88,44 +93,84 @@ export class Issuer {
     return `the issuer ${this.#settings.issuer.href.replace(/\/$/, '')}`
   }
 
-  /** @param subject completes "refused …" */
+  /**
+   * Discovery does not tell for which authentication method a client is registered, so the request is repeated with the
+   * next one if the issuer rejects the client.
+   *
+   * @param subject completes "refused …"
+   */
   async #request<T>(subject: string, send: (configuration: openid.Configuration) => Promise<T>): Promise<T> {
-    const {issuer, clientId, clientSecret} = this.#settings
-    try {
-      this.#configuration ??= await openid.discovery(issuer, clientId, clientSecret, undefined, {
-        [openid.customFetch]: this.#fetch,
-        execute: issuer.protocol === 'http:' ? [openid.allowInsecureRequests] : [],
-      })
-      return await send(this.#configuration)
-    } catch (error) {
-      throw this.#translateError(error as Error, subject)
+    this.#configurations ??= await this.#discover()
+    const replies: ErrorReply[] = []
+    for (const configuration of this.#configurations) {
+      try {
+        const result = await send(configuration)
+        this.#configurations = [configuration]
+        return result
+      } catch (error) {
+        const reply = readErrorReply(error as Error)
+        if (!reply || !isRefusal(reply)) throw this.#translateFailure(error as Error)
+        if (!mayRejectMethod(reply)) throw this.#createRefusal(subject, [reply])
+        replies.push(reply)
+      }
     }
+    throw this.#createRefusal(subject, replies)
+  }
+
+  async #discover(): Promise<openid.Configuration[]> {
+    const {issuer, clientId, clientSecret, source} = this.#settings
+    const execute = issuer.protocol === 'http:' ? [openid.allowInsecureRequests] : []
+    const options = {[openid.customFetch]: this.#fetch, execute}
+    const publicClient = await openid.discovery(issuer, clientId, undefined, openid.None(), options).catch((error) => {
+      const summary = `${this.#label} has no matching /.well-known/openid-configuration (${this.#describe(error)})`
+      throw findToolError(error) ?? new ConfigError({summary, detail: `check ${source}.`})
+    })
+    if (clientSecret === undefined) return [publicClient]
+    const server = publicClient.serverMetadata()
+    return listSecretMethods(server).map((method) => {
+      const configuration = new openid.Configuration(server, clientId, clientSecret, method(clientSecret))
+      configuration[openid.customFetch] = this.#fetch
+      for (const configure of execute) configure(configuration)
+      return configuration
+    })
+  }
+
+  /** Shows each distinct reply, because only that for the registered method names the real problem. */
+  #createRefusal(subject: string, replies: readonly ErrorReply[]): LoginRefused {
+    const join = (texts: string[]) => [...new Set(texts)].join('; ')
+    const reasons = replies.flatMap(({description}) =>
+      description ? toClause(this.#redactor.text(`${description}`)) : [],
+    )
+    return new LoginRefused({
+      summary: `${this.#label} refused ${subject} (${this.#redactor.text(join(replies.map(formatReply)))})`,
+      detail: reasons.length > 0 ? `${join(reasons)}.` : undefined,
+    })
   }
 
   /** No error becomes a cause, because it may hold a response with a token. */
-  #translateError(error: Error, subject: string): Error {
-    if (error instanceof ToolError) return error
-    if (error.cause instanceof ToolError) return error.cause
-    if (error instanceof openid.ResponseBodyError || error instanceof openid.WWWAuthenticateChallengeError) {
-      const reply = error instanceof openid.ResponseBodyError ? error : error.cause[0]?.parameters
-      const summary = `${this.#label} refused ${subject} (${reply?.error ?? error.status})`
-      return new LoginRefused({
-        summary,
-        detail: reply?.error_description && `${toClause(`${reply.error_description}`)}.`,
-      })
-    }
-    // The library also throws TypeError and RangeError for some malformed responses.
-    if (this.#configuration)
-      return new ToolError(`${this.#label} sent an invalid response: ${error.message}.`, 'unavailable')
-    return new ConfigError({
-      summary: `${this.#label} has no matching /.well-known/openid-configuration (${error.message})`,
-      detail: `check ${this.#settings.source}.`,
-    })
+  #translateFailure(error: Error): ToolError {
+    const message = `${this.#label} sent an unusable response (${this.#describe(error)}).`
+    return findToolError(error) ?? new ToolError(message, 'unavailable')
+  }
+
+  /** The library also throws TypeError and RangeError for some malformed responses. */
+  #describe(error: Error): string {
+    const reply = readErrorReply(error)
+    return this.#redactor.text(reply ? formatReply(reply) : error.message)
+  }
+
+  #rememberSecrets(authorization: string | undefined, form: URLSearchParams): void {
+    const basic = authorization?.replace('Basic ', '') ?? ''
+    const [, encodedSecret] = atob(basic).split(':')
+    const tokens = ['refresh_token', 'token', 'device_code'].map((name) => form.get(name))
+    for (const secret of [this.#settings.clientSecret, basic, encodedSecret, ...tokens])
+      this.#redactor.add(secret ?? '')
   }
 
   /** Uses the proxy and the CAs of the settings, but neither their tunnel, client certificate, headers nor --insecure. */
   readonly #fetch: openid.CustomFetch = async (address, {method, headers, body}) => {
     const url = new URL(address)
+    this.#rememberSecrets(headers.authorization, new URLSearchParams(`${body}`))
     const {env} = this.#context
     const route = await resolveProxy(url, this.#layers, env)
     // The issuer is often public, although the broker has a private CA.
@@ -164,8 +209,23 @@ export class Issuer {
         return pool.destroy()
       })
     const {status, header, bytes} = response
-    if (status >= 500 || status === 429) throw new ToolError(`${this.#label} returned ${status}.`, 'unavailable')
-    const responseHeaders = ['content-type', 'www-authenticate'].filter(header).map((name) => [name, header(name)])
+    if (status >= 500 || status === 429 || status === 408)
+      throw new ToolError(`${this.#label} returned ${status}.`, 'unavailable')
+    // After a challenge, openid-client would ignore the error in a JSON body.
+    const names = /json/.test(header('content-type') ?? '') ? ['content-type'] : ['content-type', 'www-authenticate']
+    const responseHeaders = names.filter(header).map((name) => [name, header(name)])
     return new Response(bytes.length > 0 ? bytes : null, {status, headers: Object.fromEntries(responseHeaders)})
   }
 }
+
+/**
+ * Orders the ways to send a client secret. HTTP Basic is the default of OpenID Connect, but the form comes first where the
+ * issuer advertises it, because issuers disagree on how Basic credentials are encoded.
+ */
+function listSecretMethods({token_endpoint_auth_methods_supported: advertised}: openid.ServerMetadata) {
+  const methods = [openid.ClientSecretBasic, openid.ClientSecretPost]
+  return Array.isArray(advertised) && advertised.includes('client_secret_post') ? methods.toReversed() : methods
+}
+
+/** openid-client wraps the errors of a custom `fetch`. */
+const findToolError = (error: Error) => [error, error.cause].find((each) => each instanceof ToolError)

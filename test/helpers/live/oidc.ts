@@ -42,6 +42,8 @@ async function openDevicePage(issuer: string, ca: CertificateAuthority) {
  * - `rmqctl`, with the secret `s3cret`, uses the client credentials grant.
  * - `rmqctl-device` is public and uses the device flow. With the scope `offline_access`, it gets a refresh token. Each
  *   works once, and reusing one ends the session.
+ *
+ * oidc-provider accepts a secret in the header and in the form alike. Set `secrets.method` to accept only one.
  */
 export async function startOidcProvider() {
   const ca = new CertificateAuthority()
@@ -101,6 +103,13 @@ export async function startOidcProvider() {
   provider.on('grant.revoked', (_, id) => sessions.delete(id))
   // Without an interval, a client polls only every five seconds.
   provider.on('device_authorization.success', (context) => Object.assign(context.body as object, {interval: 1}))
+  const secrets = {method: 'any' as 'any' | 'basic' | 'post', rejectedCount: 0}
+  provider.use(async (context, next) => {
+    const method = context.get('authorization') ? 'basic' : 'post'
+    if (context.path !== '/token' || ['any', method].includes(secrets.method)) return next()
+    secrets.rejectedCount++
+    context.status = 401
+  })
   server.on('request', provider.callback())
   const request = `${requireProgram('curl')} -sf --noproxy localhost --cacert '${ca.cert}' -u rmqctl:s3cret -d grant_type=client_credentials -d 'scope=${scope}' ${issuer}/token`
   return {
@@ -110,6 +119,7 @@ export async function startOidcProvider() {
     /** The scopes of an administrator, separated by spaces. */
     scope,
     tokens,
+    secrets,
     /** The successful token requests so far, by grant type. */
     grantCounts,
     /** Enters a user code, signs in and consents, as the user would in a browser. */
