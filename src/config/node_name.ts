@@ -37,14 +37,5 @@ export function resolveNodeNameWithUrl(node: string): string | undefined {
   return prefix === 'rabbit' ? undefined : prefix
 }
 
-/**
- * Completes the name of a pod of the cluster operator, such as `mq-server-1` or `rabbit@mq-server-1`, to the name of its
- * node. Any other name is returned unchanged.
- */
-export function qualifyPodName(node: string, cluster?: {namespace: string; name: string}): string {
-  const [, pod, name] = /^(?:rabbit@)?((.*)-server-\d+)$/.exec(node) ?? []
-  return cluster && name === cluster.name ? `rabbit@${pod}.${name}-nodes.${cluster.namespace}` : node
-}
-
 const invalidNodeNameError = (part: keyof typeof errorMessages) =>
   ToolError.bare(`Unsupported node name: ${errorMessages[part]}`, 'dataError')

@@ -6,7 +6,7 @@ import {toConnectionArgs} from './connection_args.js'
 import {CredentialResolver} from './credentials.js'
 import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
 import {localVia} from './local_via.js'
-import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
+import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
 import {resolveProxy} from './proxies.js'
 import {findTlsFiles, readLayers} from './sources.js'
 import {
@@ -46,7 +46,7 @@ export interface Settings extends ClientOptions {
 }
 
 export interface TargetNode {
-  /** Such as `rabbit@mq1`. Until it is verified, it may lack the host. */
+  /** Such as `rabbit@mq1`. Until it is verified, it may lack the host, or name a pod. */
   name: string
   /** The flag, environment variable or profile key that supplied the name. */
   source: string
@@ -119,12 +119,10 @@ function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}:
  */
 export function resolveNode(
   setting: Pick<SourcedValue<string>, 'value' | 'source'> | undefined,
-  {hasUrl, kubernetes}: Pick<Settings, 'hasUrl' | 'kubernetes'>,
+  {hasUrl}: Pick<Settings, 'hasUrl'>,
 ): TargetNode | undefined {
   if (!setting) return undefined
-  const name = hasUrl
-    ? resolveNodeNameWithUrl(qualifyPodName(setting.value, kubernetes))
-    : qualifyNodeName(setting.value)
+  const name = hasUrl ? resolveNodeNameWithUrl(setting.value) : qualifyNodeName(setting.value)
   return name === undefined ? undefined : {name, source: setting.source}
 }
 
@@ -171,7 +169,7 @@ async function resolveTargets(
     targets.push({
       url,
       login,
-      tls: isTls(urlSource) ? tls : await loadProxyTls(route.proxy),
+      tls: isTls(urlSource) ? acceptClusterDomain(tls, url, tunnel) : await loadProxyTls(route.proxy),
       ...route,
       ...(headers && {headers}),
       ...(findSetting(layers, 'keep_creator_permissions')?.value && {keepsCreatorPermissions: true}),
@@ -179,4 +177,10 @@ async function resolveTargets(
     })
   }
   return targets
+}
+
+/** A certificate may name a Service with or without the default domain of a Kubernetes cluster. */
+function acceptClusterDomain(tls: TlsOptions, {hostname}: URL, tunnel: Tunnel | undefined): TlsOptions {
+  const isService = tunnel?.isKubernetes && hostname.endsWith('.svc') && tls.servername === undefined
+  return isService ? {...tls, alternativeName: `${hostname}.cluster.local`} : tls
 }

@@ -1,9 +1,10 @@
 import {ConfigError, UsageError} from '../lib/errors.js'
 import {assertTrusted} from '../lib/file_owners.js'
+import {mayNamePod} from '../model/pods.js'
 import type {Context} from '../output/context.js'
 import {type ConnectionFlags, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
 import {localVia} from './local_via.js'
-import {qualifyNodeName, qualifyPodName, resolveNodeNameWithUrl} from './node_name.js'
+import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
 import {readLayers} from './sources.js'
 import {findKubernetesTarget, hasAddress} from './target.js'
 import {
@@ -40,8 +41,10 @@ export async function resolveViaSettings(
   const layers = await readLayers(flags, context)
   const via = findSetting(layers, 'via')
   const kubernetes = findKubernetesTarget(layers)
-  const nodeSetting = findSetting(layers, 'node')
-  const node = nodeSetting && {...nodeSetting, value: qualifyPodName(nodeSetting.value, kubernetes)}
+  const node = findSetting(layers, 'node')
+  // A template may run the tool on any pod, so the tool needs the full name of the node.
+  if (via && kubernetes && node && mayNamePod(node.value))
+    node.value = await (await resolveKubernetesCluster(context, layers)).qualifyPodName(node.value)
   const common = {
     isLocal: via?.value === localVia,
     allowsSecretsInArgv: findSetting(layers, 'via_secrets_in_argv')?.value ?? false,
@@ -64,7 +67,10 @@ export async function resolveViaSettings(
     }
   if (kubernetes && kinds === 'any') {
     const cluster = await resolveKubernetesCluster(context, layers)
-    const template = await cluster.findExecCommand(node && resolveNodeNameWithUrl(node.value))
+    const name = node && resolveNodeNameWithUrl(node.value)
+    const template = await cluster.findExecCommand(name)
+    // The tool on a pod defaults to the node of that pod.
+    if (name === undefined || mayNamePod(name)) common.forwardedFlags.node = undefined
     return {...common, template, placeholders: {}, source: kubernetes.source}
   }
   const ignored = layers.find(({ignoredKeys}) => ignoredKeys?.includes('via'))?.source('via')

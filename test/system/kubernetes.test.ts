@@ -5,6 +5,7 @@ import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} f
 import {parse} from 'yaml'
 
 import {posixJoin} from '../../src/lib/shell_quote.js'
+import {toPodName} from '../../src/model/pods.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
 import {CertificateAuthority} from '../helpers/certificates.js'
@@ -32,11 +33,11 @@ function installTools(name: string, script: (tool: string) => string, path = pro
 }
 
 beforeAll(async () => {
-  const {cert, key} = ca.sign('broker', 'DNS:secure.prod.svc')
+  const {cert, key} = ca.sign('broker', 'DNS:secure.prod.svc,DNS:qualified.prod.svc.cluster.local')
   const tlsPort = await findUnusedPort()
   const settings = {ip: '127.0.0.1', port: tlsPort, certfile: cert, keyfile: key}
   broker = await startNode({config: Object.entries(settings).map(([key, value]) => `management.ssl.${key} = ${value}`)})
-  for (const name of [secret.username, 'user'])
+  for (const name of [secret.username, 'user', 'admin'])
     await callApi(broker, 'PUT', `/users/${name}`, {password: secret.password, tags: 'administrator'})
   kubernetes = await startKubernetes()
 
@@ -56,6 +57,16 @@ beforeAll(async () => {
   await addMainCluster()
   await add('trio', {secret, pods: [0, 1, 2].map(() => ({ports, env: echoingTools}))})
   await add('secure', {secret, pods: [{ports: {15671: tlsPort}}]})
+  await add('qualified', {secret, pods: [{ports: {15671: tlsPort}}]})
+  // As in the CloudPirates chart. The pod must have the name of the real node's host.
+  await add('mq-rabbitmq', {
+    secret: {...secret, name: 'mq-rabbitmq', usernameKey: null},
+    portNames: {15672: 'mgmt'},
+    pods: [
+      {name: toPodName(broker.node), ports, env: {...broker.tools.env, ...realTools}},
+      {name: 'mq-rabbitmq-1', ports, env: echoingTools},
+    ],
+  })
   await add('stopped', {secret, pods: [{ports: {15672: await findUnusedPort()}}]})
   await add('helm', {
     service: 'helm-rabbitmq',
@@ -142,6 +153,22 @@ describe('--kubernetes', () => {
     })
   })
 
+  it.each([[['status']], [['await_startup']], [['eval', 'node().']], [['--via-always', 'status']]])(
+    'selects the node on a pod of a Helm chart for %j',
+    async (command) => {
+      const args = ['--kubernetes', 'prod/mq-rabbitmq', '--kube-secret', 'mq-rabbitmq', '--username', 'admin']
+      const {exitCode, stdout} = await user.run([...args, '-n', toPodName(broker.node), ...command])
+      expect(exitCode).toBe(0)
+      if (command[0] !== 'await_startup') expect(stdout).toContain(broker.node)
+    },
+  )
+
+  it('accepts a certificate for the Service in cluster.local, also in doctor', async () => {
+    const args = ['--kubernetes', 'prod/qualified', '--cacert', ca.cert]
+    expect(await whoami(args)).toMatchObject({url: 'https://qualified.prod.svc:15671'})
+    expect(await user.run([...args, 'doctor'])).toMatchObject({exitCode: 0})
+  })
+
   it('uses TLS with --cacert, and verifies the name of the Service', async () => {
     const args = ['--kubernetes', 'prod/secure']
     expect(await whoami(args)).toMatch(/does not have a service port 15672.*--cacert/)
@@ -220,16 +247,17 @@ describe('node commands with --kubernetes', () => {
     expect(await whoami([...target, '--username', 'by-exec', '--password', 'hunter2'])).toContain('has no tag')
   })
 
-  it.each(['trio-server-1', 'rabbit@trio-server-1', 'rabbit@trio-server-1.trio-nodes.prod'])(
-    'run on the pod of -n %s, and pass on its exit code',
-    async (node) => {
-      expect(await user.run(['--kubernetes', 'prod/trio', '-n', node, 'stop_app'])).toMatchObject({
-        exitCode: 3,
-        stdout: 'stop_app --node rabbit@trio-server-1.trio-nodes.prod\n',
-      })
-      expect(kubernetes.execs.at(-1)?.pod).toContain('trio-server-1')
-    },
-  )
+  it.each([
+    ['trio-server-1', ''],
+    ['rabbit@trio-server-1', ''],
+    ['rabbit@trio-server-1.trio-nodes.prod', ' --node rabbit@trio-server-1.trio-nodes.prod'],
+  ])('run on the pod of -n %s, and pass on its exit code', async (node, option) => {
+    expect(await user.run(['--kubernetes', 'prod/trio', '-n', node, 'stop_app'])).toMatchObject({
+      exitCode: 3,
+      stdout: `stop_app${option}\n`,
+    })
+    expect(kubernetes.execs.at(-1)?.pod).toContain('trio-server-1')
+  })
 
   it.each([
     [[], 'select a node with --node'],
@@ -250,10 +278,13 @@ describe('node commands with --kubernetes', () => {
     expect(kubernetes.execs).toHaveLength(before + 1)
   })
 
-  it('find the pod with {short_host} in --via', async () => {
-    const via = ['--via', 'kubectl exec -i -n prod {short_host} --']
-    const {stdout} = await user.run([...via, '-n', 'rabbit@trio-server-2.trio-nodes.prod', 'stop_app'])
-    expect(stdout).toBe('stop_app --node rabbit@trio-server-2.trio-nodes.prod\n')
-    expect(kubernetes.execs.at(-1)?.pod).toContain('trio-server-2')
-  })
+  it.each([[['-n', 'rabbit@trio-server-2.trio-nodes.prod']], [['--kubernetes', 'prod/trio', '-n', 'trio-server-2']]])(
+    'find the pod of %j with {short_host} in --via',
+    async (args) => {
+      const via = ['--via', 'kubectl exec -i -n prod {short_host} --']
+      const {stdout} = await user.run([...via, ...args, 'stop_app'])
+      expect(stdout).toBe('stop_app --node rabbit@trio-server-2.trio-nodes.prod\n')
+      expect(kubernetes.execs.at(-1)?.pod).toContain('trio-server-2')
+    },
+  )
 })

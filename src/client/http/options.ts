@@ -14,6 +14,8 @@ export interface TlsOptions {
   passphrase?: string
   /** The name for SNI and for hostname verification. Default: the host of the URL. */
   servername?: string
+  /** A second host name for which the certificate may be issued. */
+  alternativeName?: string
   /** If set, disables hostname verification. The certificate chain is still verified. */
   checkServerIdentity?: () => undefined
   /** Prompts for the passphrase of an encrypted private key. */
@@ -48,6 +50,8 @@ export interface ForwardProxy {
 
 /** Carries the TCP connections to a broker that this machine does not reach directly. TLS runs end to end inside it. */
 export interface Tunnel {
+  /** Whether it leads to a Service in Kubernetes, whose nodes run on pods. */
+  readonly isKubernetes?: boolean
   /** Completes "through …" in messages, such as `ssh bastion`. */
   readonly label: string
   /** Whether others on the network cannot read plain HTTP that it carries to a URL. */

@@ -1,7 +1,8 @@
-import type {SecureContext} from 'node:tls'
+import type {ConnectionOptions as NodeOptions, PeerCertificate, SecureContext} from 'node:tls'
 import type {TlsOptions} from './options.js'
 
-type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa'> & {secureContext?: SecureContext}
+type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'checkServerIdentity'> &
+  Pick<NodeOptions, 'secureContext' | 'checkServerIdentity'>
 
 /** A static import would slow down every command that uses plain HTTP. */
 const loadTlsModule = () => process.getBuiltinModule('node:tls')
@@ -13,7 +14,14 @@ const cache = new WeakMap<string[], SecureContext>()
  * Converts TLS options to options for `tls.connect`. The system's CA certificates become a secure context, because
  * Node.js would otherwise parse them again for each connection.
  */
-export function toConnectionOptions({getSystemCa, ...options}: Omit<TlsOptions, 'getPassphrase'>): ConnectionOptions {
+export function toConnectionOptions({
+  getSystemCa,
+  alternativeName,
+  ...rest
+}: Omit<TlsOptions, 'getPassphrase'>): ConnectionOptions {
+  const options: ConnectionOptions = rest
+  if (alternativeName)
+    options.checkServerIdentity ??= (host, certificate) => findNameMismatch(certificate, host, alternativeName)
   if (!getSystemCa) return options
   const ca = getSystemCa()
   const {createSecureContext} = loadTlsModule()
@@ -21,6 +29,17 @@ export function toConnectionOptions({getSystemCa, ...options}: Omit<TlsOptions, 
   const secureContext = cache.get(ca) ?? createSecureContext({ca})
   cache.set(ca, secureContext)
   return {...options, secureContext}
+}
+
+/** Returns the error of Node.js for `host`, unless the certificate is for one of the two names. */
+export function findNameMismatch(
+  certificate: PeerCertificate,
+  host: string,
+  alternativeName?: string,
+): Error | undefined {
+  const {checkServerIdentity} = loadTlsModule()
+  if (alternativeName && !checkServerIdentity(alternativeName, certificate)) return undefined
+  return checkServerIdentity(host, certificate)
 }
 
 /** Returns a clause to append to the advice about an untrusted certificate, or '' if Node.js can read the system's store. */

@@ -9,6 +9,7 @@ import {assertTrusted} from '../../lib/file_owners.js'
 import {stripUserinfo} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {formatList} from '../../lib/text.js'
+import {findBrokerContainer, type Pod, readNodeName, toPodName} from '../../model/pods.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import {findSetting, type SettingsLayer, type SourcedValue} from '../layers.js'
@@ -17,11 +18,6 @@ import {findKubernetesTarget, type KubernetesTarget} from '../target.js'
 import {getPort} from '../urls.js'
 import {PortForward} from './port_forward.js'
 import {type Program, ProgramRun} from './program.js'
-
-interface Pod {
-  metadata: {name: string}
-  spec: {containers: Array<{name: string}>}
-}
 
 const toProgram = (source: string, timeout: number | undefined): Program => ({
   name: 'kubectl',
@@ -160,7 +156,7 @@ export class KubernetesCluster {
       const port = Number(pattern.exec(await run.waitForOutput(pattern))?.[1])
       return {run, getPort: () => port}
     }
-    return new PortForward(this.#context, label, () => true, start)
+    return Object.assign(new PortForward(this.#context, label, () => true, start), {isKubernetes: true})
   }
 
   /** Reads the Secret. @param username overrides its key `username` */
@@ -181,20 +177,14 @@ export class KubernetesCluster {
    * Returns the `kubectl exec` command line for a node, to which the command is appended. Only the pods of the Service
    * qualify, because a namespace may hold other clusters.
    *
-   * @param node a full node name, whose host begins with the name of the pod. A single pod needs none.
+   * @param node the name of a pod, or of the node on it. A single pod needs none.
    * @throws UsageError (64) if that does not identify a pod
    */
   async findExecCommand(node: string | undefined): Promise<string[]> {
-    const {namespace, service} = this.#target
-    const label = `the Service ${namespace}/${service}`
-    const {spec} = await this.#get<{spec: {selector?: Record<string, string>}}>(label, 'service', service)
-    const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`)
-    const {items: pods} =
-      selector.length === 0
-        ? {items: []}
-        : await this.#get<{items: Pod[]}>(`the pods of ${label}`, 'pods', `--selector=${selector.join(',')}`)
+    const label = this.#serviceLabel
+    const pods = await this.#listPods()
     if (pods.length === 0) throw new ToolError(`${label} has no pods.`, 'unavailable')
-    const podName = node?.replace(/^.*@|\..*$/g, '')
+    const podName = node && toPodName(node)
     const [pod, ...others] = pods.filter(({metadata}) => podName === undefined || metadata.name === podName)
     if (!pod || others.length > 0) {
       const names = formatList(pods.map(({metadata}) => metadata.name))
@@ -202,8 +192,26 @@ export class KubernetesCluster {
       throw new UsageError(`${label} has the pods ${names}: ${problem}.`, 'usage', 'Error')
     }
     // Otherwise kubectl uses the pod's default container.
-    const container = pod.spec.containers.some(({name}) => name === 'rabbitmq') ? ['--container=rabbitmq'] : []
+    const container = findBrokerContainer(pod) ? ['--container=rabbitmq'] : []
     return ['kubectl', ...this.#toArgs('exec', '--stdin', pod.metadata.name, ...container, '--')]
+  }
+
+  /** Returns the full name of the node for `POD` or `rabbit@POD`, or the same name if the Service has no such pod. */
+  async qualifyPodName(node: string): Promise<string> {
+    const pod = (await this.#listPods()).find(({metadata}) => metadata.name === toPodName(node))
+    return pod ? readNodeName(pod) : node
+  }
+
+  get #serviceLabel(): string {
+    return `the Service ${this.#target.namespace}/${this.#target.service}`
+  }
+
+  async #listPods(): Promise<Pod[]> {
+    const label = this.#serviceLabel
+    const {spec} = await this.#get<{spec: {selector?: Record<string, string>}}>(label, 'service', this.#target.service)
+    const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`)
+    if (selector.length === 0) return []
+    return (await this.#get<{items: Pod[]}>(`the pods of ${label}`, 'pods', `--selector=${selector.join(',')}`)).items
   }
 
   async #get<T>(label: string, ...args: string[]): Promise<T> {

@@ -52,7 +52,12 @@ export function createManifests(cluster: ClusterOptions, nodeName: string): obje
   }
 
   function createPod(hostname: string) {
-    const containers = [{name: container, image: 'rabbitmq', ports: containerPorts}]
+    const env = [
+      {name: 'POD', valueFrom: {fieldRef: {fieldPath: 'metadata.name'}}},
+      {name: 'NAMESPACE', valueFrom: {fieldRef: {fieldPath: 'metadata.namespace'}}},
+      {name: 'RABBITMQ_NODENAME', value: `rabbit@$(POD).${headlessService}.$(NAMESPACE)`},
+    ]
+    const containers = [{name: container, image: 'rabbitmq', env, ports: containerPorts}]
     return createObject('Pod', hostname, {spec: {nodeName, hostname, subdomain: headlessService, containers}})
   }
 

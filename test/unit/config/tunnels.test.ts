@@ -1,4 +1,6 @@
 import {chmodSync, existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import type {RequestListener} from 'node:http'
+import {createServer} from 'node:https'
 import {connect, type Socket} from 'node:net'
 import {join} from 'node:path'
 
@@ -6,6 +8,7 @@ import {stringify} from 'smol-toml'
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {isRunning} from '../../../src/lib/processes.js'
+import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
 import {useConfigFile} from '../../helpers/config_file.js'
 import {brokerHeaders} from '../../helpers/connections.js'
 import {runProcess, useSharedProcess} from '../../helpers/process.js'
@@ -15,15 +18,27 @@ const config = useConfigFile()
 const servers = new Servers()
 const log = join(config.directory, 'calls')
 let requests: Array<Record<string, unknown>> = []
-const port = await servers.http(({headers}, response) => {
+const nodes = [0, 1, 10].map((index) => ({name: `rabbit@mq-${index}.headless.prod`, running: true}))
+const bodies: Record<string, object> = {
+  '/api/nodes': nodes,
+  '/api/overview': {node: nodes[0]?.name, rabbitmq_version: '4.2.5'},
+}
+const respond: RequestListener = ({headers, url = ''}, response) => {
   requests.push(headers)
-  response.writeHead(200, brokerHeaders).end('[{"name": "alice", "tags": []}]')
-})
+  const body = bodies[url.replace(/\?.*/, '')] ?? [{name: 'alice', tags: []}]
+  response.writeHead(200, brokerHeaders).end(JSON.stringify(body))
+}
+const port = await servers.http(respond)
 afterAll(() => servers.close())
 beforeEach(() => {
   requests = []
   rmSync(log, {force: true})
   config.write('')
+})
+
+const toPod = (name: string) => ({
+  metadata: {name},
+  spec: {containers: [{name: 'main', env: [{name: 'RABBITMQ_NODE_NAME', value: `rabbit@${name}.headless.prod`}]}]},
 })
 
 /** Stands in for ssh and kubectl: it logs its call, and forwards to the test's server unless FAILURE is set. */
@@ -34,7 +49,7 @@ require('node:fs').appendFileSync(${JSON.stringify(log)}, JSON.stringify({args, 
 const forward = (port, onListening) => {
   let stops = Boolean(process.env.STOPS)
   const server = net.createServer((socket) => {
-    if (!stops) return socket.on('error', () => {}).pipe(net.connect(${port}, '127.0.0.1')).pipe(socket)
+    if (!stops) return socket.on('error', () => {}).pipe(net.connect(process.env.PORT ?? ${port}, '127.0.0.1')).pipe(socket)
     stops = false
     socket.destroy()
     process.kill(process.pid, 'SIGSTOP')
@@ -46,6 +61,9 @@ if (args.includes('--minify')) console.log((hasReadSecret && process.env.LATER_C
 else if (args[0] === 'config') console.log('current')
 else if (process.env.FAILURE) console.error(process.env.FAILURE), process.exit(1)
 else if (args.includes('secret')) console.log(JSON.stringify({data: {username: btoa('admin'), password: btoa('s3cret')}}))
+else if (args.includes('service')) console.log('{"spec": {"selector": {"app": "mq"}}}')
+else if (args.includes('pods')) console.log('${JSON.stringify({items: ['mq-0', 'mq-1'].map(toPod)})}')
+else if (args.includes('exec')) console.log(args.slice(4).join(' '))
 else if (args.includes('port-forward')) forward(0, (port) => console.log('Forwarding from 127.0.0.1:' + port + ' -> 15672'))
 else forward(args[args.indexOf('-L') + 1].split(':')[1], (port) => {
   if (process.env.IS_TAKEN) console.error('channel_setup_fwd_listener_tcpip: cannot listen to port: ' + port)
@@ -347,6 +365,41 @@ describe.skipIf(process.platform === 'win32')('a profile whose context leads to 
   it('loses its pin together with the setting kubernetes', async () => {
     await rmqctl('config edit default url=https://mq --unset kubernetes')
     expect(config.read()).not.toContain('kube')
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('-n with a pod', () => {
+  it.each([
+    ['--kubernetes prod/mq -n mq-1', 0],
+    ['--kubernetes prod/mq -n rabbit@mq-1', 0],
+    ['--kubernetes prod/mq -n rabbit@mq-1.headless.staging', 69],
+    ['--ssh bastion --url http://mq -n rabbit@mq-1', 69],
+  ])('exits over HTTP after %s with %d', async (options, exitCode) => {
+    expect(await rmqctl(`${options} list_users`)).toMatchObject({exitCode})
+  })
+
+  it.each([
+    ['-n mq-1', 'mq-1 -- rabbitmqctl stop_app'],
+    ['-n rabbit@mq-1.headless.staging', 'mq-1 -- rabbitmqctl stop_app --node rabbit@mq-1.headless.staging'],
+    ['-n mq-1 --via /bin/echo', 'rabbitmqctl stop_app --node rabbit@mq-1.headless.prod'],
+  ])('runs a node command with %s as %s', async (options, line) => {
+    expect(await rmqctl(`--kubernetes prod/mq ${options} stop_app`)).toMatchObject({stdout: `${line}\n`})
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a certificate for mq.prod.svc.cluster.local', async () => {
+  const ca = new CertificateAuthority()
+  afterAll(() => rmSync(ca.directory, {recursive: true}))
+  const pair = readPair(ca.sign('broker', 'DNS:mq.prod.svc.cluster.local'))
+  const tlsPort = await servers.listen(createServer(pair, respond))
+
+  it.each([
+    ['--kubernetes prod/mq', 0],
+    ['--kubernetes staging/mq', 78],
+    ['--kubernetes prod/mq --tls-server-name mq.example', 78],
+    ['--ssh bastion --url https://mq.prod.svc', 78],
+  ])('makes %s exit with %d', async (options, exitCode) => {
+    expect(await rmqctl(`${options} --cacert ${ca.cert} list_users`, {PORT: `${tlsPort}`})).toMatchObject({exitCode})
   })
 })
 

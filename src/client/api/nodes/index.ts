@@ -1,6 +1,7 @@
 import {isDeepStrictEqual} from 'node:util'
 import {ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
+import {mayNamePod, toPodName} from '../../../model/pods.js'
 import {NodeNotRunning} from '../../broker_errors.js'
 import {findSource} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
@@ -150,13 +151,15 @@ export async function assertRunning(client: HttpClient, name: string): Promise<v
 
 /**
  * Adds the host to a node name that has none: that of the serving node if its name matches, or else that of the only
- * member that matches. Any other name is returned unchanged. The requests are those of `assertRunning`.
+ * member that matches. In Kubernetes, the name of a pod matches its node. Any other name is returned unchanged.
+ * The requests are those of `assertRunning`.
  *
  * @throws ToolError (77) if the user can see neither nodes nor virtual hosts
  */
 export async function qualifyName(client: HttpClient, name: string): Promise<string> {
-  if (name.includes('@')) return name
-  const isMatch = (member = '') => member.startsWith(`${name}@`)
+  const pod = client.tunnel?.isKubernetes && mayNamePod(name) ? toPodName(name) : undefined
+  if (name.includes('@') && pod === undefined) return name
+  const isMatch = (member = '') => member.startsWith(`${name}@`) || toPodName(member) === pod
   const {node} = await overview.get(client)
   if (isMatch(node)) return node
   const members = (await listStates(client))?.map((member) => member.name) ?? (await listRunningForAnyUser(client))

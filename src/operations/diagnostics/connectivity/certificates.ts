@@ -1,10 +1,10 @@
 import {X509Certificate} from 'node:crypto'
 import {isIP} from 'node:net'
 import type {Duplex} from 'node:stream'
-import {checkServerIdentity, connect, type DetailedPeerCertificate, type TLSSocket} from 'node:tls'
+import {connect, type DetailedPeerCertificate, type TLSSocket} from 'node:tls'
 import {translateConnectionError} from '../../../client/http/connection_errors.js'
 import type {Target, TlsOptions} from '../../../client/http/options.js'
-import {describeUnreadableStore, toConnectionOptions} from '../../../client/http/secure_context.js'
+import {describeUnreadableStore, findNameMismatch, toConnectionOptions} from '../../../client/http/secure_context.js'
 import {splitCertificates} from '../../../config/system_ca.js'
 import {clock} from '../../../lib/clock.js'
 import {TimedOut} from '../../../lib/errors.js'
@@ -103,7 +103,7 @@ function hasTrustedRoot(leaf: DetailedPeerCertificate, {ca = '', getSystemCa}: T
 function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): CheckResult {
   const host = tls.servername ?? toSocketAddress(url).host
   const names = certificate.subjectaltname ?? `CN:${formatName(certificate.subject)}`
-  if (!checkServerIdentity(host, certificate)) return okResult('hostname', `for ${names}`)
+  if (!findNameMismatch(certificate, host, tls.alternativeName)) return okResult('hostname', `for ${names}`)
   const detail = `for ${names} and not for ${host}`
   if (tls.checkServerIdentity) return warningResult('hostname', `${detail}, which the profile allows`)
   return failedResult('hostname', detail, 'connect to one of those names, or get a certificate for this one')

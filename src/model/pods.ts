@@ -1,0 +1,45 @@
+/** How Kubernetes pods relate to node names. The operator and the Helm charts all begin a node's host with its pod. */
+
+/** The fields that rmqctl reads. Source: https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/ */
+export interface Pod {
+  metadata: {name: string; namespace: string}
+  spec: {containers: Array<{name: string; env?: Variable[]}>}
+}
+
+interface Variable {
+  name: string
+  value?: string
+  valueFrom?: {fieldRef?: {fieldPath: string}}
+}
+
+/** Whether a value of -n has the form `POD` or `rabbit@POD`. `rabbit` alone stands for the serving node. */
+export const mayNamePod = (node: string): boolean => node !== 'rabbit' && /^(rabbit@)?[^@.]+$/.test(node)
+
+/** Returns `mq-0` for `mq-0`, `rabbit@mq-0` and `rabbit@mq-0.mq-headless.prod`. */
+export const toPodName = (node: string): string => node.replace(/^.*@|\..*$/g, '')
+
+/** The operator, Bitnami and CloudPirates all call the broker's container `rabbitmq`. */
+export const findBrokerContainer = ({spec}: Pod) => spec.containers.find(({name}) => name === 'rabbitmq')
+
+/**
+ * Returns the name of the node on a pod: its variable RABBITMQ_NODENAME, or Bitnami's RABBITMQ_NODE_NAME. If the pod's
+ * specification does not determine either, the result is RabbitMQ's default, `rabbit@POD`.
+ *
+ * @see https://kubernetes.io/docs/tasks/inject-data-application/define-interdependent-environment-variables/
+ */
+export function readNodeName(pod: Pod): string {
+  const fields = new Map([
+    ['metadata.name', pod.metadata.name],
+    ['metadata.namespace', pod.metadata.namespace],
+  ])
+  const container = findBrokerContainer(pod) ?? pod.spec.containers[0]
+  const values = new Map<string, string | undefined>()
+  for (const {name, value, valueFrom} of container?.env ?? []) {
+    const expanded = value?.replace(/\$\((\w+)\)/g, (reference, other) => values.get(other) ?? reference)
+    values.set(name, expanded ?? fields.get(valueFrom?.fieldRef?.fieldPath ?? ''))
+  }
+  const node = values.get('RABBITMQ_NODENAME') ?? values.get('RABBITMQ_NODE_NAME') ?? ''
+  // A name such as rabbit@localhost would not distinguish this pod from the others.
+  const isOnPod = /^[\w-]+@[\w.-]+$/.test(node) && toPodName(node) === pod.metadata.name
+  return isOnPod ? node : `rabbit@${pod.metadata.name}`
+}
