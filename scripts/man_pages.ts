@@ -1,7 +1,10 @@
 import {mkdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
+import {compareHeadings, groupOf} from '../src/cli/parser/help_groups.js'
 import type {ManifestEntry} from '../src/cli/parser/manifest_entry.js'
+import {describeTopic} from '../src/cli/parser/tools.js'
+import {groupBy} from '../src/lib/collections.js'
 
 interface ManPageSources {
   commands: Record<string, ManifestEntry>
@@ -52,7 +55,8 @@ export function writeManPages(directory: string, {commands, version, options, do
         ),
       ],
     ],
-    ['COMMANDS', entries.flatMap(({id, summary}) => formatItem(id.replace(':', ' '), summary))],
+    ['EXAMPLES', ['.nf', ...firstSteps.map(escapeRoff), '.fi']],
+    ['COMMANDS', formatCommands(entries)],
     ['OPTIONS', globalOptions],
     [
       'ENVIRONMENT',
@@ -65,7 +69,7 @@ export function writeManPages(directory: string, {commands, version, options, do
         '.BR rmqctl.toml (5)',
         '.PP',
         escapeRoff(
-          'The guides and the reference are in the directory docs of the package, beginning with README.md. The Debian package installs it as /usr/share/doc/rmqctl/docs.',
+          'Run "rmqctl help guides" or "rmqctl help reference" to read the documentation. It is also in the directory docs of the package, beginning with README.md. The Debian package installs it as /usr/share/doc/rmqctl/docs.',
         ),
       ],
     ],
@@ -120,6 +124,25 @@ export function writeManPages(directory: string, {commands, version, options, do
     ],
     ['EXAMPLE', ['.nf', ...extractTomlExample(configuration).map(escapeRoff), '.fi']],
     ['SEE ALSO', ['.BR rmqctl (1)']],
+  ])
+}
+
+const firstSteps = [
+  'rmqctl list_queues',
+  'rmqctl --url https://mq.example:15671 --username alice doctor',
+  'rmqctl help getting-started',
+]
+
+/** Lists the commands under the headings of `rmqctl help commands`, and then those of each topic. */
+function formatCommands(entries: ManifestEntry[]): string[] {
+  const topLevel = entries.filter(({id}) => !id.includes(':'))
+  const inTopics = entries.filter(({id}) => id.includes(':'))
+  const groups = [...groupBy(topLevel, (entry) => groupOf({name: entry.id, entry}))]
+  groups.sort(([a], [b]) => compareHeadings(a, b))
+  groups.push(...groupBy(inTopics, ({id}) => describeTopic(id.replace(/:.*/, ''))))
+  return groups.flatMap(([heading, members]) => [
+    `.SS ${escapeRoff(heading)}`,
+    ...members.flatMap(({id, summary}) => formatItem(id.replace(':', ' '), summary)),
   ])
 }
 

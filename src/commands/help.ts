@@ -2,9 +2,8 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
 import {getHelpPages, printHelp} from '../cli/help/index.js'
-import {formatNamedPage} from '../cli/help/rmqctl_pages.js'
+import {formatPage} from '../cli/help/rmqctl_pages.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp} from '../cli/oclif/plugins.js'
-import {helpPages} from '../cli/parser/help_groups.js'
 import {listCommands, lookUpCommand} from '../cli/parser/manifest.js'
 import {describeUnknownCommand} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -47,8 +46,8 @@ export default class Help extends BaseCommand<typeof Help> {
     }
     if (!tool.isCompatibilityMode) {
       if (isPluginTopic(this.config, name)) return printPluginHelp(this.config, name)
-      if (topic === '' && helpPages.includes(name))
-        return this.io.print(`${formatNamedPage(this.invocation, this.io.stdout, name)}\n`)
+      const page = topic === '' ? await formatPage(this.invocation, name, this.io.stdout) : undefined
+      if (page !== undefined) return this.io.print(`${page}\n`)
       const text = describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
       throw ToolError.bare(text, 'usage')
     }

@@ -1,4 +1,4 @@
-import {readFileSync} from 'node:fs'
+import {readdirSync, readFileSync} from 'node:fs'
 import {stripVTControlCharacters} from 'node:util'
 
 import {describe, expect, it} from 'vitest'
@@ -23,7 +23,8 @@ describe('help', () => {
     expect(lines.length).toBeLessThanOrEqual(48)
     expect(lines.filter((line) => line.length > 80 || line.endsWith(' '))).toEqual([])
     expect(await listTerms()).toEqual(expect.arrayContaining([...groups, ...subtopics]))
-    for (const page of ['commands', 'options']) expect(stdout).toContain(`\n  rmqctl help ${page} `)
+    for (const page of ['commands', 'options', 'guides', 'reference'])
+      expect(stdout).toContain(`\n  rmqctl help ${page} `)
   })
 
   it('lists every command in exactly one group or topic', async () => {
@@ -71,6 +72,8 @@ describe('help', () => {
     expect(stdout).toMatch(/^Global options\n {2}-n, --node <node> +Target node\n/)
     expect(stdout).toMatch(/\n {2}-\?, --help +Show help/)
     expect(stdout).toMatch(/\n {2}--url <url> /)
+    for (const shortForm of ['-A', '-o', '--json', '-h']) expect(stdout).toContain(`\n  ${shortForm} `)
+    expect(stdout).not.toMatch(/.{240}/)
     for (const hidden of ['longnames', 'printer', 'erlang-cookie', 'table-headers'])
       expect(stdout).not.toContain(hidden)
     expect(await runAs('rabbitmqctl', {}, 'help', 'options')).toMatchObject({exitCode: 64, stdout: ''})
@@ -116,6 +119,9 @@ describe('help', () => {
     ['diagnostics list_user', "Command 'list_user' not found. Did you mean 'rmqctl diagnostics list_users'?"],
     ['check_alarms', "Command 'check_alarms' not found here: it is 'rmqctl diagnostics check_alarms'."],
     ['topolgy', "Command 'topolgy' not found. Did you mean 'rmqctl help topology'?"],
+    ['kubernets', "Command 'kubernets' not found. Did you mean 'rmqctl help kubernetes'?"],
+    ['exit_codes', "Command 'exit_codes' not found. Did you mean 'rmqctl help exit-codes'?"],
+    ['guides/../README', "Command 'guides/../README' not found."],
     ['diagnostcs', "Command 'diagnostcs' not found. Did you mean 'rmqctl help diagnostics'?"],
     ['', "Command '' not found."],
   ] as const) {
@@ -129,6 +135,38 @@ describe('help', () => {
 
   it('refuses the commands of another tool', async () => {
     expect(await runAs('rabbitmq-queues', {}, 'help', 'add_user')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+})
+
+describe('the guides and the reference in help', () => {
+  it.each(['guides', 'reference'])('are listed for each file in docs/%s', async (section) => {
+    const {stdout} = await run('help', section)
+    for (const file of readdirSync(new URL(`../../docs/${section}`, import.meta.url)))
+      expect(stdout).toMatch(new RegExp(`^  (${section}/)?${file.replace('.md', '')}  +\\w`, 'm'))
+  })
+
+  it.each([
+    ['kubernetes', 'Kubernetes'],
+    ['guides/kubernetes', 'Kubernetes'],
+    ['getting-started', 'Getting started'],
+    ['exit-codes', 'Exit codes'],
+    ['reference/rolling-restart', 'Rolling restart checks'],
+  ])('include %s, but not in compatibility mode', async (name, title) => {
+    expect((await run('help', name)).stdout.split('\n')[0]).toBe(title)
+    expect(await runAs('rabbitmqctl', {}, 'help', name)).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it.each([
+    ['messages', ['guides/messages', 'reference/messages']],
+    ['upgrade', ['guides/upgrade']],
+    ['rolling-restart', ['reference/rolling-restart']],
+    ['ssh', null],
+  ])('that the name %s hides are named at its end', async (name, hidden) => {
+    expect((await run('help', name)).stdout.match(/(?<=^See also: rmqctl help ).*/gm)).toEqual(hidden)
+  })
+
+  it('are completed', async () => {
+    expect((await run('__complete', 'help', 'kub')).stdout).toBe('kubernetes\n:4\n')
   })
 })
 

@@ -1,9 +1,9 @@
 import {isFlag} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
+import {listPageNames} from '../parser/doc_pages.js'
 import {findCommand} from '../parser/find_command.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from '../parser/flags.js'
-import {helpPages} from '../parser/help_groups.js'
 import {type Invocation, type Program, parseCommandLine} from '../parser/invocation.js'
 import {listCommands} from '../parser/manifest.js'
 import {type FlagDefinitions, type Options, parseTokens, resolveFlagName} from '../parser/tokenize.js'
@@ -26,7 +26,8 @@ export async function findCandidates(context: Context, program: Program, tokens:
   if (Class?.wrapsCommand || invocation.command?.id === 'help') {
     const inner = await findCandidates(context, program, tokens.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
     const hasPages = !tool.isCompatibilityMode && invocation.topic === '' && precedingTokens.at(-1) === 'help'
-    const pages = helpPages.filter((page) => hasPages && page.startsWith(prefix)).map((value) => ({value}))
+    const names = hasPages ? listPageNames(invocation) : []
+    const pages = names.filter((page) => page.startsWith(prefix)).map((value) => ({value}))
     return {...inner, candidates: [...inner.candidates, ...pages]}
   }
   const flagDefinitions = !Class

@@ -31,7 +31,7 @@ export const settingArgs = {
   setting: secret(
     Args.string({
       multiple: true,
-      description: 'Configuration file setting as key=value; repeat a key to set a list',
+      description: `Setting as key=value; repeat a key to set a list. 'rmqctl help configuration' explains the keys: ${settingKeys.join(', ')}`,
     }),
     'value',
   ),

@@ -13,14 +13,16 @@ import {
 } from '../../output/description_list.js'
 import {bold, type Output} from '../../output/io.js'
 import {listPluginCommands} from '../oclif/plugins.js'
+import {type DocPage, docSections, formatSeeAlso, listDocPages, readTitle} from '../parser/doc_pages.js'
 import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.js'
-import {commandGroups} from '../parser/help_groups.js'
+import {commandGroups, compareHeadings, groupOf, helpPages, sectionOf} from '../parser/help_groups.js'
 import type {Invocation} from '../parser/invocation.js'
 import type {Command} from '../parser/manifest.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {describeTopic, getToolName} from '../parser/tools.js'
 import {formatUsageLine} from '../parser/usage.js'
 import {parseGlobalFlags} from '../parser/values.js'
+import {flagsWithoutVariable} from '../parser/variables.js'
 import {
   describeArgument,
   describeFlag,
@@ -31,7 +33,6 @@ import {
   type HelpTopic,
   listSortedCommands,
   listVisibleFlags,
-  settingsNote,
 } from './shared.js'
 
 const mainExamples = [
@@ -49,7 +50,9 @@ export const rmqctlPages: HelpPages = {
   },
 
   formatIndex: (invocation, stream) =>
-    invocation.topic === '' ? formatMainPage(invocation, stream) : formatNamedPage(invocation, stream),
+    invocation.topic === ''
+      ? formatMainPage(invocation, stream)
+      : formatNamedPage(invocation, stream) + formatSeeAlso(listDocPages(invocation), invocation.topic),
 
   formatCommandList: (invocation, stream) => formatSections(groupCommands(invocation), stream),
 
@@ -110,8 +113,23 @@ function formatMainPage({manifest, tool}: HelpTopic, stream: Output): string {
   ].join('\n\n')
 }
 
+/** Formats `rmqctl help NAME` for a name that is neither a command nor a topic. Returns `undefined` if it is unknown. */
+export async function formatPage(invocation: HelpTopic, name: string, stream: Output): Promise<string | undefined> {
+  const pages = listDocPages(invocation)
+  if (docSections.includes(name))
+    return formatDocIndex(
+      pages.filter(({section}) => section === name),
+      stream,
+    )
+  if (helpPages.includes(name)) return formatNamedPage(invocation, stream, name) + formatSeeAlso(pages, name)
+  const page = pages.find((each) => each.name === name || each.fullName === name)
+  if (!page) return undefined
+  const {DocFormatter} = await import('./doc_formatter.js')
+  return new DocFormatter(page.file, pages, stream).format() + formatSeeAlso(pages, name)
+}
+
 /** Formats one of `helpPages`. By default, it lists all commands of the topic. */
-export function formatNamedPage(invocation: HelpTopic, stream: Output, name = 'commands'): string {
+function formatNamedPage(invocation: HelpTopic, stream: Output, name = 'commands'): string {
   if (name === 'options') return formatGlobalFlagsPage(stream)
   const {topic} = invocation
   const helpCommand = `rmqctl help ${topic}`.trimEnd()
@@ -138,6 +156,19 @@ function formatSections(sections: Section[], stream: Output): string {
     .join('\n\n')
 }
 
+/** Formats `help guides` or `help reference`. */
+function formatDocIndex(pages: readonly DocPage[], stream: Output): string {
+  const list = formatSections([['Pages', pages.map((page) => [page.name, readTitle(page)])]], stream)
+  return `${list}\n\n${formatParagraph("To read a page, run 'rmqctl help <page> | less'. See also 'man rmqctl'.", getWrapWidth(stream))}`
+}
+
+const shortForms: DescriptionListItem[] = [
+  ['-A', '--all-vhosts, in the commands that have it'],
+  ['-o <name>', '--formatter <name>'],
+  ['--json', '--formatter json'],
+  ['-h', '--help'],
+]
+
 /** Formats the page `help options`, which lists the flags of all commands. */
 function formatGlobalFlagsPage(stream: Output): string {
   const width = getWrapWidth(stream)
@@ -148,8 +179,17 @@ function formatGlobalFlagsPage(stream: Output): string {
     })
   return [
     `${bold(stream)('Global options')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width).join('\n')}`,
+    formatSections([['Short forms', shortForms]], stream),
     `${bold(stream)('Connection and authentication')}\n${formatDescriptionList(toItems(connectionFlags), width).join('\n')}`,
-    formatParagraph(settingsNote, width),
+    formatParagraph(
+      'Most options have a variable and a profile key: for --password-file, RMQCTL_PASSWORD_FILE and password_file. For --node, the variable is RABBITMQ_NODENAME.',
+      width,
+    ),
+    formatParagraph(
+      `Command line only: ${flagsWithoutVariable.map((name) => `--${name}`).join(', ')}, and the options of each command.`,
+      width,
+    ),
+    formatParagraph("For all settings and their precedence, run 'rmqctl help configuration'.", width),
   ].join('\n\n')
 }
 
@@ -173,16 +213,6 @@ async function describeConnection(context: Context, {options}: Invocation): Prom
   }
 }
 
-const viaOnlyGroup = "Require --via, which runs the node's CLI tools"
-
-/** The groups that users look for first. Unlisted groups follow, sorted by name. */
-const firstGroups = [
-  ...['Queues', 'Messages', 'Exchanges and bindings', 'Definitions', 'Monitoring, observability and health checks'],
-  ...['Users', 'Access Control', 'Virtual hosts', 'Policies', 'Parameters', 'Cluster', 'Nodes', 'Replication'],
-  ...['Operations', 'Feature flags', 'Configuration and Environment', 'Help'],
-]
-const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
-
 /** Groups the commands of a topic by heading, with rarely needed groups last. */
 function groupCommands({manifest, tool, topic}: HelpTopic, group?: string): Section[] {
   const groups = new Map<string, DescriptionListItem[]>()
@@ -195,30 +225,16 @@ function groupCommands({manifest, tool, topic}: HelpTopic, group?: string): Sect
     .map(({id, summary, description = ''}) => [id.replaceAll(':', ' '), summary ?? description] as const)
   if (topic === '' && (group ?? 'other') === 'other' && pluginItems.length > 0)
     groups.set('From oclif plugins', pluginItems)
-  return [...groups].sort(([a], [b]) => rank(a) - rank(b) || (a < b ? -1 : 1))
+  return [...groups].sort(([a], [b]) => compareHeadings(a, b))
 }
 
 const toCommandItem = ({name, entry}: Command): DescriptionListItem => [name, entry.summary]
 const toTopicItem = (topic: string): DescriptionListItem => [topic, describeTopic(topic)]
 
-/** rabbitmqctl lists these commands with its health checks. */
-const groupOverrides: Record<string, string> = {
-  list_queues: 'Queues',
-  list_exchanges: 'Exchanges and bindings',
-  list_bindings: 'Exchanges and bindings',
-}
-
-const sectionOf = ({name, entry}: Command): string => groupOverrides[name] ?? entry.section
-
-const groupOf = (command: Command): string =>
-  command.entry.viaReason && command.entry.section !== 'Deprecated' ? viaOnlyGroup : sectionOf(command)
-
-const rank = (heading: string): number =>
-  firstGroups.includes(heading) ? firstGroups.indexOf(heading) : firstGroups.length + 1 + lastGroups.indexOf(heading)
-
 const nextSteps: DescriptionListItem[] = [
-  ['rmqctl help <command>', 'Show help for a command, a group or a topic'],
+  ['rmqctl help <command>', 'Show help for a command, group, topic or page'],
   ['rmqctl help commands', 'List all commands'],
   ['rmqctl help options', 'List global and connection options'],
-  ['man rmqctl', 'Read the manual, which also tells where the guides are'],
+  ['rmqctl help guides', 'List guides, such as getting-started and kubernetes'],
+  ['rmqctl help reference', 'List reference pages, such as exit-codes'],
 ]

@@ -1,5 +1,5 @@
 import {findMisspelled, isMisspelling} from '../../lib/spelling.js'
-import {helpPages} from './help_groups.js'
+import {listPageNames} from './doc_pages.js'
 import type {Invocation} from './invocation.js'
 import {type Command, listCommands} from './manifest.js'
 
@@ -64,7 +64,7 @@ export function suggestCommand(guess: Guess): string | undefined {
   const names = candidates.map((command) => command.name)
   const inTopic = (match: string | undefined) => match && toCommandLine({topic, name: match})
   const phrase = [topic, name, ...args].filter(Boolean).join('_')
-  const page = topic === '' ? findMisspelled(name, [...tool.subtopics, ...helpPages]) : undefined
+  const page = topic === '' ? findMisspelled(name, [...tool.subtopics, ...listPageNames(guess)]) : undefined
   return (
     inTopic(findMisspelled(name, names)) ??
     equivalents.find(([pattern]) => pattern.test(phrase))?.[1] ??

@@ -1,3 +1,5 @@
+import type {Command} from './manifest.js'
+
 /** The pages `rmqctl help GROUP`, with the headings of the full list that each covers. `other` has the remaining ones. */
 export const commandGroups: [name: string, summary: string, headings: RegExp][] = [
   ['topology', 'Queues, exchanges and bindings', /^(Queues|Exchanges)/],
@@ -10,5 +12,37 @@ export const commandGroups: [name: string, summary: string, headings: RegExp][] 
   ['other', 'Login, batches, API requests, other protocols and more', /^/],
 ]
 
-/** What `rmqctl help` accepts besides commands and topics. */
+/** The pages of `rmqctl help` that list commands or options. */
 export const helpPages = [...commandGroups.map(([name]) => name), 'commands', 'options']
+
+const viaOnlyGroup = "Require --via, which runs the node's CLI tools"
+
+/** The groups that users look for first. Unlisted groups follow, sorted by name. */
+const firstGroups = [
+  ...['Queues', 'Messages', 'Exchanges and bindings', 'Definitions', 'Monitoring, observability and health checks'],
+  ...['Users', 'Access Control', 'Virtual hosts', 'Policies', 'Parameters', 'Cluster', 'Nodes', 'Replication'],
+  ...['Operations', 'Feature flags', 'Configuration and Environment', 'Help'],
+]
+const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
+
+/** rabbitmqctl lists these commands with its health checks. */
+const groupOverrides: Record<string, string> = {
+  list_queues: 'Queues',
+  list_exchanges: 'Exchanges and bindings',
+  list_bindings: 'Exchanges and bindings',
+}
+
+type Listed = Pick<Command, 'name' | 'entry'>
+
+/** The heading for the subject of a command. */
+export const sectionOf = ({name, entry}: Listed): string => groupOverrides[name] ?? entry.section
+
+/** The heading under which the help and the manual list a command. */
+export const groupOf = (command: Listed): string =>
+  command.entry.viaReason && command.entry.section !== 'Deprecated' ? viaOnlyGroup : sectionOf(command)
+
+const rank = (heading: string): number =>
+  firstGroups.includes(heading) ? firstGroups.indexOf(heading) : firstGroups.length + 1 + lastGroups.indexOf(heading)
+
+/** Orders headings, with rarely needed ones last. */
+export const compareHeadings = (a: string, b: string): number => rank(a) - rank(b) || (a < b ? -1 : 1)

@@ -56,7 +56,10 @@ describe('text input', () => {
       .map((file) => file.replaceAll('\\', '/'))
       .filter((file) => file.endsWith('.ts'))
     expect(files.filter((file) => reads.test(readFileSync(join(root, 'src', file), 'utf8'))).sort()).toEqual([
+      'cli/help/doc_formatter.ts', // rmqctl's own documentation
+      'cli/parser/doc_pages.ts', // the same
       'cli/runners/fleet/run.ts', // copies the bytes of stdin for each profile
+      'cli/via/local_tools.ts', // wrapper scripts in PATH
       'config/system_ca.ts', // the PEM files of the system
       'config/tunnels/program.ts', // the output of ssh and kubectl
       'lib/file_owners.ts', // /etc/passwd and /etc/group

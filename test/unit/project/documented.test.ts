@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
+import {settingsNote} from '../../../src/cli/help/shared.js'
 import {connectionFlags} from '../../../src/cli/parser/flags.js'
 import {createEnvironmentLayer, type SettingKey, settingKeys} from '../../../src/config/layers.js'
 import {blockNetwork} from '../../helpers/network.js'
@@ -47,11 +48,12 @@ describe('docs/reference/configuration.md', () => {
   })
 })
 
-it('the page about options lists each setting', async () => {
+it('the help lists each setting', async () => {
   const {stdout: block} = await run('help', 'options')
   for (const name of Object.keys(connectionFlags)) expect(block).toContain(`--${name}`)
-  // A setting without a flag is listed by its variable or its key.
+  expect((await run('help', 'config', 'add')).stdout).toContain(settingKeys.join(', '))
+  // Compatibility mode has no page about the configuration, so it names the settings without a flag.
   for (const key of settingKeys.filter((each) => !flags.has(flagOf(each)))) {
-    expect(block).toContain(isVariable(key) ? `${variableOf(key)}, ${key}` : key)
+    expect(settingsNote).toContain(isVariable(key) ? `${variableOf(key)}, ${key}` : key)
   }
 })

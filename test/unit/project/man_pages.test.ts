@@ -19,6 +19,11 @@ describe('the manual pages', () => {
     expect(read('package.json').man.toSorted()).toEqual(man.map((name) => `dist/man/${name}`).sort())
   })
 
+  it('of rmqctl begins with examples and the commands for queues', () => {
+    const headings = readFileSync(`${root}/dist/man/rmqctl.1`, 'utf8').match(/(?<=^\.S[HS] ).*/gm)
+    expect(headings?.slice(3, 7)).toEqual(['EXAMPLES', 'COMMANDS', 'Queues', 'Messages'])
+  })
+
   it('of rmqctl names the variables that it reads', () => {
     const text = readFileSync(`${root}/dist/man/rmqctl.1`, 'utf8')
     const [, variables = ''] = text.split('.SH ENVIRONMENT')

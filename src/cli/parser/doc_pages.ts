@@ -1,0 +1,61 @@
+/** The guides and the reference as pages of `rmqctl help`. They are read from `docs`, which every package contains. */
+
+import {existsSync, readdirSync, readFileSync} from 'node:fs'
+import {basename, join} from 'node:path'
+import {helpPages} from './help_groups.js'
+import type {Invocation} from './invocation.js'
+
+/** The directories of `docs` whose files are help pages. `rmqctl help SECTION` lists them. */
+export const docSections: readonly string[] = ['guides', 'reference']
+
+export interface DocPage {
+  section: string
+  /** Such as `guides/kubernetes`. `rmqctl help` always accepts it. */
+  fullName: string
+  /** Such as `kubernetes`, or the full name if a command, a topic, a group or an earlier page has the short one. */
+  name: string
+  /** The absolute path of the Markdown file. */
+  file: string
+}
+
+type Program = Pick<Invocation, 'manifest' | 'tool'>
+
+/** Lists the guides, and then the reference. It returns none if `docs` was removed, as in some container images. */
+export function listDocPages({manifest, tool}: Program): DocPage[] {
+  const takenNames = new Set([...manifest.commands.keys(), ...tool.subtopics, ...helpPages, ...docSections])
+  const docs = join(manifest.config.root, 'docs')
+  const pages: DocPage[] = []
+  for (const section of docSections) {
+    // Getting started is a guide, although it lies beside the index.
+    const directories = section === 'guides' ? [docs, join(docs, section)] : [join(docs, section)]
+    for (const file of directories.flatMap(listPageFiles)) {
+      const shortName = basename(file, '.md')
+      const fullName = `${section}/${shortName}`
+      pages.push({section, fullName, name: takenNames.has(shortName) ? fullName : shortName, file})
+      takenNames.add(shortName)
+    }
+  }
+  return pages
+}
+
+function listPageFiles(directory: string): string[] {
+  const names = existsSync(directory) ? readdirSync(directory).sort() : []
+  return names.filter((name) => name.endsWith('.md') && name !== 'README.md').map((name) => join(directory, name))
+}
+
+/** Lists what `rmqctl help` accepts besides commands and topics, for completion and suggestions. */
+export const listPageNames = (program: Program): string[] => [
+  ...helpPages,
+  ...docSections,
+  ...listDocPages(program).map(({name}) => name),
+]
+
+/** Returns the first heading of a page. */
+export const readTitle = ({file}: DocPage): string => /^# (.*)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? ''
+
+/** Returns a paragraph to append to `rmqctl help NAME`, which names the pages that NAME hides, or '' if there are none. */
+export function formatSeeAlso(pages: readonly DocPage[], name: string): string {
+  const hiddenPages = pages.filter((page) => page.name === `${page.section}/${name}`)
+  const lines = hiddenPages.map((page) => `See also: rmqctl help ${page.name}`)
+  return lines.length === 0 ? '' : `\n\n${lines.join('\n')}`
+}
