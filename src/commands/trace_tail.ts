@@ -134,7 +134,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       warnOfNulls(messages)
       const events = messages.map(read).filter(isApplicationEvent)
       for (const message of events)
-        if (formatter.toLowerCase() === 'string') this.io.log(formatTraceEvent(message))
+        if (formatter.toLowerCase() === 'string') this.io.printLines([formatTraceEvent(message)])
         else this.io.logVerbatim(`${await stringify(message)}`)
       remaining -= events.length
       if (messages.length === 0 && clock.now() > deadline) {

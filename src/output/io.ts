@@ -1,10 +1,10 @@
 import type {Readable} from 'node:stream'
-
 import {clock} from '../lib/clock.js'
 import {toClause} from '../lib/text.js'
+import {foldText} from './fold.js'
 import {type Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
-import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, foldText, joinLines} from './terminal.js'
+import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, joinLines} from './terminal.js'
 
 /** How often a wait is checked for the log, and how soon the same line may be repeated. */
 const waitLogIntervalMs = 5000
@@ -132,12 +132,12 @@ export class Io {
     else this.#write(this.stdout, bytes)
   }
 
-  /** Writes one line of prose to stdout. It is escaped, so that a name cannot forge another line. */
+  /** Writes one line of prose to stdout. It is escaped, so that a name cannot forge another line, and wrapped on a terminal. */
   log(line: string): void {
-    this.printLines([line])
+    this.printRedacted(foldFor(this.stdout, joinLines([this.redactor.text(line)])))
   }
 
-  /** Like `log`, for several lines. @param hasStyles whether they may contain rmqctl's colours */
+  /** Like `log`, for lines that are not wrapped. @param hasStyles whether they may contain rmqctl's colours */
   printLines(lines: readonly string[], {hasStyles = false, redactor = this.redactor} = {}): void {
     const redacted = lines.map((line) => redactor.text(line))
     this.printRedacted(joinLines(redacted, hasStyles && this.stdout.hasColor))
@@ -149,8 +149,14 @@ export class Io {
     this.writeRedacted(this.stdout, this.redactor.text(`${line}\n`))
   }
 
+  /** Like `logVerbatim`, but wrapped on a terminal. */
+  logBanner(line: string): void {
+    this.flushDeferredLine()
+    this.writeRedacted(this.stdout, foldFor(this.stdout, this.redactor.text(`${line}\n`)))
+  }
+
   /**
-   * Like `logVerbatim`, for stderr.
+   * Like `logBanner`, for stderr.
    *
    * @param usage text to append, which may have bold headings
    */
@@ -166,7 +172,7 @@ export class Io {
 
   #writeError(text: string, usage = ''): void {
     const {stderr} = this
-    const folded = stderr.isInteractive ? foldText(text, stderr.columns || undefined) : text
+    const folded = foldFor(stderr, text)
     this.flushDeferredLine()
     this.#write(
       stderr,
@@ -180,6 +186,11 @@ export class Io {
    */
   warn(...lines: string[]): void {
     if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.alert(...lines)
+  }
+
+  /** Like `warn`, for a guess at what the user meant. Compatibility mode has no hints. */
+  hint(line: string): void {
+    if (!this.options.isCompatibilityMode) this.alert(line)
   }
 
   /** Like `warn`, but once for the whole process, or for the command that `scope` belongs to. */
@@ -206,7 +217,7 @@ export class Io {
   flushDeferredLine(): void {
     const line = this.#deferredLine
     this.#deferredLine = undefined
-    if (line !== undefined) this.logVerbatim(line)
+    if (line !== undefined) this.logBanner(line)
   }
 
   /** Runs `task`, and shows its progress on the last line of the terminal, or its waits in a log, if it takes long. */
@@ -252,3 +263,7 @@ export class Io {
  */
 export const bold = (stream: Output) => (heading: string) =>
   stream.hasColor ? `\u001b[1m${heading}\u001b[0m` : heading
+
+/** Wraps text if the stream is interactive. Redact the text first, since a secret may contain spaces. */
+export const foldFor = (stream: Output, text: string, indent = 0): string =>
+  stream.isInteractive ? foldText(text, stream.columns || undefined, indent) : text

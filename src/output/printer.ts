@@ -5,7 +5,7 @@ import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/for
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
 import type {Io} from './io.js'
 import {Redactor} from './redactor.js'
-import {escapeLineForTerminal, foldText} from './terminal.js'
+import {escapeLineForTerminal} from './terminal.js'
 
 interface OutputFlags {
   formatter: string | undefined
@@ -99,9 +99,7 @@ export class Printer {
   }
 
   printBanner(banner: string): void {
-    const {stdout} = this.#io
-    const text = this.#escapeProse(banner)
-    this.#io.logVerbatim(stdout.isInteractive ? foldText(text, stdout.columns || undefined) : text)
+    this.#io.logBanner(this.#escapeProse(banner))
   }
 
   #escapeProse(text: string): string {

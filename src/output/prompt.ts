@@ -1,8 +1,8 @@
 import {createInterface} from 'node:readline'
 import {Writable} from 'node:stream'
-
 import type {Context} from './context.js'
 import {readTextLines} from './input.js'
+import {foldFor} from './io.js'
 import {raiseSignal} from './signals.js'
 
 /**
@@ -75,7 +75,8 @@ export function promptForSecret({io, shutdown}: Context, prompt: string): Promis
 /** Asks a question at a terminal. Anything but `y` or `yes` declines, as do the end of the input and the signal. */
 export function confirm({io, signal}: Context, question: string): Promise<boolean> {
   const reader = createInterface({input: io.root.stdin, terminal: false, signal})
-  io.notify(`${question} [y/N] `)
+  const prompt = foldFor(io.root.stderr, io.redactor.text(`${question} [y/N]`))
+  io.notify(`${prompt} `)
   return new Promise((resolve) => {
     reader.once('line', (line) => {
       resolve(/^y(es)?$/i.test(line.trim()))

@@ -65,18 +65,3 @@ const toHex = (character: string) => character.charCodeAt(0).toString(16)
 
 const replaceExcept = (preserved: string, text: string, replacer: (character: string) => string) =>
   text.replace(unsafeCharacters, (character) => (preserved.includes(character) ? character : replacer(character)))
-
-/** Lines that contain a command are not wrapped, so that users can copy them. */
-const commandPattern = /(^|\W)(rmqctl|run|--\w+) /i
-
-/**
- * Wraps long lines at word boundaries, since a terminal would break them mid-word.
- *
- * @param indent the indentation of continuation lines, limited to half of the width
- */
-export function foldText(text: string, width = Number.POSITIVE_INFINITY, indent = 0): string {
-  const options = {indent: Math.min(indent, Math.floor(width / 2)), keepsWords: true}
-  const fold = (line: string) =>
-    line.length <= width || commandPattern.test(line) ? line : wrapText(line, width, options)
-  return text.split('\n').flatMap(fold).join('\n')
-}

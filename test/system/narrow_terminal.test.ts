@@ -41,6 +41,12 @@ describe('on a narrow terminal', () => {
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(60)
   })
 
+  it('an error is wrapped between words, and keeps its suggested option whole', async () => {
+    const lines = await show(60, 'stop_app')
+    expect(lines.filter((line) => line.length > 60)).toEqual([])
+    expect(lines).toContainEqual(expect.stringContaining("--via 'ssh {host} {command}'"))
+  })
+
   it('bindings have one line each in 80 columns', async () => {
     const lines = await show(80, `list_bindings -p ${vhost}`)
     expect(lines.filter((line) => / queue /.test(line))).toHaveLength(names.length)

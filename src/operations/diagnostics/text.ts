@@ -5,6 +5,7 @@ import {pluralize} from '../../lib/text.js'
 import {formatApplication} from '../../model/application.js'
 import {red, yellow} from '../../output/colors.js'
 import {getWrapWidth} from '../../output/description_list.js'
+import {foldText} from '../../output/fold.js'
 import type {Output} from '../../output/io.js'
 import {escapeLineForTerminal, wrapLine} from '../../output/terminal.js'
 import {type Finding, type FindingSubject, isError, type Severity} from './finding.js'
@@ -42,10 +43,8 @@ export function formatFindings(findings: readonly Finding[], style: FindingStyle
     const visibleFindings = isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
     for (const finding of visibleFindings) {
       const {category, severity, clients, command} = finding
-      const [firstLine = '', ...otherLines] = wrapLine(
-        formatFindingSentence(finding) + (showsRule ? ` [${finding.rule}]` : ''),
-        Math.max(20, width - categoryWidth),
-      )
+      const sentence = escapeLineForTerminal(formatFindingSentence(finding) + (showsRule ? ` [${finding.rule}]` : ''))
+      const [firstLine = '', ...otherLines] = foldText(sentence, Math.max(20, width - categoryWidth)).split('\n')
       lines.push(colorize(category, severity) + ' '.repeat(categoryWidth - category.length) + firstLine)
       for (const line of otherLines) lines.push(indent + line)
       for (const client of truncateClientList(clients.map(formatApplication), isVerbose))

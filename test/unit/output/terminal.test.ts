@@ -1,10 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {
-  escapeControlCharacters,
-  escapeForTerminal,
-  escapeLineForTerminal,
-  foldText,
-} from '../../../src/output/terminal.js'
+import {escapeControlCharacters, escapeForTerminal, escapeLineForTerminal} from '../../../src/output/terminal.js'
 import {unsafeText} from './terms.js'
 
 const unsafe = [
@@ -31,14 +26,4 @@ describe('text for a terminal', () => {
     expect(escapeLineForTerminal('a\n\tb')).toBe('a\\u{a}\\u{9}b')
     expect(escapeForTerminal(unsafeText)).not.toContain('\u001b')
   })
-})
-
-it('wraps long lines at word boundaries, except commands that users may copy', () => {
-  expect(foldText('the broker is away, so nothing was done', 20)).toBe('the broker is away,\nso nothing was done')
-  expect(foldText('http://a.very.long.host:15672 is away', 20)).toBe('http://a.very.long.host:15672\nis away')
-  expect(foldText('+ queue  a  classic, durable', 20, 12)).toBe('+ queue  a  classic,\n          durable')
-  expect(foldText('+ queue  a  classic, durable', 21, 9)).toBe('+ queue  a  classic,\n         durable')
-  const advice = 'there is no shovel plugin: run rabbitmq-plugins enable rabbitmq_shovel'
-  expect(foldText(advice, 20)).toBe(advice)
-  expect(foldText(advice)).toBe(advice)
 })

@@ -1,7 +1,7 @@
 import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
 import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
 import {posixJoin} from '../../../lib/shell_quote.js'
-import type {Io} from '../../../output/io.js'
+import {foldFor, type Io} from '../../../output/io.js'
 import type {BatchJob} from './jobs.js'
 
 /** The result of a command as a row. A command that did not run has no exit code. */
@@ -39,7 +39,7 @@ export class BatchPrinter {
     for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) {
       const {line, capture, exitCode, isChange} = job
       if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
-      if (capture.stderr) this.#writeError(capture.stderr)
+      if (capture.stderr) this.#writeError(foldFor(this.io.stderr, capture.stderr))
       if (exitCode !== exitCodes.success)
         this.#writeError(`Line ${line} failed with code ${exitCode}: ${posixJoin(job.redactedArgv)}\n`)
     }

@@ -3,8 +3,8 @@ import type {Risk} from '../../../model/risks/risk.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
 import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
-import type {Output} from '../../../output/io.js'
-import {escapeLineForTerminal, foldText} from '../../../output/terminal.js'
+import {foldFor, type Output} from '../../../output/io.js'
+import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {mapScalars} from '../kinds/values.js'
 import type {Outcome} from '../plan/outcomes.js'
 import {type Change, listNeeds, type Recovery} from '../plan/plan.js'
@@ -25,7 +25,7 @@ export function renderPlan(stdout: Output, planReport: report.PlanReport, isQuie
   const sections = listPlanSections(plan)
   const summary = isQuiet ? [] : report.formatSummary(planReport)
   const failures = failure === undefined ? [] : [escapeLineForTerminal(failure)]
-  const fold = (line: string) => foldText(line, wrapWidth(stdout)).split('\n')
+  const fold = (line: string) => foldFor(stdout, line).split('\n')
   const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
   // The other symbols are those of a diff.
   const hasLegend = !isQuiet && plan.changes.some(({action}) => action === 'replace')
@@ -51,12 +51,9 @@ export function renderPlan(stdout: Output, planReport: report.PlanReport, isQuie
   }
 }
 
-/** Long lines are wrapped only in an interactive terminal. */
-const wrapWidth = (stdout: Output) => (stdout.isInteractive ? stdout.columns || undefined : undefined)
-
 const formatLines = (stdout: Output, lines: readonly report.PlanLine[]): string[] =>
   lines.flatMap(({tone, indent, text}) =>
-    foldText(`  ${text}`, wrapWidth(stdout), indent + 2)
+    foldFor(stdout, `  ${text}`, indent + 2)
       .split('\n')
       .map((line) => (stdout.hasColor ? colors[tone](line) : line)),
   )
