@@ -10,11 +10,13 @@ import {
 } from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions/index.js'
+import {parseTags} from '../client/api/session/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
-import type {JsonObject} from '../lib/json.js'
+import {isObject, type JsonObject} from '../lib/json.js'
 import {pluralize} from '../lib/text.js'
+import {describeMistakenTags} from '../model/user_tags.js'
 import {assertNoForeignUri} from '../operations/state/link_uris.js'
 
 export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {
@@ -93,9 +95,20 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     if (isUnchanged)
       this.io.warn('Note: nothing was imported, because the broker already has all of these definitions.')
     else await definitions.importAll(this.client, selected)
+    this.#reportMistakenTags(selected)
     if (this.printer.isObjectFormat)
       this.io.print((await this.printer.format(termMap({node: await this.node.getName(), result: 'ok'}))).trimEnd())
     else if (message) await this.printer.printValue(message)
+  }
+
+  #reportMistakenTags({users}: JsonObject): void {
+    for (const {name, tags} of [users].flat().filter(isObject)) {
+      const names = [tags]
+        .flat()
+        .filter((tag) => typeof tag === 'string')
+        .flatMap(parseTags)
+      for (const note of describeMistakenTags(String(name), names)) this.io.hint(note)
+    }
   }
 
   #selectDefinitions(all: JsonObject): JsonObject {

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {userErrorTexts} from '../cli/errors/error_texts.js'
 import * as users from '../client/api/users/index.js'
+import {describeMistakenTags} from '../model/user_tags.js'
 
 export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   static override summary = 'Set the tags of a user'
@@ -27,6 +28,8 @@ export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
 
   protected override async perform() {
     await this.node.prefetch()
-    await users.setTags(this.client, this.args.username, this.args.tag ?? [])
+    const {username, tag: tags = []} = this.args
+    await users.setTags(this.client, username, tags)
+    for (const note of describeMistakenTags(username, tags)) this.io.hint(note)
   }
 }

@@ -282,3 +282,13 @@ describe('import_definitions', () => {
     expect(stderr).toContain('the management API supports definitions only as JSON')
   })
 })
+
+it('suggests the tag that an imported one resembles', async () => {
+  const users = [
+    {name: 'a', tags: 'admin,ops'},
+    {name: 'b', tags: 'management,monitoring'},
+  ]
+  post({users}).reply(204)
+  const stderr = "Note: the tag 'admin' of user 'a' has no meaning in RabbitMQ. Did you mean administrator?\n"
+  expect(await run('-q', 'import_definitions', holding(JSON.stringify({users})))).toEqual({...silent, stderr})
+})

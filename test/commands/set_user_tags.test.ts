@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
 import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, withStreams} from '../helpers/run.js'
 
 const user = (username = 'alice') => management().get(`/api/users/${username}`)
 const hash = {
@@ -50,6 +50,31 @@ describe('set_user_tags', () => {
       expect(await run('set_user_tags', 'alice', ...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
+
+  it.each([
+    ['rmqctl', ['admin'], 'administrator'],
+    ['rmqctl', ['Monitoring'], 'monitoring'],
+    ['rmqctl', ['managment', 'team-a'], 'management'],
+    ['rmqctl', ['management,monitoring'], 'the separate tags management monitoring'],
+    ['rmqctl', ['billing-admin', 'manager', 'ops', ''], undefined],
+    ['rmqctl', ['admin', 'administrator'], undefined],
+    ['rabbitmqctl', ['admin'], undefined],
+  ])('as %s, stores %j and suggests %s', async (program, tags, intended) => {
+    user().reply(200, {name: 'alice', ...hash, tags: []})
+    management()
+      .put('/api/users/alice', {...hash, tags})
+      .reply(204)
+    const outcome = await withStreams({stderr: {isTTY: true}}).runAs(
+      program,
+      {},
+      '-q',
+      'set_user_tags',
+      'alice',
+      ...tags,
+    )
+    const stderr = intended ? expect.stringContaining(`Did you mean ${intended}?`) : ''
+    expect(outcome).toEqual({exitCode: 0, stdout: '', stderr})
+  })
 
   it('fails for an unknown user and does not create it', async () => {
     user().reply(404, notFound)

@@ -61,7 +61,11 @@ Credentials:   RMQCTL_PASSWORD
   it.each([
     [-60, 'Not_Authorized', /refused the token, which expired at .* \(401\): replace it in --token\.\n$/],
     [60, 'Not_Authorized', /refused the token \(401\): check that the broker accepts its issuer and audience/],
-    [60, 'Not management user', /has no tag \(401\): the token lacks a scope such as rabbitmq.tag:management \(/],
+    [
+      60,
+      'Not management user',
+      /has no tag for the management API \(401\): the token lacks a scope such as rabbitmq.tag:management \(/,
+    ],
   ])('explains why a token that is valid for %d seconds gets "%s"', async (lifetime, reason, message) => {
     refuse(reason)
     const {exitCode, stderr} = await run('whoami', '--token', createToken(lifetime))

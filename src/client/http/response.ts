@@ -199,10 +199,10 @@ function describeError(request: RequestLine, response: HttpResponse, reason: str
   if (status === 401 && (reasonLine === '' || failedLoginPattern.test(reasonLine))) return describeFailedLogin(response)
   if (status === 401 && /^Not management user$/i.test(reasonLine)) {
     return {
-      summary: `${label} refused ${identity.name}, which has no tag (401)`,
+      summary: `${label} refused ${identity.name}, which has no tag for the management API (401)`,
       detail: identity.isToken
         ? 'the token lacks a scope such as rabbitmq.tag:management (for a login, set oauth_scope).'
-        : 'add the tag management, monitoring or administrator with set_user_tags, or for an LDAP user in tag_queries.',
+        : 'add the tag management, policymaker, monitoring or administrator with set_user_tags, or for an LDAP user in tag_queries. Other tags, such as admin, give no access.',
     }
   }
   const detail = reasonLine ? `${toClause(reasonLine)}.` : undefined

@@ -7,7 +7,6 @@ export const exchangeTypes = [
   ...['direct', 'fanout', 'topic', 'headers'],
   ...['x-consistent-hash', 'x-delayed-message', 'x-random'],
 ]
-export const userTags = ['administrator', 'monitoring', 'policymaker', 'management', 'impersonator', 'protected']
 
 const stringSchema = {type: 'string'}
 export const patternSchema = {type: 'string', format: 'rabbitmq-pattern'}

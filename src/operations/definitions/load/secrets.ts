@@ -1,10 +1,11 @@
 import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
+import {userTags} from '../../../model/user_tags.js'
 import type {Io} from '../../../output/io.js'
 import {minSecretLength, type Redactor} from '../../../output/redactor.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories} from '../kinds/kind.js'
-import {exchangeTypes, queueTypes, userTags} from '../kinds/known_settings.js'
+import {exchangeTypes, queueTypes} from '../kinds/known_settings.js'
 import {type DocumentPath, mapScalars} from '../kinds/values.js'
 import type {ResolvedReference} from './interpolation.js'
 

@@ -42,7 +42,7 @@ describe('a broker error', () => {
       {error: 'not_authorised', reason: 'Not management user'},
       'noPermission',
       'Not management user',
-      /no tag .*management, monitoring or administrator with set_user_tags/,
+      /no tag .*management, policymaker, monitoring or administrator with set_user_tags/,
     ],
     [
       401,

@@ -1,0 +1,32 @@
+import {findMisspelled} from '../lib/spelling.js'
+
+/** The tags that RabbitMQ interprets. It stores any other without complaint. @see https://www.rabbitmq.com/docs/management#permissions */
+export const userTags = ['administrator', 'monitoring', 'policymaker', 'management', 'impersonator', 'protected']
+
+const guessedTags = new Map([
+  ['admin', 'administrator'],
+  ['administration', 'administrator'],
+  ['monitor', 'monitoring'],
+  ['manage', 'management'],
+  ['mgmt', 'management'],
+])
+
+/**
+ * Finds the tags that were probably meant to be one of `userTags`, such as `admin`, `Monitoring`, or several in one
+ * string. A tag is deliberate if the user also has the one that it resembles.
+ */
+export function findMistakenTags(tags: readonly string[]): {tag: string; intended: string}[] {
+  return tags.flatMap((tag) => {
+    const words = tag.toLowerCase().match(/[^\s,[\]]+/g) ?? []
+    const matches = words.flatMap((word) => guessedTags.get(word) ?? findMisspelled(word, userTags) ?? [])
+    const isMistaken = matches.length === words.length && matches.some((match) => !tags.includes(match))
+    return isMistaken ? [{tag, intended: matches.join(' ')}] : []
+  })
+}
+
+/** Describes each result of `findMistakenTags` in a note. */
+export const describeMistakenTags = (username: string, tags: readonly string[]): string[] =>
+  findMistakenTags(tags).map(
+    ({tag, intended}) =>
+      `Note: the tag '${tag}' of user '${username}' has no meaning in RabbitMQ. Did you mean ${intended.includes(' ') ? 'the separate tags ' : ''}${intended}?`,
+  )
