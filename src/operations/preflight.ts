@@ -11,6 +11,7 @@ import * as versions from '../client/api/versions.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
+import {shellQuote} from '../lib/shell_quote.js'
 import {pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
 import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities.js'
@@ -65,7 +66,10 @@ type Check = (client: HttpClient, requirements: Requirements) => Promise<string 
  */
 export async function preflight(client: HttpClient, requirements: Requirements, cluster?: string): Promise<void> {
   const unmet = await findUnmet(client, requirements, [[checkToken, 'noPermission'], ...checks])
-  if (unmet) throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${unmet.reason}.`, unmet.exit)
+  if (!unmet) return
+  // A full stop would be copied with a suggested command, and change its last pattern.
+  const sentence = unmet.reason.endsWith(shellQuote('.*')) ? unmet.reason : `${unmet.reason}.`
+  throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${sentence}`, unmet.exit)
 }
 
 /**
@@ -148,7 +152,7 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
   if (!denied) return undefined
   if (isPermitted(denied) === undefined)
     return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
-  return `to ${purpose}, even an administrator needs permissions in the virtual host: ${session.formatPermissionAdvice(client, denied.vhost, caller.name)}`
+  return `to ${purpose}, even an administrator needs permissions in the virtual host. ${session.formatPermissionAdvice(client, denied.vhost, caller.name)}`
 }
 
 const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGrants = []}) => {

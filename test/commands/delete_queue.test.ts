@@ -46,7 +46,7 @@ describe('delete_queue', () => {
     banner: banner.trimEnd(),
     firstRequest: () => find(),
     advice:
-      "Even an administrator needs permissions in the virtual host for this: set keep_creator_permissions before you create one, or run set_permissions -p orders guest '.*' '.*' '.*'",
+      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'",
   })
 
   it('names the missing permission if only the deletion is refused', async () => {

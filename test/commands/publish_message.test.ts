@@ -98,6 +98,6 @@ describe('publish_message', () => {
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('publish_message', '-p', 'orders', '--routing-key', 'invoices', 'hello')
     expect(exitCode).toBe(77)
-    expect(stderr).toContain("run set_permissions -p orders guest '.*' '.*' '.*'\n")
+    expect(stderr).toContain("rmqctl set_permissions -p orders guest '.*' '.*' '.*'\n")
   })
 })

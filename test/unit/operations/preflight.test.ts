@@ -72,8 +72,13 @@ describe('preflight', () => {
     ['RabbitMQ 3.8.19 does not have streams', {features: ['streams']}, overview({rabbitmq_version: '3.8.19'}), 69],
     ['support for closing connections by user', {blockedUsers: ['web']}, overview({rabbitmq_version: '3.8.19'}), 69],
     ["user 'guest' needs the policymaker tag to test", {tag: 'policymaker'}, user('monitoring'), 77],
-    ['run set_permissions -p / guest', readsOrders, restricted, 77],
-    ['run set_permissions -p web guest', {permissions: [{vhost: 'web', access: 'write', name: 'q'}]}, restricted, 77],
+    ['rmqctl set_permissions -p / guest', readsOrders, restricted, 77],
+    [
+      'rmqctl set_permissions -p web guest',
+      {permissions: [{vhost: 'web', access: 'write', name: 'q'}]},
+      restricted,
+      77,
+    ],
     ['rabbitmq-plugins enable rabbitmq_shovel on every node', {plugins: ['rabbitmq_shovel']}, noShovels, 69],
     ['management_agent.disable_metrics_collector', {needsStatistics: true}, noStatistics, 69],
     ['node n2 is down and node n3 is drained', stable, nodes({}, stopped, {being_drained: true}), 69],
@@ -85,6 +90,7 @@ describe('preflight', () => {
     const error: NothingChanged = await check(requirements, responses).catch((thrown) => thrown)
     expect(error).toBeInstanceOf(NothingChanged)
     expect(error.message).toContain(reason)
+    expect(error.message).not.toContain("'.*'.")
     expect(exitCodes[error.exit]).toBe(exitCode)
     expect(broker.writes).toEqual([])
   })

@@ -84,15 +84,15 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
     return new ToolError(`${error.message} ${hint}`, 'noPermission', {cause: error})
   }
   return new ToolError(
-    `${error.message} Even an administrator needs permissions in the virtual host for this: ${formatPermissionAdvice(client, vhost, name)}`,
+    `${error.message} Even an administrator needs permissions in the virtual host for this. ${formatPermissionAdvice(client, vhost, name)}`,
     'noPermission',
     {cause: error},
   )
 }
 
-/** Tells a user how to get permissions in a virtual host, as a clause. */
+/** Tells a user how to get permissions in a virtual host, as a sentence without its full stop. */
 export const formatPermissionAdvice = (client: HttpClient, vhost: string, username: string): string =>
-  `set keep_creator_permissions before you create one, or run ${formatGrantCommand(client, vhost, username)}`
+  `Grant them with: rmqctl ${formatGrantCommand(client, vhost, username)}`
 
 /** Formats the command that gives a user all permissions in a virtual host. It sends no request. */
 export const formatGrantCommand = (client: HttpClient, vhost: string, username: string): string =>
