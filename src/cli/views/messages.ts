@@ -10,6 +10,7 @@ import {fromJson} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {alignColumns} from '../../output/layout.js'
 import {joinLines} from '../../output/terminal.js'
+import {describeDeaths} from './dead_letter_headers.js'
 
 /** Converts a message to a table row, with the fields that the API returns. */
 export function toMessageRow(message: ReceivedMessage): Row {
@@ -22,12 +23,14 @@ export function toMessageRow(message: ReceivedMessage): Row {
 export function formatMessage(message: ReceivedMessage): string {
   const {exchange, routing_key: key, redelivered} = message
   const {headers = {}, ...otherProperties} = getProperties(message)
+  const {rows: deaths, otherHeaders} = describeDeaths(headers)
   const lines = [
     ['exchange', exchange === '' ? '(default)' : exchange],
     ['routing key', key],
     ...(redelivered ? [['redelivered', 'yes']] : []),
     ...Object.entries(otherProperties).map(([name, value]) => [name, formatPropertyValue(value)]),
-    ...Object.entries(headers).map(([name, value]) => [`header ${name}`, formatPropertyValue(value)]),
+    ...deaths,
+    ...Object.entries(otherHeaders).map(([name, value]) => [`header ${name}`, formatPropertyValue(value)]),
     [
       'payload',
       pluralize(message.payload_bytes, 'byte') + (message.payload_encoding === 'base64' ? ', in Base64' : ''),
