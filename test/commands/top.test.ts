@@ -6,12 +6,12 @@ import {run} from '../helpers/run.js'
 
 const queue = {vhost: 'orders', name: 'invoices', type: 'quorum', state: 'running', messages_ready: 1234}
 
-function broker(nodes?: object[]) {
+function broker(nodes?: object[], totals: object = {}) {
   const api = management()
   api
     .get('/api/overview')
-    .query(({columns}) => /^cluster_name,/.test(`${columns}`))
-    .reply(200, {cluster_name: 'prod', rabbitmq_version: '4.3.6', queue_totals: {messages_ready: 1234}})
+    .query(({columns, lengths_incr}) => /^cluster_name,/.test(`${columns}`) && lengths_incr === '5')
+    .reply(200, {cluster_name: 'prod', rabbitmq_version: '4.3.6', queue_totals: {messages_ready: 1234}, ...totals})
   api
     .get('/api/nodes')
     .query(true)
@@ -39,6 +39,21 @@ describe('top', () => {
     expect(stdout).toMatch(/^ prod . RabbitMQ 4\.3\.6 /)
     expect(stdout).toMatch(/^ orders +invoices +quorum +1,234 +12\.4 +2 +\S\S$/m)
     api.done()
+  })
+
+  it.each([
+    ['the sum of the rows if they are all queues', 1, 9000, '1,234'],
+    ['at least the sum of the rows', 2, 7, '1,234'],
+    ["the broker's if there are other queues", 2, 9000, '9,000'],
+  ])('shows a total that is %s', async (_, queues, ready, total) => {
+    broker(undefined, {object_totals: {queues}, queue_totals: {messages_ready: ready}})
+    expect((await run('top', '-p', 'orders')).stdout).toContain(` ${total} ready`)
+  })
+
+  it('draws five minutes of the total', async () => {
+    const samples = Array.from({length: 61}, (_, index) => ({sample: index < 28 ? 8 : 0}))
+    broker(undefined, {queue_totals: {messages_details: {samples}}})
+    expect((await run('top', '-p', 'orders')).stdout).toMatch(/[_▁]{8}[@█]{7} +5 min/)
   })
 
   it('shows the queues of a killed node first, as down', async () => {

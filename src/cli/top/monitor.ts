@@ -1,7 +1,7 @@
 import {listBusiest} from '../../client/api/connections/index.js'
 import {withAlarms} from '../../client/api/health.js'
 import {listUsage} from '../../client/api/nodes/index.js'
-import {getTotals} from '../../client/api/overview.js'
+import {type ClusterTotals, getTotals} from '../../client/api/overview.js'
 import type {QueueSelection} from '../../client/api/queues/statistics.js'
 import {addDetails, listDownQueues, listFirstPage, type MonitoredQueue} from '../../client/api/queues/statistics.js'
 import {describeMissingAccess} from '../../client/api/session/access.js'
@@ -34,7 +34,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
   const tookMs = performance.now() - startMs
   return {
-    totals,
+    totals: withRowCounts(totals, queues),
     nodes,
     queues,
     queueCount: Math.max(total, queues.length),
@@ -46,6 +46,19 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
     busyMs: subtractLatency(tookMs, client.latencyMs, otherQueues),
     fetchedAt: new Date(),
   }
+}
+
+/** The rows are more recent than the totals. Their sum is the total if they count every queue, and otherwise its minimum. */
+function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[]): ClusterTotals {
+  const queueTotals = {...totals.queue_totals}
+  for (const field of ['messages_ready', 'messages_unacknowledged'] as const) {
+    const counts = queues.flatMap((queue) => queue[field] ?? [])
+    const sum = counts.reduce((total, count) => total + count, 0)
+    const reported = queueTotals[field]
+    if (counts.length === totals.object_totals?.queues) queueTotals[field] = sum
+    else if (reported !== undefined) queueTotals[field] = Math.max(sum, reported)
+  }
+  return {...totals, queue_totals: queueTotals}
 }
 
 /** Estimates how long a refresh has kept the broker busy. Two round trips precede the requests of `addDetails`. */

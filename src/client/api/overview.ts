@@ -65,12 +65,19 @@ export interface ClusterTotals {
   message_stats?: MessageStats
 }
 
-/** Fetches cluster-wide totals, rates and recent samples: `GET /api/overview`. */
-export function getTotals(client: HttpClient): Promise<ClusterTotals> {
+/** The overview reports its latest sample as the total, so the samples of `trendQuery` would make it up to 20 s old. */
+const totalsSampleInterval = 5
+
+/** Fetches cluster-wide totals, rates and the samples of `trendQuery`: `GET /api/overview`. */
+export async function getTotals(client: HttpClient): Promise<ClusterTotals> {
   const columns = `cluster_name,rabbitmq_version,disable_stats,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`
-  return client.get<ClusterTotals>(
+  const totals = await client.get<ClusterTotals>(
     '/overview',
-    {...trendQuery, columns},
+    {...trendQuery, lengths_incr: `${totalsSampleInterval}`, columns},
     {cluster_name: 'string', rabbitmq_version: 'string'},
   )
+  const history = totals.queue_totals?.messages_details
+  const step = Number(trendQuery.lengths_incr) / totalsSampleInterval
+  if (history?.samples) history.samples = history.samples.filter((_, index) => index % step === 0)
+  return totals
 }
