@@ -23,7 +23,7 @@ export default class ClusterStatus extends StatusCommand<typeof ClusterStatus> {
   }
 
   protected override async work() {
-    const report = new ClusterReport(await cluster.getStatus(this.client))
+    const report = new ClusterReport(await cluster.getStatus(this.client), this.io.stdout.isInteractive)
     if (report.unreported.length > 0) await this.via.prefer(describeUnreported(report))
     await printReport(this, report)
   }

@@ -133,10 +133,8 @@ describe('a cluster of two nodes', () => {
       runRmqctl(one, ['cluster_status'], asRmqctl),
     ])
     expect(lines(actual.stdout)).toEqual(lines(expected.stdout))
-    const maintenance = isVersionAtLeast('3.13') ? '' : `, nor whether ${two.node} is under maintenance`
-    expect(actual.stderr).toBe(
-      `Warning: the management API does not report the Erlang version of ${two.node}${maintenance}.\n`,
-    )
+    const warning = `Warning: the management API does not report whether ${two.node} is under maintenance.\n`
+    expect(actual.stderr).toBe(isVersionAtLeast('3.13') ? '' : warning)
   })
 
   it('convert_queues makes quorum queues with a member on each node', async () => {

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {management, mockAlarms, mockOverview, mockRefusedChannelLookup, origin} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, withStreams} from '../helpers/run.js'
 
 const [one, two, three] = ['rabbit@one', 'rabbit@two', 'rabbit@three'] as const
 const notAdministrator = {error: 'not_authorised', reason: 'Not administrator user'}
@@ -240,7 +240,7 @@ describe('cluster_status', () => {
       {name: three, type: 'disc', running: false},
       node(one, {partitions: [three, two], mem_alarm: true}),
     ]
-    const gaps = `Warning: the management API does not report the Erlang version of ${two}, nor whether ${two} is under maintenance.\n`
+    const gaps = `Warning: the management API does not report whether ${two} is under maintenance.\n`
 
     it('prints what the API knows, and warns of what it lacks', async () => {
       mockOverview()
@@ -264,6 +264,19 @@ describe('cluster_status', () => {
         expect(below(stdout, heading)).toBe(lines.join('\n'))
       }
       expect(below(stdout, 'Listeners')).not.toContain(three)
+    })
+
+    it.each([
+      ['rmqctl', false, ' on Erlang '],
+      ['rmqctl', true, ''],
+      ['rabbitmqctl', true, ' on Erlang '],
+    ])('does not warn of the Erlang versions of a healthy cluster: %s, terminal %s', async (program, isTTY, end) => {
+      mockOverview()
+      arrange(old, [node(one), node(two, {being_drained: false})])
+      const {runAs} = withStreams({stdout: {isTTY}, stderr: {isTTY: program === 'rmqctl'}})
+      const outcome = await runAs(program, {}, 'cluster_status')
+      expect(outcome.stdout).toContain(`${two}: RabbitMQ 3.10.7${end}\n`)
+      expect(outcome.stderr).toBe('')
     })
 
     it('prints the same as JSON, with the same warning', async () => {

@@ -20,7 +20,11 @@ export class ClusterReport {
   readonly #hasStatistics: boolean
   readonly #status: ClusterStatus
 
-  constructor(status: ClusterStatus) {
+  /** @param isInteractive whether the text may differ from that of rabbitmqctl */
+  constructor(
+    status: ClusterStatus,
+    readonly isInteractive = false,
+  ) {
     this.#status = status
     const nodes = status.nodes.toSorted((a, b) => compareBytes(a.name, b.name))
     this.#runningNodes = nodes.filter(({running}) => running).map((node) => toRunningNode(node, status))
@@ -36,11 +40,18 @@ export class ClusterReport {
   /** The values that the API does not report, as phrases for a warning. */
   get unreported(): string[] {
     const withoutErlang = getNames(this.#runningNodes.filter(({versions}) => versions.erlang_version === ''))
+    return [
+      ...(withoutErlang.length > 0 ? [`the Erlang version of ${withoutErlang.join(', ')}`] : []),
+      ...this.unreportedHealth,
+    ]
+  }
+
+  /** The part of `unreported` that may hide a problem. The Erlang versions of the other nodes are missing on every cluster. */
+  get unreportedHealth(): string[] {
     const withoutStatus = getNames(this.#runningNodes.filter(({maintenance}) => maintenance === unknownStatus))
     const silentNodes = this.#nodesWithoutStatistics
     const verb = selectPlural(withoutStatus, 'is', 'are')
     return [
-      ...(withoutErlang.length > 0 ? [`the Erlang version of ${withoutErlang.join(', ')}`] : []),
       ...(withoutStatus.length > 0 ? [`whether ${withoutStatus.join(', ')} ${verb} under maintenance`] : []),
       ...(this.#status.feature_flags ? [] : ['the feature flags']),
       ...(this.#hasStatistics ? [] : [`network partitions and listeners (${statisticsDisabledReason})`]),
@@ -79,7 +90,10 @@ export class ClusterReport {
       section('Disk Nodes', disc),
       ...(ram.length > 0 ? [section('RAM Nodes', ram)] : []),
       section('Running Nodes', running),
-      section('Versions', nodes.map(formatVersions)),
+      section(
+        'Versions',
+        nodes.map((node) => formatVersions(node, this.isInteractive)),
+      ),
       ...(this.#reportsCpuCores ? [section('CPU Cores', cores)] : []),
       section('Maintenance status', statuses),
       section('Alarms', orNone(nodes.flatMap(({alarms}) => alarms.map(formatAlarm)))),
@@ -179,8 +193,10 @@ function getMaintenanceStatus({name, being_drained}: ClusterNode, status: Cluste
 
 const getNames = (nodes: ClusterNode[]) => nodes.map(({name}) => name)
 
-const formatVersions = ({name, versions}: RunningNode) =>
-  `${name}: ${versions.rabbitmq_name} ${versions.rabbitmq_version} on Erlang ${versions.erlang_version}`
+function formatVersions({name, versions}: RunningNode, omitsUnknown: boolean): string {
+  const erlang = omitsUnknown && versions.erlang_version === '' ? '' : ` on Erlang ${versions.erlang_version}`
+  return `${name}: ${versions.rabbitmq_name} ${versions.rabbitmq_version}${erlang}`
+}
 
 const formatListeners = ({name, listeners}: RunningNode) =>
   listeners.map((listener) => `Node: ${name}, ${formatListener(listener)}`)

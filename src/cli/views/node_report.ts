@@ -14,15 +14,19 @@ export interface NodeReport {
   term: Term
   /** What the API does not report, as clauses. */
   unreported: string[]
+  /** The part of `unreported` that deserves a warning outside compatibility mode. By default, all of it. */
+  unreportedHealth?: string[]
 }
 
-export const describeUnreported = ({unreported}: NodeReport): string => `does not report ${unreported.join(', nor ')}`
+export const describeUnreported = ({unreported}: Pick<NodeReport, 'unreported'>): string =>
+  `does not report ${unreported.join(', nor ')}`
 
 export async function printReport({io, printer}: {io: Io; printer: Printer}, report: NodeReport): Promise<void> {
   const format = printer.formatterName
   const isText = format === 'string' || format === 'table'
   if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
-  if (report.unreported.length > 0) io.warn(`Warning: the management API ${describeUnreported(report)}.`)
+  const unreported = io.options.isCompatibilityMode ? report.unreported : (report.unreportedHealth ?? report.unreported)
+  if (unreported.length > 0) io.warn(`Warning: the management API ${describeUnreported({unreported})}.`)
   if (printer.isObjectFormat) await printer.printValue(report.object)
   else if (format === 'erlang') await printer.printValue(report.term)
   else if (isText) printSections(io, report.sections)
