@@ -19,7 +19,7 @@ import {isNagiosMode} from './cli/parser/nagios_mode.js'
 import {redactCommandName} from './cli/parser/redact_argv.js'
 import {reportError} from './cli/parser/report_error.js'
 import {identifyTool, type Tool} from './cli/parser/tools.js'
-import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
+import {dryRunNote, isDryRunByVariable, reportIgnoredVariables} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
 import {countDelegations, hasMarkerFlags} from './cli/via/delegation.js'
 import {AlreadyReported, exitCodes, ToolError} from './lib/errors.js'
@@ -152,7 +152,7 @@ async function runBuiltInCommand(context: Context, unparsed: CommandInvocation):
   const invocation = await parseCommandFlags(unparsed, env)
   const {options, tool, command} = invocation
   if (options.get('help') === true) return (await import('./cli/help/index.js')).printHelp(io, invocation)
-  for (const name of findIgnoredVariables(env)) io.warn(`Warning: ${name} is ignored: use the option instead.`)
+  await reportIgnoredVariables(context, command.entry.id)
   if (isDryRunByVariable(command.Class, options, env)) io.warn(dryRunNote)
   if (!tool.isCompatibilityMode && selectsSeveralProfiles(getRequestedProfiles(invocation, env)))
     return (await import('./cli/runners/fleet/run.js')).runFleet({invocation, context})

@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {userErrorTexts} from '../cli/errors/error_texts.js'
+import {hintAtMatch} from '../cli/errors/explain_error.js'
 import {bulkFlags, ifExistsFlag} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
 import {findOrList} from '../client/api/lookup.js'
@@ -55,6 +56,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
       if (this.flags['if-exists']) throw error
       const isIgnored = error instanceof UserNotFound && (await nodeSupports(this.client, 'cliIgnoresMissingUsers'))
       if (!isIgnored) throw error
+      hintAtMatch(error, this)
     }
   }
 }

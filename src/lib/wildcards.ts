@@ -1,5 +1,15 @@
+import {shellQuote} from './shell_quote.js'
+
 /** Converts a pattern in which `*` matches any text, and `?` one character. */
 export function wildcardsToRegExp(pattern: string): RegExp {
   const escaped = pattern.replaceAll(/[\\^$.+()[\]{}|]/g, '\\$&')
   return new RegExp(`^${escaped.replaceAll('*', '.*').replaceAll('?', '.')}$`, 'su')
+}
+
+/** Returns a sentence with the equivalent --match if a name looks like a wildcard pattern or a regular expression. */
+export function suggestMatch(name: string): string | undefined {
+  if (!/[*?]|^\^/.test(name)) return undefined
+  const isRegExp = /^\^|^\.\*|\\|\$$/.test(name)
+  const pattern = isRegExp ? name : wildcardsToRegExp(name).source.replace(/^\^(\.\*)+|(\.\*)+\$$/g, '')
+  return `To select by pattern, use --match ${shellQuote(pattern === '$' ? '.*' : pattern)} instead of a name.`
 }

@@ -1,9 +1,10 @@
 import * as vhosts from '../../client/api/vhosts.js'
-import {NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
+import {isNotFound, NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {
   BrokerError,
+  NoSuchObject,
   NothingChanged,
   ResponseOverdue,
   TimedOut,
@@ -12,13 +13,15 @@ import {
   UnexpectedResponse,
   UnknownOutcome,
 } from '../../lib/errors.js'
+import {suggestMatch} from '../../lib/wildcards.js'
 import type {CommandNode} from '../connection/command_node.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
+import type {CommandInvocation} from '../parser/invocation.js'
 import type {ErrorTexts} from './error_texts.js'
 
 /** What a command contributes to its error messages. */
 interface ErrorContext {
-  command: ConnectedCommand & {node: CommandNode}
+  command: ConnectedCommand & {node: CommandNode; invocation: CommandInvocation}
   errorTexts: ErrorTexts
   verifyWith: string | undefined
   timeoutError: () => ToolError
@@ -30,6 +33,7 @@ interface ErrorContext {
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
   const {client, connection, io, printer} = context.command
   const nodeSource = connection.settings.node?.source ?? '--node'
+  hintAtMatch(error, context.command)
   const unknownOutcome = UnknownOutcome.findInCauses(error)
   if (unknownOutcome) return withRetryAdvice(error as ToolError, unknownOutcome, context)
   // The default timeout of list_queues equals the limit of the broker, so raising it would not help.
@@ -51,6 +55,19 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   const converted = await toRabbitmqctlError(error, context)
   const suggestsVhost = error instanceof VhostNotFound && io.stderr.isInteractive && !printer.isObjectFormat
   return suggestsVhost ? vhosts.withNameSuggestion(client, error.subject, converted) : converted
+}
+
+/** Suggests --match if an object was not found, and the user may have meant its name as a pattern. */
+export function hintAtMatch(error: Error, {invocation, io, printer}: ErrorContext['command']): void {
+  const {command, args, options} = invocation
+  // The --match of a list filters its rows, and does not replace its argument.
+  const replacesName = command.Class.effect === 'write' && 'match' in command.entry.flags
+  if (!replacesName || options.has('match') || options.has('where') || printer.isObjectFormat) return
+  const names = Object.values(command.Class.args)[0]?.multiple ? args : args.slice(0, 1)
+  const isMissing =
+    error instanceof VhostNotFound ? names.includes(error.subject) : error instanceof NoSuchObject || isNotFound(error)
+  const advice = isMissing && names.map(suggestMatch).find(Boolean)
+  if (advice) io.hint(`Note: names are matched exactly. ${advice}`)
 }
 
 const isTimeout = (error: Error) => error instanceof TimedOut && error.limit === 'deadline'

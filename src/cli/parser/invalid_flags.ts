@@ -6,13 +6,13 @@ import type {Invocation} from './invocation.js'
 import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.js'
 import {type FlagDefinitions, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
 
-/** Our flags, with their names in rabbitmqadmin v1 and v2, kubectl and curl. */
+/** Our flags, with their names in rabbitmqadmin v1 and v2, kubectl and curl, and the names that people guess. */
 const foreignSpellings: Record<string, string[]> = {
   url: ['-H', '--host', '--hostname', '-P', '--port', '-U', '--base-uri', '--path-prefix', '--use-tls', '--ssl'],
   kubernetes: ['--k8s', '--namespace'],
   'kube-context': ['--context'],
   'http-header': ['--header'],
-  vhost: ['-V'],
+  vhost: ['-V', '--virtual-host'],
   username: ['-u', '--user'],
   profile: ['-N'],
   config: ['-c'],
@@ -20,10 +20,69 @@ const foreignSpellings: Record<string, string[]> = {
   cacert: ['--tls-ca-cert-file'],
   cert: ['--tls-cert-file'],
   key: ['--tls-key-file'],
-  formatter: ['--format', '--table-style', '--non-interactive'],
+  'output-file': ['--output', '--file', '--payload-file'],
+  formatter: ['--format', '--output', '--table-style', '--non-interactive'],
   'trace-http': ['-v', '--verbose'],
   'if-exists': ['--idempotently'],
   'if-not-exists': ['--idempotently', '--if-exists'],
+  password: ['--pass'],
+  match: ['--pattern', '--regex', '--regexp', '--glob', '--grep', '--prefix', '--name', '--queue'],
+  where: ['--filter', '--selector', '--field-selector'],
+  sort: ['--sort-by', '--order-by', '--order'],
+  reverse: ['--sort-reverse', '--desc', '--descending'],
+  limit: ['--count', '--max', '--top', '--head'],
+  count: ['--limit', '--max', '--number'],
+  'all-vhosts': ['--all', '--all-namespaces'],
+  watch: ['-w', '--follow', '--interval'],
+  remove: ['--ack', '--ack-mode', '--ackmode', '--consume', '--delete'],
+  'routing-key': ['--topic', '--binding-key'],
+  argument: ['--arg', '--args'],
+  property: ['--properties', '--content-type', '--message-id', '--correlation-id', '--expiration', '--priority'],
+  file: ['-f', '--payload-file'],
+  type: ['--queue-type', '--exchange-type', '--quorum', '--stream'],
+}
+
+/** Our arguments, with the flags that people guess for them besides their own names. */
+const argumentSpellings: Record<string, string[]> = {
+  queue: ['--name'],
+  queue_name: ['--name', '--queue'],
+  exchange: ['--name'],
+  vhost: ['--name'],
+  username: ['--name', '--user'],
+  source: ['--from', '--src', '--exchange'],
+  destination: ['--to', '--dest'],
+  payload: ['--body', '--message', '--data'],
+  explanation: ['--reason'],
+  column: ['--columns', '--fields'],
+  tag: ['--tags'],
+  file: ['-f', '--filename'],
+  file_path: ['-f', '--file'],
+}
+
+/** Advice for a guessed flag that only one command needs. */
+const commandAdvice: Record<string, string> = {
+  'publish_message --queue': 'use --routing-key with the name of the queue, and no --exchange',
+  'declare_binding --queue': '<destination> is an argument',
+  'delete_binding --queue': '<destination> is an argument',
+  'move_messages --queue': '<source> and <destination> are arguments',
+  'move_messages --exchange': 'did you mean --to-exchange?',
+  'declare_queue --durable': 'queues are durable unless you add --transient',
+  'declare_exchange --durable': 'exchanges are durable unless you add --transient',
+  'publish_message --persistent': 'messages are persistent unless you add --transient',
+  'get_messages --requeue': 'messages are requeued unless you add --remove or --reject',
+  'add_user --tags': 'use set_user_tags afterwards',
+}
+
+/** Says what to write instead of an unknown flag, as a clause. */
+function findFlagAdvice(spelling: string, {command}: Invocation, definitions: FlagDefinitions): string | undefined {
+  const advice = commandAdvice[`${command?.entry.id} ${spelling}`]
+  if (advice) return advice
+  const argument = Object.keys(command?.Class.args ?? {}).find(
+    (name) => spelling === `--${name.replaceAll('_', '-')}` || argumentSpellings[name]?.includes(spelling),
+  )
+  if (argument) return `<${argument}> is an argument`
+  const flag = suggestFlag(spelling, definitions)
+  return flag && `did you mean ${flag}?`
 }
 
 /** Returns the flag that an unknown one may stand for, such as `--url` for `--host`. */
@@ -35,7 +94,7 @@ export function suggestFlag(spelling: string, definitions: FlagDefinitions): str
     .replace(/^source-/, 'src-')
     .replace(/^destination-/, 'dest-')
   const name =
-    names.find((each) => foreignSpellings[each]?.includes(spelling)) ??
+    Object.keys(foreignSpellings).find((each) => names.includes(each) && foreignSpellings[each]?.includes(spelling)) ??
     (spelling.startsWith('--') ? findMisspelled(word, names) : undefined)
   return name && `--${name}`
 }
@@ -58,12 +117,12 @@ export function createInvalidFlagsError(
   }
   const isSecretMissing = args.length <= nameIndexes.length + findSecretArg(command?.Class.args).index
   const describe = ({spelling, value, index}: InvalidFlag) => {
-    const suggestion = suggestFlag(spelling, definitions)
-    const isCertainlyFlag = isLongFlag(spelling) && (!isSecretMissing || suggestion || isKnown(spelling, invocation))
+    const advice = findFlagAdvice(spelling, invocation, definitions)
+    const isCertainlyFlag = isLongFlag(spelling) && (!isSecretMissing || advice || isKnown(spelling, invocation))
     if (!isCertainlyFlag && !isFlagVisible(spelling, redactedArgv))
       return 'an unknown option is not shown, because it may be a secret: put -- before a secret that starts with a dash'
     if (resolveFlagName(spelling, definitions) === undefined)
-      return `unknown option ${spelling}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`
+      return `unknown option ${spelling}${advice ? ` (${advice})` : ''}`
     if (value !== '') return `invalid value for ${spelling}: ${redactSecrets(value, spelling)}`
     if (invalid.some((next) => next.index === index + 1))
       return `${spelling} needs a value: if it starts with a dash, attach it with =`

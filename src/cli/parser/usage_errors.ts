@@ -8,16 +8,17 @@ import {
   TimedOut,
   type ToolError,
   UnknownColumns,
-  type UsageError,
+  UsageError,
 } from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {findClosestMatch} from '../../lib/suggestion.js'
 import {formatList} from '../../lib/text.js'
+import {suggestMatch} from '../../lib/wildcards.js'
 import type {Context} from '../../output/context.js'
 import {formatParagraph, getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
+import {suggestColumn} from './column_suggestions.js'
 import {suggestCommand} from './command_suggestions.js'
 import {globalFlags} from './flags.js'
 import {suggestFlag} from './invalid_flags.js'
@@ -59,19 +60,31 @@ export function describeUsageError(stream: Output, error: UsageError, invocation
   const advice = findAdvice(error, invocation)
   return [
     escapeLineForTerminal(`Error: ${redactSecrets(error.message)}`),
-    ...(advice ? [advice] : []),
+    ...(advice ? [escapeLineForTerminal(redactSecrets(advice))] : []),
     ...(command ? [formatParagraph(`Usage: ${formatUsageLine(tool, command)}`, getWrapWidth(stream), 2)] : []),
   ].join('\n')
 }
 
-/** Suggests a correction for an unknown column. */
+/** Suggests a correction for unknown columns, or for a pattern in place of an argument. */
 function findAdvice(error: UsageError, {command, args}: Invocation): string | undefined {
-  if (!command || !(error instanceof UnknownColumns)) return undefined
-  const unknown = error.names.join(',')
-  const suggestion = findClosestMatch(unknown, command.entry.columns ?? [])
-  if (suggestion) return `Did you mean ${suggestion}?`
-  const takesVhost = 'vhost' in command.entry.flags && args.length === 1
-  return takesVhost ? `For a virtual host, use -p ${unknown}.` : undefined
+  if (!command) return undefined
+  const {flags, columns = []} = command.entry
+  const suggestPattern = (names: readonly string[]) =>
+    'match' in flags ? names.map(suggestMatch).find(Boolean) : undefined
+  if (error.message === UsageError.tooManyArguments().message) return suggestPattern(args.slice(0, 1))
+  if (!(error instanceof UnknownColumns)) return undefined
+  const {names} = error
+  const patternAdvice = suggestPattern(names)
+  if (patternAdvice) return patternAdvice
+  if ('all-vhosts' in flags && 'vhost' in flags && names.includes('vhost'))
+    return 'For the vhost column, add --all-vhosts.'
+  const suggestions = names.flatMap((name) => {
+    const column = suggestColumn(name, columns)
+    return column === undefined ? [] : [names.length > 1 ? `${column} for ${name}` : column]
+  })
+  if (suggestions.length > 0) return `Did you mean ${suggestions.join(', ')}?`
+  const mayBeVhost = 'vhost' in flags && args.length === 1 && args[0] === names[0]
+  return mayBeVhost ? `For a virtual host, use -p ${shellJoin(names)}.` : undefined
 }
 
 /** Advice for a failed connection, as lines. On first use, the URL of the broker may not be configured yet. */

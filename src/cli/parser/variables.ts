@@ -1,4 +1,5 @@
-import {parseBoolean} from '../../config/layers.js'
+import {parseBoolean, settingKeys, settingSpecs} from '../../config/layers.js'
+import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import type {CommandClass} from './command_class.js'
 import type {CommandInvocation} from './invocation.js'
@@ -39,6 +40,30 @@ export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInv
   if (isReported && !tool.isCompatibilityMode) io.warn('Dry run: nothing was changed.')
 }
 
-/** The variables that are set and named after a flag, but have no effect. */
-export const findIgnoredVariables = (env: NodeJS.ProcessEnv): string[] =>
-  [...flagsWithoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(toVariableName).filter((name) => env[name])
+/** The commands with which users look for a mistake in their settings. */
+const diagnosticCommands = ['config:show', 'config:check', 'doctor']
+
+/** Matches the variables of completion, of --via, of oclif's launcher and of the tests. */
+const internalVariablePattern = /^RMQCTL_(TAB_|TEST_|VIA_DEPTH$|BINPATH$|REDIRECTED$)/
+
+/**
+ * Warns of `RMQCTL_…` variables that have no effect, without their values. A script may have its own, such as
+ * RMQCTL_VERSION, so most commands name an unknown variable only if it resembles one that is not set.
+ */
+export async function reportIgnoredVariables({io, env}: Context, commandId: string): Promise<void> {
+  const optionOnly = [...flagsWithoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(toVariableName)
+  const profileOnly = settingKeys.filter((key) => settingSpecs[key].kind === 'words').map(toVariableName)
+  const known = [...settingKeys, 'config', 'profile', 'dry-run', 'trace-http']
+    .map(toVariableName)
+    .filter((name) => !optionOnly.includes(name) && !profileOnly.includes(name))
+  for (const name of optionOnly) if (env[name]) io.warn(`Warning: ${name} is ignored: use the option instead.`)
+  for (const name of profileOnly) if (env[name]) io.hint(`Warning: ${name} is ignored: set it in a profile instead.`)
+  const recognized = new Set([...known, ...optionOnly, ...profileOnly])
+  for (const name of Object.keys(env)) {
+    if (!name.startsWith('RMQCTL_') || !env[name] || recognized.has(name) || internalVariablePattern.test(name))
+      continue
+    const intended = (await import('./variable_suggestions.js')).suggestVariable(name, known)
+    if (intended && !env[intended]) io.hint(`Warning: ${name} is ignored. Did you mean ${intended}?`)
+    else if (diagnosticCommands.includes(commandId)) io.hint(`Note: ${name} is not a setting of rmqctl.`)
+  }
+}

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
 import {compilePattern} from '../../cli/views/conditions.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
+import {NoSuchObject, ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {findRefusal} from '../../model/risks/exemptions.js'
 import {disableDefaultDeliveryLimit} from '../../operations/migrate/delivery_limit.js'
@@ -115,7 +115,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const isMatch = compilePattern(match)
     const missing = names.find((name) => !links.some((link) => link.name === name))
     if (missing !== undefined)
-      throw new ToolError(`'${missing}' in vhost '${vhost}' is not connected: run migrate start.`, 'dataError')
+      throw new NoSuchObject(`'${missing}' in vhost '${vhost}' is not connected: run migrate start.`, 'dataError')
     if (links.length === 0)
       throw new ToolError(
         `no queue in vhost '${vhost}' is connected: select another one with --vhost, or run migrate start.`,

@@ -11,6 +11,7 @@ let broker: FakeBroker
 beforeEach(() => {
   broker = new FakeBroker()
   broker.addQueue('invoices')
+  broker.on(/^DELETE .*real/, () => [204])
   broker.on(/^DELETE /, () => [404, notFound])
 })
 
@@ -29,5 +30,29 @@ describe.each(['delete_queue', 'purge_queue'])('%s of a misspelt queue', (comman
   it('suggests nothing with --if-exists', async () => {
     const {exitCode, stderr} = await onTerminal.run(command, 'invoces', '--if-exists')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: expect.not.stringContaining('invoices')})
+  })
+})
+
+describe('a pattern in place of a name', () => {
+  it.each([
+    ['purge_queue', 'notif*', '^notif'],
+    ['delete_queue', '*.dead', '\\.dead$'],
+    ['delete_exchange', 'a?c', '^a.c$'],
+    ['delete_user', '*', '.*'],
+    ['clear_policy', '^ha-', '^ha-'],
+    ['list_queues', 'a*', '^a'],
+    ['list_users', 'a*', '^a'],
+  ])('%s %s suggests --match %s, except in compatibility mode', async (command, name, pattern) => {
+    expect((await run(command, name)).stderr).toContain(`use --match '${pattern}' instead`)
+    expect((await onTerminal.runAs('rabbitmqctl', {}, command, name)).stderr).not.toContain('use --match')
+  })
+
+  it.each([['plain'], ['a*', '--json'], ['a*', '--if-exists']])('gets no hint: %s %s', async (...args) => {
+    expect((await run('purge_queue', ...args)).stderr).not.toContain('--match')
+  })
+
+  it('gets no hint if a queue has that name', async () => {
+    broker.addQueue('real*')
+    expect(await run('purge_queue', 'real*')).toMatchObject({exitCode: 0, stderr: ''})
   })
 })

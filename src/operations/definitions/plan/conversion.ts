@@ -2,7 +2,7 @@ import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
-import {NothingChanged, ToolError} from '../../../lib/errors.js'
+import {NoSuchObject, NothingChanged, ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import {withDefaultType} from '../../../model/behaviour/clients.js'
@@ -169,7 +169,7 @@ function listQueues({state, unfinished}: VhostInfo): JsonObject[] {
 function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names, selection}: ConversionOptions) {
   for (const name of names) {
     const liveQueue = liveQueues.find((item) => item.name === name)
-    if (!liveQueue) throw new ToolError(`there is no queue '${name}' in vhost '${vhostName}'.`, 'dataError')
+    if (!liveQueue) throw new NoSuchObject(`there is no queue '${name}' in vhost '${vhostName}'.`, 'dataError')
     if (liveQueue.type !== 'classic' && liveQueue.type !== 'stream') continue
     const blocker = liveQueue.type === 'stream' ? 'a stream' : findConversionBlocker(liveQueue)
     if (blocker !== undefined)

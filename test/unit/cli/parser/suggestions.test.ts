@@ -4,7 +4,7 @@ import {suggestCommand} from '../../../../src/cli/parser/command_suggestions.js'
 import {lookUpCommand, readManifest} from '../../../../src/cli/parser/manifest.js'
 import {identifyTool} from '../../../../src/cli/parser/tools.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {run, runAs, withStreams} from '../../../helpers/run.js'
 import {sourceConfig} from '../../../helpers/sources.js'
 
 mockNetwork()
@@ -82,7 +82,7 @@ describe('an invalid option', () => {
     [['list_queues', '--password', '-s3cret'], '--password needs a value: if it starts with a dash, attach it with ='],
     [['list_queues', '-xyz'], 'unknown option -x'],
     [['-xyz', 'list_queues'], 'unknown option -x'],
-    [['list_queues', '-A', '-xyz', '-wv'], 'unknown option -x; unknown option -w'],
+    [['list_queues', '-A', '-xyz', '-wv'], 'unknown option -x; unknown option -w (did you mean --watch?)'],
     [['list_queues', '-porders'], '-p needs a value after a space'],
     [['list_queues', '-ualice:s3cret'], 'unknown option -u (did you mean --username?)'],
   ])('is reported once in %j', async (argv, message) => {
@@ -96,7 +96,7 @@ describe('an invalid option', () => {
     ['list_queues --vhots orders', 'unknown option --vhots (did you mean --vhost?)'],
     ['delete_user app --idempotently', 'unknown option --idempotently (did you mean --if-exists?)'],
     ['add_user app s3cret --admin', 'unknown option --admin\n'],
-    ['add_user app --tags=hunter2', 'unknown option --tags\n'],
+    ['add_user app --tags=hunter2', 'unknown option --tags (use set_user_tags afterwards)\n'],
     ['add_user app --if-not-exist', '(did you mean --if-not-exists?)'],
     ['add_user app s3cret --timeout soon', 'invalid value for --timeout: soon'],
   ])('is named in %s', async (line, text) => {
@@ -107,5 +107,50 @@ describe('an invalid option', () => {
     const stderr = await stderrOf(`add_user app ${password}`)
     expect(stderr).toContain('put -- before a secret')
     expect(stderr).not.toContain('bunny')
+  })
+})
+
+describe('a guessed column or option', () => {
+  it.each([
+    ['list_queues name ready unacked', 'Did you mean messages_ready for ready, messages_unacknowledged for unacked?'],
+    ['list_queues --sort Total', 'Did you mean messages?'],
+    ['delete_queue --where ready=0', 'Did you mean messages_ready?'],
+    ['list_channels prefetch', 'Did you mean prefetch_count?'],
+    ['list_connections heartbeat', 'Did you mean timeout?'],
+    ['list_users --sort name', 'Did you mean user?'],
+    ['list_queues vhost name', 'add --all-vhosts'],
+    ['publish_message --queue q', 'use --routing-key with the name of the queue'],
+    ['purge_queue --queue q', '<queue> is an argument'],
+    ['clear_permissions --user bob', '<username> is an argument'],
+    ['list_queues --sort-by name', 'did you mean --sort?'],
+    ['get_messages q --limit 5', 'did you mean --count?'],
+    ['declare_queue q --durable', 'durable unless'],
+  ])('%s gets advice, except in compatibility mode', async (line, advice) => {
+    expect(await stderrOf(line)).toContain(advice)
+    expect((await runAs('rabbitmqctl', {}, ...line.split(' '))).stderr).not.toContain(advice)
+  })
+})
+
+describe('an unknown environment variable', () => {
+  const onTerminal = withStreams({stderr: {isTTY: true}})
+  const warn = async (env: NodeJS.ProcessEnv, program = 'rmqctl') =>
+    (await onTerminal.runAs(program, env, 'list_hashes')).stderr
+
+  it.each([
+    ['RMQCTL_USER', '. Did you mean RMQCTL_USERNAME?'],
+    ['RMQCTL_PASWORD', '. Did you mean RMQCTL_PASSWORD?'],
+    ['RMQCTL_HOST', '. Did you mean RMQCTL_URL?'],
+    ['RMQCTL_DRYRUN', '. Did you mean RMQCTL_DRY_RUN?'],
+    ['RMQCTL_PASSWORD_COMMAND', ': set it in a profile instead.'],
+  ])('%s is reported without its value, except in compatibility mode', async (name, advice) => {
+    expect(await warn({[name]: 's3cret'})).toBe(`Warning: ${name} is ignored${advice}\n`)
+    expect(await warn({[name]: 's3cret'}, 'rabbitmqctl')).toBe('')
+  })
+
+  it('is reported only by diagnostic commands if it may belong to a script', async () => {
+    const env = {RMQCTL_VERSION: '1', RMQCTL_HOST: 'mq', RMQCTL_URL: 'https://mq', RMQCTL_USER: '', RMQCTL_TAB_MS: '9'}
+    expect(await warn(env)).toBe('')
+    const {stderr} = await runAs('rmqctl', env, 'config', 'show')
+    expect(stderr.match(/RMQCTL_\w+/g)).toEqual(['RMQCTL_VERSION', 'RMQCTL_HOST'])
   })
 })
