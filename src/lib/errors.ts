@@ -71,6 +71,8 @@ export class ToolError extends Error implements Explanation {
   readonly detail: string | undefined
   /** Whether the user lacks access to the virtual host `/`, which is the default. */
   deniesDefaultVhost: boolean
+  /** Whether the message suggests the command that grants the user permissions in a virtual host. */
+  suggestsGrant: boolean
   /** Set if the broker itself has denied access, unless only a tag is missing. It is inherited from `cause`. */
   denial: Denial | undefined
 
@@ -91,6 +93,7 @@ export class ToolError extends Error implements Explanation {
     this.exitCode = options.exitCode ?? exitCodes[exit]
     this.layout = options.layout ?? 'inline'
     this.deniesDefaultVhost = options.cause instanceof ToolError && options.cause.deniesDefaultVhost
+    this.suggestsGrant = options.cause instanceof ToolError && options.cause.suggestsGrant
     this.denial = options.denial ?? (options.cause instanceof ToolError ? options.cause.denial : undefined)
   }
 

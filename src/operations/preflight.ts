@@ -11,7 +11,6 @@ import * as versions from '../client/api/versions.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
-import {shellQuote} from '../lib/shell_quote.js'
 import {pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
 import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities.js'
@@ -55,8 +54,11 @@ export interface Requirements {
   blockedUsers?: readonly string[]
 }
 
-/** Returns why a requirement is not met, as a clause, or `undefined`. */
-type Check = (client: HttpClient, requirements: Requirements) => Promise<string | undefined>
+/** Returns why a requirement is not met, as a clause, or `undefined`. `grantAdvice` is a sentence that ends in a command. */
+type Check = (
+  client: HttpClient,
+  requirements: Requirements,
+) => Promise<string | {reason: string; grantAdvice: string} | undefined>
 
 /**
  * Checks the requirements of an operation, and changes nothing. Call it before the first change, and in a dry run.
@@ -67,9 +69,9 @@ type Check = (client: HttpClient, requirements: Requirements) => Promise<string 
 export async function preflight(client: HttpClient, requirements: Requirements, cluster?: string): Promise<void> {
   const unmet = await findUnmet(client, requirements, [[checkToken, 'noPermission'], ...checks])
   if (!unmet) return
-  // A full stop would be copied with a suggested command, and change its last pattern.
-  const sentence = unmet.reason.endsWith(shellQuote('.*')) ? unmet.reason : `${unmet.reason}.`
-  throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${sentence}`, unmet.exit)
+  const error = new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${unmet.text}`, unmet.exit)
+  error.suggestsGrant = unmet.suggestsGrant
+  throw error
 }
 
 /**
@@ -80,7 +82,7 @@ export async function preflight(client: HttpClient, requirements: Requirements, 
  */
 export async function assertRequirements(client: HttpClient, requirements: Requirements): Promise<void> {
   const unmet = await findUnmet(client, requirements)
-  if (unmet) throw new ToolError(`${unmet.reason}.`, unmet.exit)
+  if (unmet) throw new ToolError(unmet.text, unmet.exit)
 }
 
 /** The checks are independent, so they run at the same time. The first in the list that fails or throws counts. */
@@ -88,8 +90,10 @@ async function findUnmet(client: HttpClient, requirements: Requirements, selecte
   const results = selectedChecks.map(([check, exit]) => ({result: check(client, requirements), exit}))
   await Promise.allSettled(results.map(({result}) => result))
   for (const {result, exit} of results) {
-    const reason = await result
-    if (reason) return {reason, exit}
+    const unmet = await result
+    // A full stop would be copied with the suggested command, and change its last pattern.
+    if (typeof unmet === 'object') return {text: `${unmet.reason}. ${unmet.grantAdvice}`, exit, suggestsGrant: true}
+    if (unmet) return {text: `${unmet}.`, exit, suggestsGrant: false}
   }
   return undefined
 }
@@ -152,7 +156,10 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
   if (!denied) return undefined
   if (isPermitted(denied) === undefined)
     return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
-  return `to ${purpose}, even an administrator needs permissions in the virtual host. ${session.formatPermissionAdvice(client, denied.vhost, caller.name)}`
+  return {
+    reason: `to ${purpose}, even an administrator needs permissions in the virtual host`,
+    grantAdvice: session.formatPermissionAdvice(client, denied.vhost, caller.name),
+  }
 }
 
 const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGrants = []}) => {

@@ -46,7 +46,7 @@ describe('delete_queue', () => {
     banner: banner.trimEnd(),
     firstRequest: () => find(),
     advice:
-      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'",
+      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set keep_creator_permissions.",
   })
 
   it('names the missing permission if only the deletion is refused', async () => {

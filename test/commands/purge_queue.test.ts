@@ -15,7 +15,7 @@ describe('purge_queue', () => {
     firstRequest: () => purge(),
     arrange: () => purge().reply(204),
     advice:
-      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'",
+      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set keep_creator_permissions.",
   })
 
   it.each([

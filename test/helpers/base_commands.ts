@@ -47,7 +47,7 @@ export function testBrokerCommand(
       if (advice) mockWhoami(['administrator'])
       const {exitCode, stderr} = await run(...argv)
       expect(exitCode).toBe(77)
-      expect(stderr).toMatch(/^Error: .* does not let the user "guest" .*: Access refused\..*\n$/)
+      expect(stderr).toMatch(/^Error: .* does not let the user "guest" .*: Access refused\./)
       expect(stderr.split(': Access refused.')[1]).toBe(advice ? ` ${advice}\n` : '\n')
     })
   }

@@ -42,7 +42,10 @@ describe('keep_creator_permissions', () => {
   })
 
   it('is named by the errors that it prevents', async () => {
-    const refusal = {exitCode: 77, stderr: expect.stringContaining('Grant them with: rmqctl set_permissions')}
+    const refusal = {
+      exitCode: 77,
+      stderr: expect.stringMatching(/rmqctl set_permissions .*'\n.*keep_creator_permissions/),
+    }
     expect(await apply(broker, {vhosts, queues})).toMatchObject({exitCode: 0})
     expect(await runRmqctl(broker, ['purge_queue', '-p', 'new', 'q'])).toMatchObject(refusal)
     expect(await apply(broker, {rmqctl: {vhost: 'new'}, queues: []}, '--prune')).toMatchObject(refusal)

@@ -41,6 +41,7 @@ export async function reportError(
   if (error instanceof ToolError) {
     if (error.report !== '')
       printToolError(io, error, 'command' in invocation && Boolean(invocation.command?.entry.isExtension))
+    if (error.suggestsGrant) io.alert('To keep access to virtual hosts that you create, set keep_creator_permissions.')
     if (error.deniesDefaultVhost && 'options' in invocation && omitsVhost(invocation))
       io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
     if (!tool.isCompatibilityMode && isStandalone) {

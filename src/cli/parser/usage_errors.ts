@@ -8,7 +8,7 @@ import {
   TimedOut,
   type ToolError,
   UnknownColumns,
-  UsageError,
+  type UsageError,
 } from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
@@ -71,7 +71,8 @@ function findAdvice(error: UsageError, {command, args}: Invocation): string | un
   const {flags, columns = []} = command.entry
   const suggestPattern = (names: readonly string[]) =>
     'match' in flags ? names.map(suggestMatch).find(Boolean) : undefined
-  if (error.message === UsageError.tooManyArguments().message) return suggestPattern(args.slice(0, 1))
+  if (Object.keys(command.Class.args).length === 0 && args.length === 1 && !(error instanceof UnknownColumns))
+    return suggestPattern(args)
   if (!(error instanceof UnknownColumns)) return undefined
   const {names} = error
   const patternAdvice = suggestPattern(names)

@@ -83,11 +83,13 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
       : "The user's permissions may not match the name: check them with list_permissions. If they do, check max-connections with list_vhost_limits and list_user_limits."
     return new ToolError(`${error.message} ${hint}`, 'noPermission', {cause: error})
   }
-  return new ToolError(
+  const explained = new ToolError(
     `${error.message} Even an administrator needs permissions in the virtual host for this. ${formatPermissionAdvice(client, vhost, name)}`,
     'noPermission',
     {cause: error},
   )
+  explained.suggestsGrant = true
+  return explained
 }
 
 /** Tells a user how to get permissions in a virtual host, as a sentence without its full stop. */
