@@ -166,6 +166,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const droppedLines = await reportPeek(this.io, queue.name, plan, received)
     if (droppedLines && !this.#file) this.io.errorVerbatim(droppedLines)
     const exceeded = new Set(selectExceeded(plan, received))
+    this.#warnOfNulls([...exceeded])
     await this.#printMessages(
       received.map((each) => (truncate === undefined || exceeded.has(each) ? each : truncatePayload(each, truncate))),
     )
@@ -181,11 +182,12 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   protected override reportInterruption() {}
 
   async #printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
-    if (!this.flags.raw) this.#warnOfNulls(received)
+    const {raw, remove, reject} = this.flags
+    if (!raw && (remove || reject || this.#file)) this.#warnOfNulls(received)
     if (this.#file) return this.#file.append(received)
     const separator = this.#printedCount === 0 ? '' : '\n'
     // The `read` of a shell discards a last line that has no newline.
-    if (this.flags.raw) this.io.printBytes(concatPayloads(received, this.flags.count > 1 ? '\n' : ''))
+    if (raw) this.io.printBytes(concatPayloads(received, this.flags.count > 1 ? '\n' : ''))
     else if (this.#isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
     else if (this.#isText) this.io.print(separator + received.map(formatMessage).join('\n'))
     else if (this.printer.isObjectFormat) await this.printer.printValue(fromJson(received))

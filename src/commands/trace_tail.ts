@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
@@ -125,13 +124,11 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   async #follow(tap: TapQueue, signal: AbortSignal, timeout = Number.POSITIVE_INFINITY) {
     const {count = Number.POSITIVE_INFINITY, exchange, formatter = 'string'} = this.flags
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
-    const warnOfNulls = createNullHeaderWarner((warning) => this.warn(warning))
     const deadline = clock.now() + timeout * 1000
     for (let remaining = count; remaining > 0 && !signal.aborted; ) {
       if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
         throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
       const messages = await tap.fetchMessages(Math.min(remaining, 100))
-      warnOfNulls(messages)
       const events = messages.map(read).filter(isApplicationEvent)
       for (const message of events)
         if (formatter.toLowerCase() === 'string') this.io.printLines([formatTraceEvent(message)])

@@ -158,6 +158,17 @@ describe('get_messages --output-file', () => {
     expect(broker.getPayloads('orders')).toHaveLength(3)
   })
 
+  it.each([
+    [[], false],
+    [['--formatter=json'], false],
+    [['--remove'], true],
+    [['--reject'], true],
+  ])('warns of a null header in printed messages only if they leave the queue: %j', async (flags, isWarned) => {
+    broker.addQueue('orders', createMessages(1, {eta: 'undefined'}))
+    const {exitCode, stderr} = await run('get_messages', 'orders', ...flags)
+    expect([exitCode, stderr.includes("'eta'")]).toEqual([0, isWarned])
+  })
+
   it('copies a message with a null header, and restores it, with warnings only', async () => {
     broker.addQueue('orders', createMessages(1, {eta: 'undefined'}))
     const warned = {exitCode: 0, stderr: expect.stringContaining("'eta'")}

@@ -122,12 +122,15 @@ it.each(['null', 'undefined'])('delete_binding deletes a binding with the routin
   expect(await sendRequest(broker, 'GET', '/bindings/nulls/e/amq.direct/q/jobs')).toEqual([])
 })
 
-it('get_messages warns that a header may be null', async () => {
+it('get_messages warns that a header may be null only if it removes the message', async () => {
   await withChannel(async (channel) => {
     channel.sendToQueue('jobs', Buffer.from('job'), {headers: {eta: null}})
     await channel.waitForConfirms()
   })
-  expect((await rmqctl('get_messages', 'jobs')).stderr).toContain("header 'eta' is null, or the text undefined")
+  expect(await rmqctl('get_messages', 'jobs')).toMatchObject({exitCode: 0, stderr: ''})
+  expect((await rmqctl('get_messages', 'jobs', '--remove')).stderr).toContain(
+    "header 'eta' is null, or the text undefined",
+  )
 })
 
 it('list_global_parameters prints null as rabbitmqctl does', async () => {

@@ -99,7 +99,10 @@ export async function findRestoreBlocker(
 export const getProperties = ({properties}: Pick<Message, 'properties'>): MessageProperties =>
   Array.isArray(properties) ? {} : (properties as MessageProperties)
 
-/** Returns a function that warns once of a header that may be null. A message cannot be read twice to find out. */
+/**
+ * Returns a function that warns once of a header that may be null, for messages that are saved or leave their queue. A
+ * message cannot be read twice to find out.
+ */
 export function createNullHeaderWarner(warn: (warning: string) => void): (messages: readonly Message[]) => void {
   let name: string | undefined
   return (messages) => {
