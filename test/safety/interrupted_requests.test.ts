@@ -6,7 +6,7 @@ import {applySuggestion} from '../helpers/live/doctor.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, evalErlang, runRmqctl} from '../helpers/live/tools.js'
 import {TcpProxy} from '../helpers/tcp_proxy.js'
 
 const marks = '/parameters/exchange-delete-in-progress/marked'
@@ -97,3 +97,16 @@ it.each([1, 2, 4, 8])(
     expect(await send('GET', '/exchanges/marked')).toHaveLength(7)
   },
 )
+
+it('declare_queue, diff and apply name a quorum queue whose declaration was interrupted', async () => {
+  await createVhost(broker, 'marked')
+  const declare = () => rmqctl('declare_queue', 'half', '--type', 'quorum')
+  expect(await declare()).toMatchObject({exitCode: 0, stderr: ''})
+  await evalErlang(broker, 'ra:force_delete_server(quorum_queues, {marked_half, node()})')
+  const stderr = expect.stringMatching(/"half" .* has no running replica/)
+  expect(await declare()).toMatchObject({exitCode: 69, stderr})
+  const stdin = JSON.stringify({queues: [{vhost: 'marked', name: 'half'}]})
+  for (const command of ['diff', 'apply'])
+    expect(await runRmqctl(broker, [command, '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 0, stderr})
+  await send('DELETE', '/queues/marked/half')
+})

@@ -1,8 +1,9 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import type {FindableKind} from '../kinds/kind.js'
+import type {DefinitionItem, FindableKind} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
+import {findMissingReplicas} from '../plan/missing_replicas.js'
 
 /**
  * Creates a queue or an exchange, or does nothing if an identical one exists. The broker reports success even if an
@@ -10,6 +11,7 @@ import {compare} from '../kinds/values.js'
  *
  * @returns whether the object was created
  * @throws ToolError (65) that lists the differing properties, if the object exists with other properties
+ * @throws ToolError (69) if a quorum queue has no running replica, although all nodes are running
  */
 export async function declare(client: HttpClient, kind: FindableKind, desired: JsonObject): Promise<boolean> {
   const existing = await kind.find(client, desired)
@@ -17,11 +19,20 @@ export async function declare(client: HttpClient, kind: FindableKind, desired: J
   // A failed verification does not mean that the declaration failed.
   const live = existing ?? (await kind.find(client, desired).catch(() => undefined))
   const differences = live ? compare(desired, live) : []
-  if (differences.length === 0) return !existing
+  if (differences.length === 0) {
+    if (live?.type === 'quorum') await checkReplicas(client, {kind, item: live})
+    return !existing
+  }
   const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
   const summary = differences.map(({path, from, to}) => `${path} is ${format(from)} and not ${format(to)}`).join(', ')
   throw new ToolError(
     `${kind.name} ${JSON.stringify(desired.name)} already exists with different properties: ${summary}.`,
     'dataError',
   )
+}
+
+async function checkReplicas(client: HttpClient, queue: DefinitionItem): Promise<void> {
+  const [missing] = await findMissingReplicas(client, [queue])
+  if (missing?.isBroken) throw new ToolError(`${missing.description}.`, 'unavailable')
+  if (missing) client.warn(`${missing.description}.`)
 }

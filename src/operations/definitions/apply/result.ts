@@ -13,7 +13,8 @@ import {user} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {redactReason} from '../load/secrets.js'
 import type {Comparison} from '../plan/comparison.js'
-import {vhostNameOf} from '../plan/plan.js'
+import {findMissingReplicas} from '../plan/missing_replicas.js'
+import {movesMessages, type Plan, vhostNameOf} from '../plan/plan.js'
 import {loadPlanState} from '../plan/risks.js'
 import type {Execution} from './revalidate.js'
 
@@ -31,6 +32,20 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
   const reason = 'the broker accepted the change, but the object does not match the desired state'
   for (const change of changes.filter(outcomes.isDone))
     if (keys.has(keyOf(change.kind, change.item))) outcomes.fail(change, `${reason}. Run diff to see the differences.`)
+  if (remainingPlan) await verifyReplicas({...execution, client}, remainingPlan)
+}
+
+/** The broker accepts the retry of an interrupted declaration, although that has left the queue without replicas. */
+async function verifyReplicas({client, changes, outcomes}: Execution, {unchangedQuorumQueues}: Plan): Promise<void> {
+  const quorumKeys = new Set(unchangedQuorumQueues.map(({kind, item}) => keyOf(kind, item)))
+  // A replacement checks the queue itself before it moves messages back.
+  const declared = changes.filter(
+    (change) => outcomes.isDone(change) && !movesMessages(change) && quorumKeys.has(keyOf(change.kind, change.item)),
+  )
+  for (const {queue, isBroken, description} of await findMissingReplicas(client, declared)) {
+    if (isBroken) outcomes.fail(queue, `${description}.`)
+    else client.warn(`${description}.`)
+  }
 }
 
 /** Fails the changes whose queue has other settings than predicted, for example because someone has changed a policy. */

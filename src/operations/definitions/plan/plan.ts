@@ -145,6 +145,8 @@ export type Plan = Readonly<{
   recoveries: Recovery[]
   /** The queues of rmqctl in the compared virtual hosts. */
   internalQueues: readonly ResourceRef[]
+  /** The listed quorum queues that need no change. */
+  unchangedQuorumQueues: readonly DefinitionItem[]
   changes: readonly Change[]
   /** The risks that need `--allow-data-loss`. */
   risks: readonly Risk[]
@@ -215,6 +217,9 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
   return {
     recoveries: [],
     internalQueues: live.internalQueues,
+    unchangedQuorumQueues: validItems.filter(
+      ({kind, item}, index) => kind === queue && !comparisons[index] && live.find(kind, item)?.type === 'quorum',
+    ),
     changes: sortByKindAndName(allChanges),
     risks: [],
     unchanged: comparisons.length - changes.length,

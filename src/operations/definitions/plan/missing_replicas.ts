@@ -1,0 +1,78 @@
+import {areAllInService} from '../../../client/api/nodes/index.js'
+import {createRequest, toQuery} from '../../../client/api/queues/request.js'
+import {maxNamedObjects, normalizeQueue} from '../../../client/api/queues/single.js'
+import {queueTotalsOnly} from '../../../client/api/statistics.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {path} from '../../../client/http/path.js'
+import {groupBy} from '../../../lib/collections.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
+import {poll} from '../../../lib/poll.js'
+import type {Queue} from '../../../model/queue.js'
+import {availabilityFields, hasNoReplica, noReplicaAdvice} from '../../../model/queue_counts.js'
+import type {DefinitionItem} from '../kinds/kind.js'
+import {describeItemWithVhost} from '../load/naming.js'
+import {toResourceRef} from './live_state.js'
+
+/** A queue that is being declared has its record before its replicas have started. */
+const startTimeoutMs = 2000
+
+/** A queue without replicas is reported at once, so an unresponsive one need not be waited for. */
+const responseTimeoutMs = 2000
+
+/** A quorum queue of which no replica is running. */
+interface MissingReplicas<T> {
+  queue: T
+  /** Whether all nodes are known to be in service, so that the queue will not recover with one of them. */
+  isBroken: boolean
+  /** Names the queue and gives advice, without a full stop. */
+  description: string
+}
+
+/**
+ * Finds the quorum queues that have no running replica, which their records do not show: a request with
+ * `enable_queue_totals` for each of a few queues, or else for each virtual host. A queue whose request fails is omitted.
+ */
+export async function findMissingReplicas<T extends DefinitionItem>(
+  client: HttpClient,
+  quorumQueues: readonly T[],
+): Promise<MissingReplicas<T>[]> {
+  let suspects = await selectWithoutReplica(client, quorumQueues)
+  if (suspects.length === 0) return []
+  const recheck = async () => {
+    suspects = await selectWithoutReplica(client, suspects)
+    return suspects
+  }
+  const timeoutMs = Math.min(startTimeoutMs, client.remainingMs / 4)
+  await poll(recheck, {initial: suspects, until: ({length}) => length === 0, intervalMs: 500, timeoutMs})
+  const isBroken = (await areAllInService(client).catch(ignoreError(ToolError))) === true
+  // A queue on a stopped node may have messages, so its deletion must not be suggested.
+  const advice = isBroken ? noReplicaAdvice : 'Check that its nodes are running'
+  return suspects.map((queue) => ({
+    queue,
+    isBroken,
+    description: `${describeItemWithVhost({kind: queue.kind, item: queue.redactedItem ?? queue.item})} exists, but has no running replica. ${advice}`,
+  }))
+}
+
+async function selectWithoutReplica<T extends DefinitionItem>(client: HttpClient, queues: readonly T[]): Promise<T[]> {
+  const sender = client.withResponseTimeout(Math.min(responseTimeoutMs + queues.length, client.remainingMs / 4))
+  const queryOne = async (queue: T) => {
+    const {vhost, name} = toResourceRef(queue.item)
+    const query = toQuery(availabilityFields, queueTotalsOnly)
+    const report = await sender.get<Queue>(path`/queues/${vhost}/${name}`, query)
+    return hasNoReplica(normalizeQueue(report)) ? [queue] : []
+  }
+  const queryVhost = async ([vhost, group]: [string, T[]]) => {
+    const request = createRequest(sender, path`/queues/${vhost}`)
+    const reports = await request(['name', ...availabilityFields], queueTotalsOnly)
+    const names = new Set(reports.filter(hasNoReplica).map(({name}) => name))
+    return group.filter(({item}) => names.has(String(item.name)))
+  }
+  const byVhost = groupBy(queues, ({item}) => String(item.vhost))
+  const results =
+    queues.length <= maxNamedObjects
+      ? await mapConcurrently(queues, (queue) => queryOne(queue).catch(ignoreError(ToolError)))
+      : await mapConcurrently(byVhost, (entry) => queryVhost(entry).catch(ignoreError(ToolError)))
+  return results.flatMap((selected) => selected ?? [])
+}
