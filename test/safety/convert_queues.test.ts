@@ -17,7 +17,7 @@ import {expectNoLoss, Worker} from './worker.js'
 const version = inject('version')
 const isOld = version === '3.10.8'
 afterAll(async () => {
-  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy', 'late'])
+  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy', 'late', 'counted'])
     await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
   await callApi(broker, 'DELETE', '/users/worker')
 })
@@ -133,6 +133,15 @@ describe('convert_queues', {timeout: 600_000}, () => {
     await fillQueue(broker, 'typed', 'jobs', 1)
     await rejectAll(broker, 'typed', 'jobs', 1)
     await expect.poll(() => drainQueue(broker, 'typed', 'failed'), {interval: 500}).toEqual(['0'])
+  })
+
+  it('returns when list_queues shows the restored messages', async () => {
+    await createVhost(broker, 'counted')
+    await send('PUT', '/queues/counted/jobs', {durable: true})
+    await fillQueue(broker, 'counted', 'jobs', 3)
+    expect(await convert('counted')).toMatchObject({exitCode: 0})
+    const listed = await runRmqctlInNewProcess(broker, ['list_queues', '-s', '-p', 'counted'], asRmqctl)
+    expect(listed.stdout).toBe('jobs\t3\n')
   })
 
   it('suggests another user if clients share the current one', async () => {

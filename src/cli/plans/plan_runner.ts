@@ -31,6 +31,7 @@ import {describeReturns} from '../../operations/definitions/report/returns.js'
 import {redactRisks} from '../../operations/definitions/report/risks.js'
 import {waitForLeaseRelease} from '../../operations/recreate/lease.js'
 import {findTrustProblem} from '../../operations/recreate/recovery.js'
+import {awaitPendingCounts} from '../../operations/state/counts.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 import {type DataLossFlags, dataLossFlags, hasName, resolveConsent} from '../flags/data_loss.js'
@@ -206,6 +207,7 @@ export class PlanRunner {
     })
     const plan = needsRecovery ? withRecoveries(comparison.plan, initial.plan, outcomes) : comparison.plan
     await verifyChanges({...execution, changes: plan.changes}, comparison)
+    await awaitPendingCounts(client, outcomes.pendingCounts, context.signal)
     redactErrors(execution, comparison.secrets)
     await this.print({...comparison, plan}, {outcomes})
     stopDeferring()
@@ -245,7 +247,7 @@ export class PlanRunner {
     const flags = this.#steps.getFlags()
     const allowsLoss = resolveConsent(flags, initial.risks)
     for (const recovery of initial.recoveries)
-      await applyRecovery({client, io, allowsLoss}, recovery).catch((error) => {
+      await applyRecovery({client, io, outcomes: this.#outcomes, allowsLoss}, recovery).catch((error) => {
         if (!(error instanceof ToolError) || client.changes.effectiveCount === 0) throw error
         throw new ToolError(error.message, 'partial', {cause: error})
       })

@@ -100,7 +100,7 @@ export interface ResumeOptions extends ReplaceOptions {
  * @throws ToolError as `replaceAll` and `ReplacementRun.recover` do
  */
 export async function resumeRun(client: HttpClient, io: Io, unfinished: UnfinishedRun, options: ResumeOptions) {
-  const {items, changedItems, blockedUsers = [], defaultType} = options
+  const {items, changedItems, blockedUsers = [], defaultType, onQuorumQueueFilled} = options
   const shovels = await listShovelsToStop(client, changedItems, options.shovels ?? [])
   let failure: ToolError | undefined
   const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
@@ -119,7 +119,7 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     await run.saveJournal()
     const error = await stopClients(run, changedItems, shovels, options)
     if (error) throw await rollBackAfter(run, error)
-    await replaceItems(run, {onItemDone})
+    await replaceItems(run, {onItemDone, onQuorumQueueFilled})
     await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
   }
   await ReplacementRun.recover(client, unfinished, (run) => restoringClients(io, run, shovels, () => resume(run)))

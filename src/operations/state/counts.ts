@@ -7,8 +7,8 @@ import {assertSupported, countNodes} from '../../client/api/versions.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {getOrCompute} from '../../lib/collections.js'
-import {InvalidName, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
+import {getOrCompute, groupBy} from '../../lib/collections.js'
+import {InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import {countsFromStatistics, type Queue} from '../../model/queue.js'
@@ -115,6 +115,46 @@ export async function awaitQuorumTick(client: HttpClient, since: number): Promis
   const refreshMs = await fetchQuorumRefreshMs(client)
   const delayMs = Math.ceil(since + refreshMs - clock.now())
   if (delayMs > 0) await client.pause('the message counts of quorum queues', delayMs)
+}
+
+/** A change to the messages of a quorum queue, which its count may not show yet. */
+export interface PendingCount {
+  /** The `clock` time of the change. */
+  changedAt: number
+  /** The count after the change, unless clients have used the queue. */
+  expected?: Count | undefined
+}
+
+/**
+ * Polls until each queue reports its expected count or a new one, for at most one tick after its change. It gives up
+ * silently if a request fails, or before --timeout would expire.
+ */
+export async function awaitPendingCounts(
+  client: HttpClient,
+  pendingCounts: ReadonlyMap<ResourceRef, PendingCount>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (pendingCounts.size === 0 || signal.aborted) return
+  const pending = new Map(pendingCounts)
+  const firstCounts = new Map<ResourceRef, Count>()
+  const removeRefreshed = async (refreshMs: number) => {
+    for (const [queue, {changedAt}] of pending) if (clock.now() >= changedAt + refreshMs) pending.delete(queue)
+    for (const [vhost, group] of groupBy([...pending.keys()], (queue) => queue.vhost)) {
+      const names = group.map(({name}) => name)
+      const volumes = await fetchCounts(client, vhost, names)
+      for (const queue of group) {
+        const count = volumes.get(queue.name)?.messages ?? 'unknown'
+        const isExpected = count !== 0 && count === pending.get(queue)?.expected
+        if (isExpected || count !== getOrCompute(firstCounts, queue, () => count)) pending.delete(queue)
+      }
+    }
+  }
+  const wait = async () => {
+    const refreshMs = await fetchQuorumRefreshMs(client)
+    const until = () => pending.size === 0 || client.remainingMs < 1000
+    await poll(() => removeRefreshed(refreshMs), {until, intervalMs: 500, signal})
+  }
+  await client.waitFor('the message counts of quorum queues', wait).catch(ignoreError(ToolError))
 }
 
 /** A queue whose volume is needed. */

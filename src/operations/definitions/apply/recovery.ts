@@ -1,3 +1,4 @@
+import {clock} from '../../../lib/clock.js'
 import {NothingChanged} from '../../../lib/errors.js'
 import {resumeRun} from '../../recreate/index.js'
 import type {ReplacementItem} from '../../recreate/item.js'
@@ -14,7 +15,7 @@ import type {Execution} from './revalidate.js'
  * @throws ToolError as `resumeRun` does
  */
 export async function applyRecovery(
-  {client, io, allowsLoss}: Pick<Execution, 'client' | 'io' | 'allowsLoss'>,
+  {client, io, outcomes, allowsLoss}: Pick<Execution, 'client' | 'io' | 'outcomes' | 'allowsLoss'>,
   recovery: Recovery,
 ): Promise<void> {
   const {run, changes, blockedUsers, defaultType} = recovery
@@ -29,7 +30,15 @@ export async function applyRecovery(
   const movesNothing =
     !run.objects.some((each) => each.hasTemporaryObject) && ![...changes.values()].some(movesMessages)
   const changedItems = [...changes.keys()]
-  await resumeRun(client, io, run, {items, changedItems, blockedUsers, shovels, defaultType, movesNothing})
+  await resumeRun(client, io, run, {
+    items,
+    changedItems,
+    blockedUsers,
+    shovels,
+    defaultType,
+    movesNothing,
+    onQuorumQueueFilled: (item) => outcomes.pendingCounts.set(item, {changedAt: clock.now()}),
+  })
 }
 
 const toKey = ({action, kind, item}: Change) => `${action} ${keyOf(kind, item)}`

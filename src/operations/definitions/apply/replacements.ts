@@ -62,6 +62,9 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
         outcomes.inFlight.add(change)
         outcomes.shares.set(change, share)
       },
+      onQuorumQueueFilled(item) {
+        outcomes.pendingCounts.set(item, {changedAt: clock.now(), expected: changesByItem.get(item)?.effects.messages})
+      },
       onItemDone(item, error) {
         const change = changesByItem.get(item) as Change
         outcomes.inFlight.delete(change)

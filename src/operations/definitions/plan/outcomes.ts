@@ -1,5 +1,6 @@
 import {HttpError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
+import type {PendingCount, ResourceRef} from '../../state/counts.js'
 import type {Change} from './plan.js'
 
 /** What has become of a change. */
@@ -12,6 +13,8 @@ export class Outcomes {
   readonly shares = new Map<Change, number>()
   /** What the broker has instead of `live`, after the first step of a change that takes two. */
   readonly interimItems = new Map<Change, JsonObject>()
+  /** The quorum queues to which messages have returned. */
+  readonly pendingCounts = new Map<ResourceRef, PendingCount>()
   readonly #outcomes = new Map<Change, Outcome>()
 
   get = (change: Change): Outcome => this.#outcomes.get(change) ?? {result: 'skipped'}

@@ -6,9 +6,6 @@ export function describeReturns({plan, outcomes}: PlanReport): string[] {
   // A replacement that was rolled back has moved its messages too.
   const changes = plan.changes.filter((each) => !outcomes || outcomes.isDone(each) || outcomes.shares.get(each))
   const notes = describeLastingExchanges(changes.flatMap(({effects}) => effects.returnExchange ?? []))
-  const filled = changes.filter(({effects}) => effects.returnExchange !== undefined && effects.messages !== 0)
-  if (filled.length === 0) return notes.map((note) => `if any have to be moved, ${note}`)
-  if (filled.some((change) => outcomes?.isDone(change) && change.item.type === 'quorum'))
-    notes.push('a new quorum queue takes about five seconds to report its messages')
-  return notes
+  const hasMessages = changes.some(({effects}) => effects.returnExchange !== undefined && effects.messages !== 0)
+  return hasMessages ? notes : notes.map((note) => `if any have to be moved, ${note}`)
 }

@@ -52,6 +52,8 @@ export interface GroupContext {
   shovels: ShovelScheduler
   /** Ends the wait for a broker that does not respond. */
   signal: AbortSignal | undefined
+  /** Called after messages have returned to a quorum queue, whose count shows them only at its next tick. */
+  onQuorumQueueFilled?: ((item: ReplacementItem) => void) | undefined
 }
 
 type Step = (replacement: QueueReplacement) => Promise<unknown>

@@ -13,8 +13,8 @@ import type {QueueGroup, QueueReplacement} from './group.js'
  * @returns whether the broker was unreachable or stalled during the move
  */
 export async function moveMessages(
-  {client, context: {shovels, signal}}: QueueGroup,
-  {item, tempQueue}: QueueReplacement,
+  {client, context: {shovels, signal, onQuorumQueueFilled}}: QueueGroup,
+  {item, queue, tempQueue}: QueueReplacement,
   direction: 'out' | 'back',
   guard: Guard = () => {},
 ): Promise<boolean> {
@@ -27,6 +27,7 @@ export async function moveMessages(
     const initialDepth = await fetchDepth(client, source)
     const chunk = {source, route, size: 'queue-length', initialDepth, signal} as const
     const {wasDisrupted} = await shovels.move(client.withGuard(untilWritten(guard)), chunk)
+    if (direction === 'back' && queue?.type === 'quorum') onQuorumQueueFilled?.(item)
     if (wasDisrupted)
       client.warn(`the broker or a shovel failed, so '${item.name}' in vhost '${item.vhost}' may have duplicates.`)
     return wasDisrupted

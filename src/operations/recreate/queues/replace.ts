@@ -26,7 +26,7 @@ import {swapQueues, TemporaryQueueNeededError} from './swap.js'
 import {clearTemporaryPolicies} from './temporary_policy.js'
 import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.js'
 
-export interface ProgressOptions {
+export interface ProgressOptions extends Pick<GroupContext, 'onQuorumQueueFilled'> {
   /** Once it is aborted, no further replacement is begun. Those in flight are finished. */
   signal?: AbortSignal | undefined
   /** Called while a queue is replaced, with the estimated share of its work that is done, from 0 to 1. */
@@ -69,10 +69,11 @@ const phases = [
 export async function replaceQueues(run: ReplacementRun, options: ProgressOptions): Promise<void> {
   const items = run.journal.items.filter(({kind}) => kind === 'queue')
   if (items.length === 0) return
-  const context = {run, shovels: new ShovelScheduler(), signal: options.signal}
+  const {signal, onQuorumQueueFilled} = options
+  const context = {run, shovels: new ShovelScheduler(), signal, onQuorumQueueFilled}
   for (const groupItems of splitIntoGroups(items, await fetchGroupSize(run.client, run.journal.vhost))) {
     let replacements = groupItems.map(toReplacement)
-    while (replacements.length > 0 && !options.signal?.aborted)
+    while (replacements.length > 0 && !signal?.aborted)
       replacements = await replaceGroup(context, replacements, options)
   }
   await clearTemporaryPolicies(run)

@@ -4,6 +4,7 @@ import {ignoreError, ToolError} from '../../../../src/lib/errors.js'
 import {toRisk} from '../../../../src/model/risks/risk.js'
 import {applyRecovery, continuePlan} from '../../../../src/operations/definitions/apply/recovery.js'
 import {kindOf} from '../../../../src/operations/definitions/kinds/index.js'
+import {Outcomes} from '../../../../src/operations/definitions/plan/outcomes.js'
 import type {Plan, Recovery} from '../../../../src/operations/definitions/plan/plan.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
 import {checksumOf, fromRecord, type JournalRecord} from '../../../../src/operations/recreate/journal.js'
@@ -107,7 +108,12 @@ describe('a plan', () => {
 describe('a recovery', () => {
   const recover = (recovery?: Recovery) =>
     applyRecovery(
-      {client: connectToMock(), io: createRecordedContext().context.io, allowsLoss: () => true},
+      {
+        client: connectToMock(),
+        io: createRecordedContext().context.io,
+        outcomes: new Outcomes(),
+        allowsLoss: () => true,
+      },
       recovery as Recovery,
     ).catch(ignoreError(ToolError))
 

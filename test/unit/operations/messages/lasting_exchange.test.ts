@@ -178,7 +178,7 @@ bindings: [{source: jobs.rmqctl, destination: jobs}]`)
 
 it.each([
   [0, /^Note: if any have to be moved, messages arrive through .*\n(?!Note)/],
-  [2, /^Note: messages arrive through .*\nNote: a new quorum queue takes about five seconds/],
+  [2, /^Note: messages arrive through .*\n(?!Note)/],
 ])('says how the %i messages of a replaced queue have returned', async (count, notes) => {
   broker.addQueue('weekly', createMessages(count))
   broker.addExchange('reports', 'fanout')
