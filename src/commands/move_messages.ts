@@ -20,6 +20,7 @@ import {
 } from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
+import {confirm} from '../output/prompt.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
@@ -69,6 +70,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   }
 
   #filter: HeaderFilter | undefined
+  #hasWarned = false
 
   protected override get requirements() {
     return this.flags.header ? sortingRequirements : moveRequirements
@@ -104,6 +106,18 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     })
   }
 
+  async #acceptWarning(warning: string, signal: AbortSignal): Promise<boolean> {
+    if (this.#hasWarned) return false
+    this.#hasWarned = true
+    if (!this.io.canPrompt || this.isDryRun || this.flags['allow-data-loss']) {
+      this.client.warn(warning)
+      return false
+    }
+    this.io.alert(`Warning: ${warning}`)
+    if (!signal.aborted && (await confirm({...this.context, signal}, 'Move the messages anyway?'))) return true
+    throw new ToolError('nothing was moved.', 'differs')
+  }
+
   async #move(source: MoveSource, destinationRef: ResourceRef) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, 'routing-key': routingKey} = this.flags
     const filter = this.#filter
@@ -115,7 +129,8 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     else await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = this.flags['to-exchange'] ? openExchangeDestination : openQueueDestination
-      const request = {source, total, filter, selected, routingKey, isLossAllowed, since: backlog.since}
+      const acceptWarning = (warning: string) => this.#acceptWarning(warning, cancellation.signal)
+      const request = {source, total, filter, selected, routingKey, isLossAllowed, acceptWarning, since: backlog.since}
       const destination = await open(client, destinationRef, request)
       // The messages that a filter does not select keep their keys.
       const options = {source, total, backlog, routingKey: filter ? undefined : routingKey, signal: cancellation.signal}

@@ -24,6 +24,17 @@ async function expectEachTaskToFinishOnce(application: Application) {
   expect(application.done).toEqual([...new Set(application.done)])
 }
 
+describe.concurrent.each([celeryClassic, celeryQuorum])('$name', (framework) => {
+  it('retries tasks that were moved to its exchange', async (context) => {
+    const application = await startWithBacklog(context, framework)
+    await application.rmqctl('declare_queue', 'parked')
+    await application.rmqctl('move_messages', framework.queue, 'parked')
+    await application.rmqctl('move_messages', 'parked', 'celery', '--to-exchange')
+    await application.startWorker()
+    await expectEachTaskToFinishOnce(application)
+  })
+})
+
 describe.concurrent.each(frameworks)('$name', (framework) => {
   const {queue} = framework
 

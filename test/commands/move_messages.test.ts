@@ -1,8 +1,9 @@
-import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {generateMoveName, toMoveNamePattern} from '../../src/operations/temporary.js'
+import {Io} from '../../src/output/io.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {run, withStreams} from '../helpers/run.js'
 import {createToken} from '../helpers/tokens.js'
 
 const contents = () => ({a: broker.getPayloads('a'), b: broker.getPayloads('b')})
@@ -520,8 +521,61 @@ describe('the exchange of a message moved with --to-exchange', () => {
     expect(await move()).toMatchObject({exitCode: 0, stderr: warning})
   })
 
-  it('lasts for the unroutable messages that return, and causes a warning for the others', async () => {
-    expect(await move()).toMatchObject({exitCode: 3, stderr: warning})
+  it.each([
+    ['y', [], 0, 2],
+    ['n', [], 2, 0],
+    ['n', ['--allow-data-loss'], 0, 2],
+    ['n', ['--dry-run'], 0, 0],
+  ])('needs consent at a terminal if it is temporary: %s with %j', async (answer, options, exitCode, moved) => {
+    const spy = vi.spyOn(Io.prototype, 'canPrompt', 'get').mockReturnValue(true)
+    onTestFinished(() => spy.mockRestore())
+    broker.addExchange('events', 'fanout', {internal: true})
+    const terminal = withStreams({stdin: `${answer}\n`})
+    const outcome = await terminal.run('move_messages', 'a', 'events', '--to-exchange', ...options)
+    expect(outcome).toMatchObject({exitCode, stderr: warning})
+    expect([contents().b?.length, broker.writes.length > 0]).toEqual([moved, moved > 0])
+  })
+
+  it.each([[[]], [['--header', 'task=pdf']]])(
+    'is temporary if a queue may go away with its consumer: %j',
+    async (options) => {
+      for (const message of broker.queues.get('a')?.messages ?? []) message.headers = {task: 'pdf'}
+      broker.addQueue('b').overrides = {auto_delete: true}
+      expect(await move(...options)).toMatchObject({exitCode: 3, stderr: warning})
+      expect(contents()).toEqual({a: ['other'], b: ['paid']})
+    },
+  )
+
+  const unbindAtShovel = (index: number) =>
+    broker.on(/^PUT \/parameters/, (body) => {
+      if (broker.startedShovels.length === index && JSON.stringify(body).includes('dest-exchange'))
+        broker.bindings = broker.bindings.filter(({source}) => source !== 'events')
+    })
+
+  it('gets no message whose binding was deleted during the sorting', async () => {
+    unbindAtShovel(0)
+    expect(await move()).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining("binding of 'events' was deleted"),
+    })
+    expect([contents().a?.toSorted(), broker.leftovers]).toEqual([['other', 'paid'], []])
+  })
+
+  it('causes an error if a binding was deleted during the delivery', async () => {
+    unbindAtShovel(1)
+    expect(await move()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('may have dropped')})
+  })
+
+  it('leaves the messages in order that a queue behind it has no room for', async () => {
+    broker.bind('events', 'b', 'other')
+    broker.addQueue('b', [], {'x-max-length': 1, 'x-overflow': 'reject-publish'})
+    expect(await move()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('only 1 of 2')})
+    expect(broker.queues.get('a')?.messages).toEqual([{payload: 'other', routingKey: 'other'}])
+  })
+
+  it('is that exchange for routable messages, and a lasting one for those that return', async () => {
+    expect(await move()).toMatchObject({exitCode: 3, stderr: expect.not.stringContaining('Warning')})
+    expect(broker.queues.get('b')?.messages).toMatchObject([{exchange: 'events'}])
     expect(broker.queues.get('a')?.messages).toEqual([{payload: 'other', routingKey: 'other', exchange: 'a.rmqctl'}])
     expect([contents().b, broker.leftovers]).toEqual([['paid'], []])
   })

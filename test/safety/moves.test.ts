@@ -197,7 +197,7 @@ describe.concurrent('move_messages', () => {
       exitCode: 3,
       stdout: '',
       stderr: expect.stringMatching(
-        /^Warning: the messages arrive through a temporary exchange.*\nError: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue rejects publishes. The others are still in 'mixed'.\n$/,
+        /^Error: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue rejects publishes. The others are still in 'mixed'.\n$/,
       ),
     })
     expect(await drainQueue(broker, vhost, 'errors')).toEqual(['a.error', 'b.error'])

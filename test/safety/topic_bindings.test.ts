@@ -161,7 +161,7 @@ describe('after the response to a single binding was lost,', () => {
     await sendRequest(first, 'PUT', `/queues/${vhost}/backlog`, {durable: true})
     await fillQueue(first, vhost, 'backlog', 2)
     const args = ['move_messages', '-p', vhost, 'backlog', '--to-exchange', 'events']
-    const outcome = await runWithLostResponse(args, {}, /^POST \/api\/bindings\/.*\/q\/orders$/)
+    const outcome = await runWithLostResponse(args, {}, /^POST \/api\/bindings\/.*\/q\/.*-staging-1$/)
     expect(await drainQueue(first, vhost, 'backlog')).toEqual(['0', '1'])
     expect(outcome.exitCode).toBe(69)
     const exchanges: {name: string}[] = await sendRequest(first, 'GET', `/exchanges/${vhost}?columns=name`)

@@ -115,6 +115,12 @@ export interface MoveRequest {
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
   isLossAllowed: boolean
+  /**
+   * Shows a warning before any change, and throws if the user declines.
+   *
+   * @returns whether it has waited for an answer, which outdates the checks. It asks only once.
+   */
+  acceptWarning: (warning: string) => Promise<boolean>
 }
 
 /**
@@ -227,11 +233,24 @@ function routesSomeKeys(state: VhostState, name: string): boolean {
  * @throws ToolError (2) if one of the queues needs a guard
  */
 async function assertStaysRoutable(client: HttpClient, source: MoveSource, vhost: string, names: Iterable<string>) {
-  const nodes = await fetchSourceNodes(client, source)
-  for (const name of names)
-    if (await ignoreNotFound(mayBecomeUnroutable(client, {vhost, name}, nodes)))
-      throw dataLossError(`before 3.13, RabbitMQ drops the messages for '${name}' if its node stops during the move`)
+  const name = await findUnguardedQueue(client, source, vhost, names)
+  if (name !== undefined)
+    throw dataLossError(`before 3.13, RabbitMQ drops the messages for '${name}' if its node stops during the move`)
 }
+
+async function findUnguardedQueue(client: HttpClient, source: MoveSource, vhost: string, names: Iterable<string>) {
+  const nodes = await fetchSourceNodes(client, source)
+  for (const name of names) if (await ignoreNotFound(mayBecomeUnroutable(client, {vhost, name}, nodes))) return name
+  return undefined
+}
+
+/** Returns the name of a queue whose bindings disappear with its consumer or its node. */
+const findUnreliableQueue = async (
+  client: HttpClient,
+  source: MoveSource,
+  state: VhostState,
+  names: readonly string[],
+) => names.find((name) => !state.isLongLived(name)) ?? findUnguardedQueue(client, source, state.facts.vhost, names)
 
 /** The exchange types for which a copy with the same bindings routes identically. */
 const copyableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
@@ -283,30 +302,82 @@ export async function openExchangeDestination(
     vhost === source.vhost &&
     copyableExchangeTypes.includes(exchange.type) &&
     doDownstreamExchangesRouteAll
-  const warnOfDeadLetters = () => warnOfUnroutableDeadLetters(client, state, receivers, {...request, exchange: name})
-  if (isRouted || !isCopyable) {
-    if (!isRouted && !isLossAllowed) throw dataLossError(`exchange '${name}' drops unroutable messages`)
-    if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receivers)
-    await warnOfDeadLetters()
-    if (exchange.internal) warnOfTemporaryName(client, `'${name}' is internal`, 'move them to a queue')
-    const entry = {vhost, name, internal: exchange.internal}
-    if (!request.filter) return {...destination, route: await TemporaryRoute.toExchange(client, source, entry)}
-    const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
-    return openFilteredDestination(client, {vhost, name, receivers, openRoute}, request)
+  const needsCopy = !isRouted && isCopyable
+  if (!isLossAllowed) {
+    if (!isRouted && !isCopyable) throw dataLossError(`exchange '${name}' drops unroutable messages`)
+    const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
+      type === 'queue' ? [] : [...routing.findReachableQueues(target)],
+    )
+    await assertStaysRoutable(client, source, vhost, needsCopy ? indirectReceivers : receivers)
   }
-  const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
-    type === 'queue' ? [] : [...routing.findReachableQueues(target)],
-  )
-  if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, indirectReceivers)
-  await warnOfDeadLetters()
-  warnOfTemporaryName(client, `'${name}' would drop unroutable messages`, 'move them to a queue, or set --routing-key')
-  return openExchangeCopy(client, {type: exchange.type, bindings: outgoingBindings}, destination, request)
+  const unreliableQueue = needsCopy ? await findUnreliableQueue(client, source, state, receivers) : undefined
+  const isBypassed = exchange.internal || unreliableQueue !== undefined
+  if (isBypassed) {
+    const reason = exchange.internal ? 'is internal' : `would drop them if '${unreliableQueue}' went away`
+    const hasWaited = await request.acceptWarning(
+      `the messages would arrive through a temporary exchange, because '${name}' ${reason}. A consumer that republishes them there, as Celery does to retry a task, loses them. To avoid this, move them to a queue.`,
+    )
+    if (hasWaited) return openExchangeDestination(client, exchangeRef, {...request, since: clock.now()})
+  }
+  await warnOfUnroutableDeadLetters(client, state, receivers, {...request, exchange: name})
+  if (needsCopy) {
+    const open = isBypassed ? openExchangeCopy : openSortedDestination
+    return open(client, {type: exchange.type, bindings: outgoingBindings}, destination, request)
+  }
+  const entry = {vhost, name, internal: exchange.internal}
+  if (!request.filter) return {...destination, route: await TemporaryRoute.toExchange(client, source, entry)}
+  const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
+  return openFilteredDestination(client, {vhost, name, receivers, openRoute}, request)
+}
+
+/** The type and the outgoing bindings of an exchange. */
+interface ExchangeRoutes {
+  type: string
+  bindings: VhostState['topology']['bindings']
+}
+
+/**
+ * Stages the messages that match a binding of an exchange, and then publishes them to the exchange itself, so that consumers
+ * see its name. The others return to the source.
+ */
+async function openSortedDestination(
+  client: HttpClient,
+  {type, bindings}: ExchangeRoutes,
+  {name, receivers, fetchCapacity, findLoss}: MoveDestination,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const route = new StagedRoute(client, request.source, request)
+  const {vhost} = route
+  const entry = {vhost, name, internal: false, requiredBindings: bindings}
+  const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
+  await route.openStaged({type, alternate: 'unmatched', queueCount: 2}, async () => {
+    await route.addReturnPath('unmatched')
+    const staging = await route.addTarget({vhost, name, receivers, openRoute}, {isChecked: !request.filter})
+    for (const each of bindings) await route.bind(route.sortingExchange, staging, each.routing_key, each.arguments)
+    // This proves the permissions on the exchange before any message leaves the source.
+    await (await openRoute(client, {vhost, name: staging.name})).close()
+  })
+  return {
+    ...describeStaged(name, route),
+    // Without a filter, the messages that do not fit need not leave the source.
+    ...(!request.filter && {fetchCapacity, findLoss}),
+    countUnroutable: () => route.returned.unmatched,
+    recount: (result) => recountRouted(route, result, route.delivered.get(name) ?? 0),
+    explainFailure: (error) => route.withDeliveries(error, 'moved'),
+  }
+}
+
+/** Corrects the result of a staged move to an exchange, in which unroutable messages count as rejected. */
+function recountRouted({returned}: StagedRoute, result: MoveResult, moved: number): MoveResult {
+  const total = result.total - returned.unselected
+  const rejected = result.wasRejected ? total - moved : Math.max(result.rejected, returned.unmatched)
+  return {...result, total, moved, returned: returned.unselected, rejected}
 }
 
 /** Routes through a copy of an exchange, whose alternate exchange returns unroutable messages to the source. */
 async function openExchangeCopy(
   client: HttpClient,
-  {type, bindings}: {type: string; bindings: VhostState['topology']['bindings']},
+  {type, bindings}: ExchangeRoutes,
   destination: MoveDestination,
   request: MoveRequest,
 ): Promise<MoveDestination> {
@@ -329,16 +400,7 @@ async function openExchangeCopy(
     await route.bind(route.sortingExchange, await route.addTarget(target, {isChecked: false}))
   })
   // The copy accepts unroutable messages too, so the route counts them as both delivered and returned.
-  const recount = (result: MoveResult) => {
-    const moved = (route.delivered.get(name) ?? 0) - countUnroutable()
-    const total = result.total - route.returned.unselected
-    const undelivered = result.wasRejected ? total - moved : countUnroutable()
-    return {...result, total, moved, returned: route.returned.unselected, rejected: undelivered}
-  }
+  const recount = (result: MoveResult) =>
+    recountRouted(route, result, (route.delivered.get(name) ?? 0) - countUnroutable())
   return {...describeStaged(name, route), countUnroutable, recount}
 }
-
-const warnOfTemporaryName = (client: HttpClient, reason: string, advice: string) =>
-  client.warn(
-    `the messages arrive through a temporary exchange, because ${reason}. A consumer that republishes them there, as Celery does to retry a task, loses them. To avoid this, ${advice}.`,
-  )

@@ -73,7 +73,7 @@ describe('a route to an exchange', () => {
     openExchangeDestination(
       connectToMock(),
       {vhost: '/', name: 'events'},
-      {source: from, total: 3, since: 0, isLossAllowed: false},
+      {source: from, total: 3, since: 0, isLossAllowed: false, acceptWarning: async () => false},
     )
   const withAlternate = {arguments: {'alternate-exchange': 'rest'}}
 
