@@ -1,4 +1,5 @@
 import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
+import {shellJoin} from '../../../lib/shell_quote.js'
 import type {Exchange} from '../../../model/topology.js'
 import {ExchangeNotFound, ignoreNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
@@ -138,8 +139,10 @@ export async function declareWith(
     await deletionMarks.clear(client, (mark) => mark.vhost === vhost && mark.name === name)
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
+    // The connection options would make the administrator log in as this user.
+    const command = shellJoin(deletionMarks.toClearCommandArgs({vhost, name}))
     throw new ToolError(
-      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${client.formatCommand(deletionMarks.toClearCommandArgs({vhost, name}))}`,
+      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${command}`,
       'noPermission',
     )
   }
