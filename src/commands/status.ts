@@ -4,7 +4,7 @@ import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {describeUnreported, printReport} from '../cli/views/node_report.js'
 import {toStatusSections} from '../cli/views/status/sections.js'
 import {toStatusObject, toStatusTerm} from '../cli/views/status/term.js'
-import {listUnreported, toStatusValues} from '../cli/views/status/values.js'
+import {isHealthUnknown, listUnreported, toStatusValues} from '../cli/views/status/values.js'
 import {isUnit} from '../cli/views/units.js'
 import * as status from '../client/api/nodes/status.js'
 import {nodeSupports} from '../client/api/versions.js'
@@ -52,6 +52,7 @@ export default class Status extends StatusCommand<typeof Status> {
       object: toStatusObject(values),
       term: toStatusTerm(values),
       unreported: listUnreported(values),
+      unreportedHealth: isHealthUnknown(values) ? listUnreported(values) : [],
     }
     if (report.unreported.length > 0) await this.via.prefer(describeUnreported(report))
     await printReport(this, report)

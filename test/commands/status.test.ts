@@ -173,8 +173,6 @@ Listeners
 Interface: 127.0.0.1, port: 15672, protocol: http, purpose: HTTP API
 Interface: [::], port: 5672, protocol: amqp, purpose: AMQP 0-9-1 and AMQP 1.0
 `
-const gaps =
-  'Warning: the management API does not report the operating system, nor its crypto library, nor its enabled plugins file, nor its Raft data directory, nor the configured memory high watermark, nor its open file count (operating system count: 40 of 20000).\n'
 const supported = () => cluster('3.10.8', {release_series_support_status: 'supported'})
 const below = (stdout: string, heading: string) => stdout.split(`${heading}\n\n`)[1]?.split('\n\n')[0]
 
@@ -199,7 +197,7 @@ describe('status', () => {
       mockOverview('3.10.8')
       arrange(supported())
       const outcome = await run('status', ...options.split(' ').filter(Boolean))
-      expect(outcome).toEqual({exitCode: 0, stdout, stderr: gaps})
+      expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
@@ -297,7 +295,7 @@ describe('status', () => {
       expect(stdout).toContain('series support status: see https://www.rabbitmq.com/release-information\n')
       expect(stdout).toContain('\nConnection count: 2\n')
       expect(below(stdout, 'File Descriptors')).toBe('Total: unknown, limit: 19903')
-      expect(stderr).not.toMatch(/plugins|Raft|tags/)
+      expect(stderr).toBe('')
     })
 
     it('prints the crypto library, and no count of files, from 4.3 on', async () => {
@@ -308,9 +306,7 @@ describe('status', () => {
       expect(below(stdout, 'Tags')).toBe('(none)')
       expect(stdout).toContain('\nCrypto library: OpenSSL 3\n')
       expect(stdout).not.toContain('File Descriptors')
-      expect(stderr).toBe(
-        'Warning: the management API does not report the operating system, nor its enabled plugins file, nor its Raft data directory, nor the configured memory high watermark.\n',
-      )
+      expect(stderr).toBe('')
     })
   })
 

@@ -37,10 +37,11 @@ describe('in compatibility mode', () => {
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('does not exist')})
   })
 
-  it('status prints its warnings only if called as rmqctl', async () => {
+  it('plugins list prints its warnings only if called as rmqctl', async () => {
     const env = {RMQCTL_TRACE_HTTP: ''}
-    expect((await runRmqctlInNewProcess(broker, ['status'], {env})).stderr).toBe('')
-    expect((await runRmqctl(broker, ['status'], {env, ...asRmqctl})).stderr).toMatch(/^Warning: /)
-    expect((await runRmqctl(broker, ['status'], {env})).stderr).toBe('')
+    const link = createToolLink('rabbitmq-plugins')
+    expect((await runRmqctlInNewProcess(broker, ['list'], {env, link})).stderr).toBe('')
+    expect((await runRmqctl(broker, ['plugins', 'list'], {env, ...asRmqctl})).stderr).toMatch(/^Warning: /)
+    expect((await runRmqctl(broker, ['list'], {env, link})).stderr).toBe('')
   })
 })

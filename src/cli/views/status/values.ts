@@ -74,6 +74,10 @@ function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails
   return {sockets_limit: sockets_total, sockets_used, total_limit, total_used: undefined}
 }
 
+/** Whether a value that the API does not report may hide a problem. The others are missing for every healthy node. */
+export const isHealthUnknown = ({node, isUnderMaintenance}: StatusValues): boolean =>
+  node.uptime === undefined || isUnderMaintenance === undefined
+
 /** Lists the values that the API does not report, as phrases for a warning. */
 export function listUnreported(values: StatusValues): string[] {
   const {fd_used, fd_total, uptime} = values.node
