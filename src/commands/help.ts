@@ -4,6 +4,7 @@ import {BaseCommand} from '../cli/base/base.js'
 import {getHelpPages, printHelp} from '../cli/help/index.js'
 import {formatPage} from '../cli/help/rmqctl_pages.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp} from '../cli/oclif/plugins.js'
+import {listDocPages, searchDocPages} from '../cli/parser/doc_pages.js'
 import {listCommands, lookUpCommand} from '../cli/parser/manifest.js'
 import {describeUnknownCommand} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -34,6 +35,12 @@ export default class Help extends BaseCommand<typeof Help> {
     if (this.#lookup.rest.length > 0 && !this.#pluginCommand) throw UsageError.tooManyArguments()
   }
 
+  #suggestPages(word: string): string {
+    const names = searchDocPages(listDocPages(this.invocation), word).map(({name}) => name)
+    if (names.length === 0) return "Run 'rmqctl help guides' to see all guides."
+    return `These pages of 'rmqctl help' mention it: ${names.join(', ')}.`
+  }
+
   protected override async work() {
     const {manifest, tool} = this.invocation
     const {topic, name, command, rest} = this.#lookup
@@ -49,7 +56,7 @@ export default class Help extends BaseCommand<typeof Help> {
       const page = topic === '' ? await formatPage(this.invocation, name, this.io.stdout) : undefined
       if (page !== undefined) return this.io.print(`${page}\n`)
       const text = describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
-      throw ToolError.bare(text, 'usage')
+      throw ToolError.bare(topic === '' ? `${text}\n${this.#suggestPages(name)}` : text, 'usage')
     }
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
     const advice = suggestion ? ` \nDid you mean '${suggestion}'? \n` : ''

@@ -125,10 +125,10 @@ describe('help', () => {
     ['diagnostcs', "Command 'diagnostcs' not found. Did you mean 'rmqctl help diagnostics'?"],
     ['', "Command '' not found."],
   ] as const) {
-    it(`prints a two-line suggestion for '${input}'`, async () => {
+    it(`prints a suggestion for '${input}'`, async () => {
       const {exitCode, stdout, stderr} = await run('help', ...input.split(' '))
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-      expect(stderr).toMatch(/^.*\nRun 'rmqctl help.*' to see all commands\.\n$/)
+      expect(stderr).toMatch(/^.*\nRun 'rmqctl help.*' to see all commands\.\n(.*\n)?$/)
       expect(stderr.split('\n')[0]).toBe(text)
     })
   }
@@ -176,3 +176,19 @@ it.each(['move_messages', 'requeue_messages', 'apply', 'convert_queues'])(
     expect((await runAs('rmqctl', {}, 'help', command)).stdout).toMatch(/Requires [^.]*rabbitmq_shovel/)
   },
 )
+
+it.each([
+  ['keep_creator_permissions', /mention it: .*configuration/],
+  ['zzzzz', /rmqctl help guides/],
+  ['(((', /rmqctl help guides/],
+])('points to the documentation for help %s', async (word, advice) => {
+  expect(await run('help', word)).toMatchObject({exitCode: 64, stderr: expect.stringMatching(advice)})
+})
+
+it.each([
+  ['list_users', false],
+  ['list_queues', true],
+  ['list_connections', true],
+])('lists --all-vhosts for %s: %s', async (command, isListed) => {
+  expect((await run('help', command)).stdout.includes('--all-vhosts')).toBe(isListed)
+})

@@ -60,9 +60,10 @@ export const rmqctlPages: HelpPages = {
     const {entry, topic} = command
     const width = getWrapWidth(stream)
     const args = Object.values(entry.args).map((arg) => [`<${arg.name}>`, describeArgument(arg, entry)] as const)
-    const flags = listVisibleFlags(entry.flags).map(
-      (flag) => [formatFlagUsage(flag), describeFlag(flag, entry)] as const,
-    )
+    const hasVhosts = 'vhost' in entry.flags || entry.columns?.includes('vhost') !== false
+    const flags = listVisibleFlags(entry.flags)
+      .filter(({name}) => hasVhosts || name !== 'all-vhosts')
+      .map((flag) => [formatFlagUsage(flag), describeFlag(flag, entry)] as const)
     const exits = Object.entries(entry.exits ?? {}).map(
       ([exit, description]) => [`${exitCodes[exit as ExitName]}`, description] as const,
     )

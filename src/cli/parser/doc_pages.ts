@@ -53,6 +53,18 @@ export const listPageNames = (program: Program): string[] => [
 /** Returns the first heading of a page. */
 export const readTitle = ({file}: DocPage): string => /^# (.*)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? ''
 
+/** Lists the three pages that mention a word most often. */
+export function searchDocPages(pages: readonly DocPage[], word: string): DocPage[] {
+  if (!/^\w[\w -]{2,}$/.test(word)) return []
+  const pattern = new RegExp(`\\b${word}s?\\b`, 'gi')
+  return pages
+    .map((page) => ({page, matches: [...readFileSync(page.file, 'utf8').matchAll(pattern)]}))
+    .filter(({matches}) => matches.length > 0)
+    .sort((a, b) => b.matches.length - a.matches.length)
+    .slice(0, 3)
+    .map(({page}) => page)
+}
+
 /** Returns a paragraph to append to `rmqctl help NAME`, which names the pages that NAME hides, or '' if there are none. */
 export function formatSeeAlso(pages: readonly DocPage[], name: string): string {
   const hiddenPages = pages.filter((page) => page.name === `${page.section}/${name}`)

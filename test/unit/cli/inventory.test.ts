@@ -194,7 +194,8 @@ describe('every command', () => {
         const {exitCode, stdout, stderr} = await run('help', ...argv)
         const missing = [
           `Usage: rmqctl ${[...argv.slice(0, -1), entry.usage].join(' ')}\n`,
-          ...visibleFlagsOf(entry).map(({name}) => `--${name}`),
+          // Every list parses --all-vhosts, but help omits it where it is refused.
+          ...visibleFlagsOf(entry).flatMap(({name}) => (name === 'all-vhosts' ? [] : `--${name}`)),
           `\n\nExamples\n  rmqctl ${argv.join(' ')}`,
         ].filter((text) => !stdout.includes(text))
         if (exitCode !== 0 || stderr !== '' || missing.length > 0) offenders.push({id, exitCode, stderr, missing})
