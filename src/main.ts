@@ -92,7 +92,7 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
     }
     if (tool.isCompatibilityMode && (await passOnIfDelegated(context, tool, argv))) return exitCodes.success
     const loaded = await loadProgram(tool)
-    if (!tool.isCompatibilityMode && argv.length === 1 && argv[0] === '--version') {
+    if (!tool.isCompatibilityMode && argv.length === 1 && /^(--version|-v)$/.test(`${argv[0]}`)) {
       context.io.print(`rmqctl ${loaded.manifest.config.version}\n`)
       return exitCodes.success
     }

@@ -2,6 +2,7 @@ import {ActionCommand} from '../cli/base/action.js'
 import {waitFor} from '../cli/base/wait.js'
 import * as startup from '../client/api/nodes/startup.js'
 import type {TargetNode} from '../config/resolve.js'
+import {ToolError} from '../lib/errors.js'
 
 export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override summary = 'Wait until a node has started and accepts clients'
@@ -17,6 +18,8 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override defaultTimeout = 300
   static override effect = 'read' as const
 
+  #blocker: string | undefined
+
   /** A script on the broker's host may enable the management plugin only after this command. */
   protected override get waitsForApi() {
     return !this.hidesLocalTool
@@ -30,8 +33,17 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
     return this.connection.preferNode(name)
   }
 
+  protected override timeoutError() {
+    const error = super.timeoutError()
+    if (this.#blocker === undefined || this.invocation.tool.isCompatibilityMode) return error
+    return new ToolError(error.message, error.exit, {notes: [`${this.#blocker}.`]})
+  }
+
   protected override async perform() {
-    const findBlocker = () => startup.findBlocker(this.client, this.flags.node)
+    const findBlocker = async () => {
+      this.#blocker = await startup.findBlocker(this.client, this.flags.node)
+      return this.#blocker
+    }
     if (this.flags.timeout !== 0) await waitFor(this.io, findBlocker)
     else if (await findBlocker()) throw this.timeoutError()
   }

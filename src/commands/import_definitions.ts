@@ -61,6 +61,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     const {file_path: path} = this.args
     assertJsonFormat(this.flags.format)
     if (path !== undefined) assertPathExists(path, 'File')
+    if (/\.ya?ml$/i.test(path ?? '')) this.io.hint('Note: import_definitions reads only JSON. For YAML, use apply.')
   }
 
   protected override banner() {

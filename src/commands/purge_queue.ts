@@ -6,7 +6,7 @@ import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
 import {QueueNotFound} from '../client/broker_errors.js'
-import {ToolError} from '../lib/errors.js'
+import {ignoreError, ToolError} from '../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../model/queue_counts.js'
 
 export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues.Queue> {
@@ -55,5 +55,15 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
         await suggestQueue(client, this.io, flags.vhost, args.queue)
       return queues.translateNotFound(client)(error)
     })
+    if (this.io.stdout.isInteractive && this.printer.showsBanner) await this.#noteStaleCount()
+  }
+
+  /** Without this note, the next list_queues makes the purge look as if it had failed. */
+  async #noteStaleCount() {
+    const queue = await queues
+      .find(this.client, this.flags.vhost, this.args.queue, ['type'])
+      .catch(ignoreError(ToolError))
+    if (queue?.type === 'quorum')
+      this.printer.printNotes(['a quorum queue takes up to five seconds to report its new count'])
   }
 }

@@ -33,13 +33,15 @@ export const findRemoteShell = (template: ViaTemplate): string | undefined =>
   template.find((token) => remoteShells.has(toProgramName(token)))
 
 /**
- * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, or runs ssh
+ * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, names the tool, or runs ssh
  *   without {command}
  */
 export function parseTemplate({value, source, layer}: SourcedValue<string>): ViaTemplate {
   const tokens = splitTemplate(value, [...nodePlaceholderNames, 'command'], (problem) =>
     layer.createError(`${source} ${problem}`),
   )
+  if (tokens.at(-1) === 'rabbitmqctl')
+    throw layer.createError(`${source} must not end in rabbitmqctl: rmqctl appends the name of the tool itself.`)
   const remoteShell = findRemoteShell(tokens)
   if (remoteShell !== undefined && !findPlaceholders(tokens).includes('command'))
     throw new ConfigError(

@@ -173,7 +173,7 @@ const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGr
 const checkPlugins: Check = async (client, {purpose, plugins: names = []}) => {
   for (const name of names)
     if ((await plugins.isRunning(client, name)) === false)
-      return `rmqctl needs a plugin to ${purpose}: run rabbitmq-plugins enable ${name} on every node`
+      return `rmqctl needs a plugin to ${purpose}: run rabbitmq-plugins enable ${name} on every node. For a container, see 'rmqctl help docker'`
   return undefined
 }
 

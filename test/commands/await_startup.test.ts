@@ -59,7 +59,8 @@ describe('await_startup', () => {
     expect(await run('await_startup', '-t', '0')).toEqual({
       exitCode: 75,
       stdout: '',
-      stderr: 'Error: operation await_startup on http://localhost:15672 timed out. Timeout value used: 0\n',
+      stderr:
+        'Error: operation await_startup on http://localhost:15672 timed out. Timeout value used: 0\nThe node is still booting.\n',
     })
   })
 
@@ -83,7 +84,8 @@ describe('await_startup', () => {
 
   it('fails when the timeout expires', async () => {
     getOverview().reply(503).persist()
-    const stderr = 'Error: operation await_startup on http://localhost:15672 timed out. Timeout value used: 1\n'
+    const stderr =
+      'Error: operation await_startup on http://localhost:15672 timed out. Timeout value used: 1\nhttp://localhost:15672 returned 503 for GET /api/overview.\n'
     expect(await run('await_startup', '-t', '1')).toEqual({exitCode: 75, stdout: '', stderr})
   })
 

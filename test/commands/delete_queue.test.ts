@@ -46,7 +46,7 @@ describe('delete_queue', () => {
     banner: banner.trimEnd(),
     firstRequest: () => find(),
     advice:
-      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set keep_creator_permissions.",
+      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.",
   })
 
   it('names the missing permission if only the deletion is refused', async () => {

@@ -18,7 +18,7 @@ describe.each(all)('$id without --via', ({id, viaReason}) => {
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
     expect(viaReason).toMatch(/^\w.* .*[^.]$/)
     expect(stderr.replace(/^The enabled plugins could not be checked: .*\n/m, '')).toBe(
-      `Error: ${name} must run ${tool} on the node, because ${viaReason}: add an option such as --via 'ssh {host} {command}' or --via 'docker exec -i CONTAINER', or set via in the profile or environment (RMQCTL_VIA) that supplies the URL.\n`,
+      `Error: ${name} must run ${tool} on the node, because ${viaReason}: add an option such as --via 'ssh {host} {command}' or --via 'docker exec -i CONTAINER'. For all commands, set RMQCTL_VIA, or via in the broker's profile.\n`,
     )
   })
 

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-
 import {testAction, testSelection} from '../helpers/base_commands.js'
+import {FakeBroker} from '../helpers/fake_broker.js'
 import {management, mockMissingQueue, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, withStreams} from '../helpers/run.js'
 
 const purge = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}/contents`)
 const banner = "Purging queue 'q' in vhost 'orders' ...\n"
@@ -15,7 +15,7 @@ describe('purge_queue', () => {
     firstRequest: () => purge(),
     arrange: () => purge().reply(204),
     advice:
-      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set keep_creator_permissions.",
+      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.",
   })
 
   it.each([
@@ -119,4 +119,13 @@ describe('purge_queue', () => {
     },
     remove: (name) => purge('orders', name),
   })
+})
+
+it.each([
+  ['quorum', true],
+  ['classic', false],
+])('notes on a terminal that the count of a %s queue lags: %s', async (type, isNoted) => {
+  new FakeBroker().addQueue('q', [], {'x-queue-type': type})
+  const {exitCode, stdout} = await withStreams({stdout: {isTTY: true}}).run('purge_queue', 'q')
+  expect([exitCode, stdout.includes('five seconds')]).toEqual([0, isNoted])
 })

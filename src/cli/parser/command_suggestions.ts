@@ -2,6 +2,7 @@ import {findMisspelled, isMisspelling} from '../../lib/spelling.js'
 import {listPageNames} from './doc_pages.js'
 import type {Invocation} from './invocation.js'
 import {type Command, listCommands} from './manifest.js'
+import {getToolName} from './tools.js'
 
 /** The commands of rabbitmqadmin v2, and common guesses, that `toKeywords` cannot relate to ours. The first match wins. */
 const equivalents: ReadonlyArray<[guess: RegExp, commandLine: string]> = [
@@ -16,8 +17,8 @@ const equivalents: ReadonlyArray<[guess: RegExp, commandLine: string]> = [
   [/^definitions_export/, 'export_definitions'],
   [/^definitions_import/, 'import_definitions'],
   [/^(deprecated_features_list_used|list_deprecated_features_in_use)/, 'list_deprecated_features --used'],
-  [/^exchanges_bind(_|$)/, 'declare_binding'],
-  [/^exchanges_unbind/, 'delete_binding'],
+  [/^((exchanges|queues?)_)?bind(_|$)/, 'declare_binding'],
+  [/^((exchanges|queues?)_)?unbind/, 'delete_binding'],
   [/^(federation_)?declare_upstream/, 'declare_federation_upstream'],
   [/^(federation_delete|delete|delete_federation)_upstream/, 'clear_parameter federation-upstream'],
   [/^(federation_list_all|list|list_federation)_upstreams/, 'list_parameters'],
@@ -60,6 +61,12 @@ type Guess = Pick<Invocation, 'manifest' | 'tool' | 'topic' | 'name' | 'args'>
  */
 export function suggestCommand(guess: Guess): string | undefined {
   const {manifest, tool, topic, name, args} = guess
+  const namedTopic = ['', ...tool.subtopics].find((each) => getToolName(each) === name)
+  if (namedTopic !== undefined) {
+    // The other arguments may be secret.
+    const command = listCommands(manifest, namedTopic).get(args[0] ?? '')?.name
+    return toCommandLine({topic: namedTopic, name: command ?? '<command>'})
+  }
   const candidates = [...listCommands(manifest, topic).values()].filter((command) => mayBeMisspelled(command, name))
   const names = candidates.map((command) => command.name)
   const inTopic = (match: string | undefined) => match && toCommandLine({topic, name: match})

@@ -67,8 +67,12 @@ const commandAdvice: Record<string, string> = {
   'move_messages --queue': '<source> and <destination> are arguments',
   'move_messages --exchange': 'did you mean --to-exchange?',
   'declare_queue --durable': 'queues are durable unless you add --transient',
+  'declare_queue --dead-letter-exchange': 'use --argument x-dead-letter-exchange=NAME, or a policy',
+  'declare_queue --max-length': 'use --argument x-max-length=COUNT, or a policy',
+  'declare_queue --message-ttl': 'use --argument x-message-ttl=MILLISECONDS, or a policy',
   'declare_exchange --durable': 'exchanges are durable unless you add --transient',
   'publish_message --persistent': 'messages are persistent unless you add --transient',
+  'get_messages --all': 'use --count with the length of the queue',
   'get_messages --requeue': 'messages are requeued unless you add --remove or --reject',
   'add_user --tags': 'use set_user_tags afterwards',
 }

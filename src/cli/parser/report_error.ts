@@ -41,7 +41,10 @@ export async function reportError(
   if (error instanceof ToolError) {
     if (error.report !== '')
       printToolError(io, error, 'command' in invocation && Boolean(invocation.command?.entry.isExtension))
-    if (error.suggestsGrant) io.alert('To keep access to virtual hosts that you create, set keep_creator_permissions.')
+    if (error.suggestsGrant)
+      io.alert(
+        'To keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.',
+      )
     if (error.deniesDefaultVhost && 'options' in invocation && omitsVhost(invocation))
       io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
     if (!tool.isCompatibilityMode && isStandalone) {

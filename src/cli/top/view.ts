@@ -232,6 +232,8 @@ const helpLines = [
   'c            busiest connections     p      pause',
   '+ -          increase or decrease the refresh interval',
   'q            quit                    top is read-only',
+  '',
+  'CONS is "none" instead of 0 if messages are waiting for a consumer.',
 ]
 
 /** Draws as many key hints as fit. Those for help and quit are always shown. */

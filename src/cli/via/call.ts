@@ -95,14 +95,14 @@ export async function createViaRequiredError(
   )
 }
 
-/** Tells how to reach the node's CLI tool, as an imperative clause. */
+/** Tells how to reach the node's CLI tool, without the last full stop. */
 async function suggestVia(context: Context, flags: ConnectionFlags, tool: string): Promise<string> {
   const mayBeLocal = explainRemoteTarget(await readLayers(flags, context)) === undefined
   const [localTool] = mayBeLocal ? listLocalTools(context.env, tool) : []
   const option = localTool
     ? `if ${localTool} belongs to this broker, add --via local`
     : `add an option such as --via ${shellQuote('ssh {host} {command}')} or --via ${shellQuote('docker exec -i CONTAINER')}`
-  return `${option}, or set via in the profile or environment (RMQCTL_VIA) that supplies the URL`
+  return `${option}. For all commands, set RMQCTL_VIA, or via in the broker's profile`
 }
 
 /** The node's tool does not know `@FILE`, so it gets the JSON. It also gets --quiet, since its banner would print that. */

@@ -24,7 +24,12 @@ export async function declare(client: HttpClient, kind: FindableKind, desired: J
     return !existing
   }
   const format = (value: Json | undefined) => (value === undefined ? 'none' : toCanonicalJson(value))
-  const summary = differences.map(({path, from, to}) => `${path} is ${format(from)} and not ${format(to)}`).join(', ')
+  const summary = differences
+    .map(
+      ({path, from, to}) =>
+        `${path} is ${format(from)} ${to === undefined ? 'but was omitted' : `and not ${format(to)}`}`,
+    )
+    .join(', ')
   throw new ToolError(
     `${kind.name} ${JSON.stringify(desired.name)} already exists with different properties: ${summary}.`,
     'dataError',

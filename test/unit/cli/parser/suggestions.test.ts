@@ -154,3 +154,14 @@ describe('an unknown environment variable', () => {
     expect(stderr.match(/RMQCTL_\w+/g)).toEqual(['RMQCTL_VERSION', 'RMQCTL_HOST'])
   })
 })
+
+it.each([
+  [['rabbitmqctl', 'add_user', 'web', 's3cret'], "Did you mean 'rmqctl add_user'?"],
+  [['rabbitmq-plugins', 'list'], "Did you mean 'rmqctl plugins list'?"],
+  [['bind_queue', 'failed', 'dlx'], "Did you mean 'rmqctl declare_binding'?"],
+  [['declare_queue', 'work', '--dead-letter-exchange', 'dlx'], '--argument x-dead-letter-exchange='],
+  [['--via', 'docker exec -i mq rabbitmqctl', 'stop_app'], 'must not end in rabbitmqctl'],
+  [['import_definitions', 'scripts/demo/shop.yaml'], 'For YAML, use apply.'],
+])('advises on %j, a habit from other tools', async (argv, advice) => {
+  expect((await run(...argv)).stderr).toContain(advice)
+})
