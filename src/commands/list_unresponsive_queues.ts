@@ -56,9 +56,9 @@ export default class ListUnresponsiveQueues extends ListCommand<typeof ListUnres
   }
 
   protected override async prepare() {
+    await super.prepare()
     await this.via.prefer(replicaLimitation)
     if (this.#queueTimeoutMs <= 0) throw new UsageError('--queue-timeout must be at least 1')
-    await super.prepare()
   }
 
   protected override async items(requiredFields: string[], vhost: string | undefined) {

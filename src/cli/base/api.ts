@@ -136,7 +136,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
       )
     }
     if (settings.isViaAlways) return 'via'
-    if ((settings.via || settings.kubernetes) && !isShared && !this.avoidsVia) this.via.fallbackFor = this.connection
+    // The tool writes to the process's stdout, so it cannot take part in a batch or in the merged output of several profiles.
+    const ownsOutput = !isShared && !this.io.stdout.isBuffered
+    if ((settings.via || settings.kubernetes) && ownsOutput && !this.avoidsVia) this.via.fallbackFor = this.connection
     return 'http'
   }
 

@@ -40,6 +40,8 @@ export interface ViaCallOptions {
   readsStdin: boolean
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
   reason: string | undefined
+  /** The node that has responded at the URL. The default node of a local tool may belong to another broker. */
+  servingNode: string | undefined
 }
 
 /** @throws ToolError if `--via` is not configured, or if the tool cannot run the command */
@@ -57,6 +59,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   const secretIndex = findSecretArg(invocation.command.Class.args).index
   const usesSsh = findRemoteShell(via.template) !== undefined
   const markers = invocation.tool.isCompatibilityMode ? listMarkerFlags(context.env, tool, usesSsh) : []
+  if (via.isLocal) via.forwardedFlags.node ??= options.servingNode
   const program = via.isLocal ? getLocalTool(context.env, tool, via.source) : tool
   // The script has put its arguments into the process list of this machine, and has meant them for this tool.
   const isScriptsOwnCall = via.isLocal && invocation.tool.isCompatibilityMode && !options.argValues.some(isJsonFile)

@@ -6,7 +6,7 @@ import type {Connection} from '../connection/connection.js'
 import {reportDryRun} from '../parser/variables.js'
 import type {ViaCall, ViaCallOptions} from './call.js'
 
-type CommandLine = Omit<ViaCallOptions, 'reason'>
+type CommandLine = Omit<ViaCallOptions, 'reason' | 'servingNode'>
 
 const denialTexts = {
   login: "the management API refused rmqctl's login",
@@ -24,6 +24,7 @@ export class NodeTool {
   #outage: string | undefined
   /** Whether the API has accepted the first request, after which the command may have consumed stdin. */
   #hasResponded = false
+  #servingNode: string | undefined
   readonly #command: {readonly context: Context}
   readonly #commandLine: CommandLine
 
@@ -51,7 +52,11 @@ export class NodeTool {
    * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
    */
   async plan(reason?: string): Promise<ViaCall> {
-    return (await import('./call.js')).planViaCall(this.#command.context, {...this.#commandLine, reason})
+    return (await import('./call.js')).planViaCall(this.#command.context, {
+      ...this.#commandLine,
+      reason,
+      servingNode: this.#servingNode,
+    })
   }
 
   /** Creates the error (69) that asks for --via. @param reason why the management API cannot run the command, as a clause */
@@ -87,12 +92,13 @@ export class NodeTool {
   /** Sends one request before the command prints, reads or changes anything, after which it could not be handed over. */
   async assertApiResponds(): Promise<void> {
     if (!this.fallbackFor || !this.#hasVia) return
-    await overview.get(this.fallbackFor.client).catch((error) => {
+    const response = await overview.get(this.fallbackFor.client).catch((error) => {
       this.#outage = describeOutage(error)
       if (this.#outage !== undefined || (error instanceof ToolError && error.denial && this.#mayBypassLogin))
         throw error
     })
     this.#hasResponded = true
+    this.#servingNode = response?.node
   }
 
   /** Runs a command that has failed over HTTP. @throws the error, if the tool would not help */

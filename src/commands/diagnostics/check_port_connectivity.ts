@@ -32,11 +32,16 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   /** Up to 3.11 rabbitmqctl prints fewer details. */
   #isTerse = false
 
+  /** rabbitmq-diagnostics prints text before its JSON, which only a script for that tool expects. */
+  protected override get avoidsVia() {
+    return this.printer.isObjectFormat && !this.invocation.tool.isCompatibilityMode
+  }
+
   protected override async prepare() {
+    await super.prepare()
     await this.via.prefer("cannot open connections from the node's machine")
     if (this.via.fallbackFor?.settings.kubernetes && !this.flags.address)
       throw new MissingFromApi('the tunnel to a pod forwards only the management port')
-    await super.prepare()
     this.#isTerse = !this.flags.address && !(await nodeSupports(this.client, 'cliNamesAddress'))
   }
 

@@ -188,5 +188,6 @@ describe('check_port_connectivity for a container', () => {
 
   it('runs inside it with --via', async () => {
     expect((await check('--via', 'echo')).stdout).toBe('rabbitmq-diagnostics check_port_connectivity\n')
+    expect(JSON.parse((await check('--via', 'echo', '--json')).stdout)).toMatchObject({result: 'ok'})
   })
 })

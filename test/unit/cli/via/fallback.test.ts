@@ -15,6 +15,7 @@ import {createSettings} from '../../../helpers/settings.js'
 import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 mockNetwork()
+const config = useConfigFile()
 
 let broker: FakeDirectory
 beforeEach(() => {
@@ -44,6 +45,13 @@ describe("the node's tool", () => {
   it('does not take over a line of a batch', async () => {
     broker.on(/./, () => [503])
     expect(await usesTool('batch', writeTemporaryFile('batch', 'delete_vhost old'))).toBe(false)
+  })
+
+  it('does not take over for one of several profiles', async () => {
+    config.write(['a', 'b'].map((name) => `[${name}]\nurl = "${origin}"\nvia = "${via}"\n`).join(''))
+    const argv = ['list_unresponsive_queues', '--config', config.file, '--profile', 'a']
+    expect((await run(...argv)).stderr).toContain('no such program')
+    expect(await run(...argv, '--profile', 'b')).toMatchObject({exitCode: 0})
   })
 
   it('does not repeat a command that has sent a write', async () => {
@@ -81,7 +89,6 @@ it('a command that only rmqctl has uses the API, even with --via-always', async 
 })
 
 describe('a script that the broker denies access', () => {
-  const config = useConfigFile()
   const deny = (requests: RegExp, reason: string) => broker.on(requests, () => [401, {error: 'not_authorised', reason}])
   const runScript = (line: string, env = {}) => runAs('rabbitmqctl', {RMQCTL_VIA: via, ...env}, ...line.split(' '))
   const takeOver = {stdout: '', stderr: expect.stringMatching(/^Note: .*CLI tool is used.\n.*no such program/)}

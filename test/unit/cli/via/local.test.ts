@@ -1,10 +1,12 @@
 import {mkdtempSync, writeFileSync} from 'node:fs'
 import {hostname} from 'node:os'
 import {join} from 'node:path'
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {useConfigFile} from '../../../helpers/config_file.js'
+import {brokerHeaders} from '../../../helpers/connections.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {runAs} from '../../../helpers/run.js'
+import {Servers} from '../../../helpers/servers.js'
 import {createHiddenTool, runVia} from '../../../helpers/via.js'
 
 mockNetwork()
@@ -78,6 +80,24 @@ describe('--via local', () => {
   ])('can be saved in a profile for %s: %s', async (url, isSaved) => {
     const {exitCode} = await runOnHost(`config add host url=${url} via=local`, {RMQCTL_CONFIG: config.file})
     expect(exitCode === 0).toBe(isSaved)
+  })
+
+  it('directs a fallback to the node at the URL', async () => {
+    const servers = new Servers()
+    onTestFinished(() => servers.close())
+    const port = await servers.http((_, response) => {
+      response.writeHead(200, brokerHeaders).end('{"node":"hare@host","rabbitmq_version":"4.2.5"}')
+    })
+    const {stdout} = await runLink(
+      'delete_queue',
+      '--force',
+      'q',
+      '--url',
+      `http://127.0.0.1:${port}`,
+      '--via',
+      'local',
+    )
+    expect(stdout).toBe('real delete_queue --node hare@host --force q\n')
   })
 
   it('takes over a command with a file if the API is down', async () => {
