@@ -158,7 +158,11 @@ export class PluginDisabled extends ToolError {
 }
 
 /** Creates the error (69) for a rejected request. Like rabbitmqctl, it prints the reason below `Error:`. */
-export const rejectionError = (reason: string) => ToolError.block(reason, 'unavailable')
+export function rejectionError(reason: string): ToolError {
+  // The shovel plugin checks the user's access to the virtual hosts in its URIs.
+  const denial = reason.includes('may not connect to vhost') ? 'permission' : undefined
+  return new ToolError(reason, 'unavailable', {layout: 'block', denial})
+}
 
 /** Creates the error (65) for commands where RabbitMQ's CLI tools do not name the type of the missing object. */
 export const objectNotFoundError = () =>

@@ -168,6 +168,13 @@ describe('shovel_status', () => {
     })
   })
 
+  it("prefers the node's tool if shovels are hidden", async () => {
+    mockOverview()
+    get().reply(200, [])
+    allowVhosts(['/'], ['/', 'a'])
+    expect((await run('shovel_status', '--via', '/no/such/program')).stderr).toContain('there is no such program')
+  })
+
   it('reports that a user with the monitoring tag sees only some shovels', async () => {
     mockOverview()
     get().reply(200, [starting])

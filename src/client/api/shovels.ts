@@ -266,6 +266,7 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
     throw new ToolError(
       `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`,
       'unavailable',
+      {denial: 'permission'},
     )
   }
 }

@@ -124,6 +124,20 @@ describe('a script that the broker denies access', () => {
     expect(await runScript('set_policy limit .* {"max-length":1}')).toMatchObject(outcome)
   })
 
+  it.each([
+    ['user "guest" may not connect to vhost "shop"', takeOver],
+    ['Must specify src-uri', {stderr: 'Error:\nMust specify src-uri\n'}],
+  ])('tells a missing permission from an invalid shovel: %s', async (reason, outcome) => {
+    broker.on(/^PUT/, () => [400, {error: 'bad_request', reason}])
+    expect(await runScript('set_parameter shovel s {}')).toMatchObject(outcome)
+  })
+
+  it('restarts a hidden shovel with the tool', async () => {
+    broker.setParameters({component: 'shovel', name: 's', value: {}})
+    broker.on(/^DELETE/, () => [404, {error: 'Object Not Found', reason: 'Not Found'}])
+    expect(await runScript('restart_shovel s')).toMatchObject(takeOver)
+  })
+
   it('fails under the name rmqctl', async () => {
     deny(/./, 'Login failed')
     expect(await run('list_users', '--via', via)).toMatchObject({exitCode: 77})
