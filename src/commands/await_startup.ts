@@ -7,7 +7,7 @@ import {ToolError} from '../lib/errors.js'
 export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override summary = 'Wait until a node has started and accepts clients'
   static override description =
-    'Wait until the management API responds and the node accepts clients; refused connections are retried until the timeout'
+    'Wait until the management API responds and the node accepts clients; refused connections are retried until the timeout. In compatibility mode with --via local, the real tool takes over instead'
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 60']
   static override section = 'Nodes'
   static override guides = ['monitoring']
