@@ -516,6 +516,12 @@ describe('the exchange of a message moved with --to-exchange', () => {
     expect(broker.queues.get('b')?.messages).toMatchObject([{exchange: 'events'}, {exchange: 'events'}])
   })
 
+  it("is not confused with the source's exchange, through which the unroutable ones return", async () => {
+    const {stdout} = await move()
+    expect(stdout).toContain("republished to 'a' through 'a.rmqctl'")
+    expect(stdout).not.toContain('messages arrive through')
+  })
+
   it('causes a warning if it is internal', async () => {
     broker.addExchange('events', 'fanout', {internal: true})
     expect(await move()).toMatchObject({exitCode: 0, stderr: warning})

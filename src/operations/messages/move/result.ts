@@ -37,7 +37,9 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
       'partial',
     )
   }
-  if (rejected > 0) {
+  // After an interruption, the remaining messages may well be routable.
+  const wasCutShort = cancellation.signal.aborted && moved + rejected < total
+  if (rejected > 0 && !wasCutShort) {
     const reason = queue
       ? `'${name}' rejects publishes`
       : destination?.countUnroutable

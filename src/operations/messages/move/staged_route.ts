@@ -127,10 +127,13 @@ export class StagedRoute extends TemporaryRoute {
 
   /** Says how the messages have arrived, in sentences without a full stop. */
   listNotes(): string[] {
-    const notes = describeLastingExchanges(this.#lastingExchanges)
+    const {source} = this.#staging
     const count = this.returnedCount
+    const returnExchange = count > 0 && listLastingNames(source.name).find((name) => this.#lastingExchanges.has(name))
+    const notes = describeLastingExchanges([...this.#lastingExchanges].filter((name) => name !== returnExchange))
+    const path = returnExchange ? ` through '${returnExchange}'` : ''
     const subject = pluralize(count, 'other message was', 'other messages were')
-    if (count > 0) notes.push(`${subject} republished to '${this.#staging.source.name}', which restarts any TTL`)
+    if (count > 0) notes.push(`${subject} republished to '${source.name}'${path}, which restarts any TTL`)
     return notes
   }
 
