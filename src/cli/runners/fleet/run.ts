@@ -2,7 +2,9 @@ import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
 import {buffer} from 'node:stream/consumers'
 import {assertOwnUrl, omitClusterVariables} from '../../../config/clusters.js'
+import {findSetting} from '../../../config/layers.js'
 import {readProfiles} from '../../../config/profiles.js'
+import {readLayers} from '../../../config/sources.js'
 import {ConfigError, exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
 import {type Json, parse, stringify} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
@@ -18,6 +20,7 @@ import {selectsObjects} from '../../parser/flags.js'
 import {type CommandInvocation, lastValue} from '../../parser/invocation.js'
 import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {runNested} from '../../parser/report_error.js'
+import {parseGlobalFlags} from '../../parser/values.js'
 import {getRequestedProfiles} from './requested_profiles.js'
 
 const singleClusterFlags = [
@@ -80,9 +83,19 @@ class ClusterRun {
     const invocation = this.#invocation
     this.exitCode = await runNested({invocation, context: capture.context}, async () => {
       await assertOwnUrl(this.profile, lastValue(invocation.options, 'config'), capture.context)
+      await this.#assertUsesApi()
       await this.command.start()
     })
     await capture.context.shutdown.cleanUp()
+  }
+
+  /** @throws ConfigError (78) if the node's CLI tool would run the command, since its output cannot be merged */
+  async #assertUsesApi(): Promise<void> {
+    const {command, options} = this.#invocation
+    if (command.entry.isExtension) return
+    const always = findSetting(await readLayers(await parseGlobalFlags(options), this.capture.context), 'via_always')
+    if (always?.value)
+      throw new ConfigError(`${always.source} applies to one cluster: add --no-via-always, or select a single profile.`)
   }
 }
 

@@ -52,6 +52,7 @@ describe("the node's tool", () => {
     const argv = ['list_unresponsive_queues', '--config', config.file, '--profile', 'a']
     expect((await run(...argv)).stderr).toContain('no such program')
     expect(await run(...argv, '--profile', 'b')).toMatchObject({exitCode: 0})
+    expect(await run(...argv, '--profile', 'b', '--via-always')).toMatchObject({exitCode: 78})
   })
 
   it('does not repeat a command that has sent a write', async () => {
