@@ -1,14 +1,12 @@
 import * as Flags from '@oclif/core/flags'
-
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
 import {queueTimeoutMs} from '../client/api/queues/single.js'
 import {isReplicated, selectUnresponsive} from '../client/api/queues/unresponsive.js'
-import {groupValues} from '../lib/collections.js'
+import {assertSupported} from '../client/api/versions.js'
 import {UsageError} from '../lib/errors.js'
-import {mapConcurrently} from '../lib/parallel.js'
 import {availabilityFields} from '../model/queue_counts.js'
 import {unavailable} from '../output/columns.js'
 
@@ -63,15 +61,15 @@ export default class ListUnresponsiveQueues extends ListCommand<typeof ListUnres
 
   protected override async items(requiredFields: string[], vhost: string | undefined) {
     const fields = [...requiredFields, 'vhost', 'leader', ...availabilityFields]
-    const records = await queues.list(this.client, vhost, fields, {source: 'metadata'})
+    const [records] = await Promise.all([
+      queues.list(this.client, vhost, fields, {source: 'metadata'}),
+      assertSupported(this.client, ['currentCounts']),
+    ])
     const node = this.flags.local ? await this.node.getName() : undefined
     const candidates = records.filter((queue) => node === undefined || (queue.leader ?? queue.node) === node)
-    const groups = await mapConcurrently(
-      groupValues(candidates, (queue) => queue.vhost),
-      (group) => selectUnresponsive(this.client, group, this.#queueTimeoutMs),
-    )
+    const unresponsive = await selectUnresponsive(this.client, candidates, this.#queueTimeoutMs)
     if (candidates.some(isReplicated))
       this.io.warnOnce(`Note: the management API ${replicaLimitation}. To test that, use --via.`)
-    return groups.flat()
+    return unresponsive
   }
 }

@@ -112,6 +112,7 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       withVhost('list_operator_policies'),
       withVhost('list_policies'),
       withVhost('list_queues', 'name', 'type', 'state', 'messages', 'leader', 'members', 'policy'),
+      withVhost('list_unresponsive_queues'),
       withVhost('list_vhost_limits'),
       withVhost('top'),
       ['diagnostics', ...withVhost('list_policies_that_match', 'classic')],
@@ -237,6 +238,8 @@ const excluded = [
   'import_definitions',
   // Before 3.13 it needs another tag.
   ...(isVersionAtLeast('3.13') ? [] : ['list_feature_flags']),
+  // Without the tag, they ask for --via.
+  ...['plugins:disable', 'plugins:enable', 'plugins:set'],
   'report',
   'reset_stats_db',
   'restart_federation_link',

@@ -66,6 +66,7 @@ describe.concurrent('while one queue is unresponsive', () => {
         ? {exitCode: 0, stdout: 'stuck\n'}
         : {exitCode: 69, stderr: expect.stringContaining('cannot tell which')},
     )
+    if (canQueryOneQueue) expect(await list('--all-vhosts')).toMatchObject({stdout: 'shop\tstuck\n'})
     expect(await list('-p', 'web')).toMatchObject({exitCode: 0, stdout: ''})
   })
 

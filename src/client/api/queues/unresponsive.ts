@@ -1,12 +1,13 @@
-import {InvalidName, ignoreError, MissingFromApi, NoResponse} from '../../../lib/errors.js'
+import {groupValues} from '../../../lib/collections.js'
+import {InvalidName, ignoreError, MissingFromApi, NoResponse, onStatus} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
 import {availabilityFields, countOf, isAvailable} from '../../../model/queue_counts.js'
+import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
 import {queueTotalsOnly} from '../statistics.js'
-import {assertSupported} from '../versions.js'
-import {createRequest} from './request.js'
+import {toListPath} from '../vhosts.js'
+import {createRequest, indexByKey} from './request.js'
 import {queryQueue, recheckTimeoutMs} from './single.js'
 
 /** Whether the API reports a queue from a cache or from its members, so that a blocked process goes unnoticed (seen on 4.2.5). */
@@ -14,10 +15,10 @@ export const isReplicated = ({type}: Queue): boolean => type === 'quorum' || typ
 
 /**
  * Selects the classic queues that do not respond in time, and the quorum queues and streams that are unavailable:
- * `GET /api/queues/{vhost}?enable_queue_totals=true` and, if that is blocked, `GET /api/queues/{vhost}/{name}` for each queue.
+ * `GET /api/queues[/{vhost}]?enable_queue_totals=true` (since 3.8). If that is blocked, it is split by virtual host, and then
+ * into `GET /api/queues/{vhost}/{name}` for each queue.
  *
- * @param queues records of one virtual host, with `vhost` and `availabilityFields`
- * @throws UnsupportedFeature (69) before 3.8
+ * @param queues records with `vhost` and `availabilityFields`
  * @throws MissingFromApi (69) if a queue is unresponsive, but the API cannot tell which, as before 3.13.1
  */
 export async function selectUnresponsive(
@@ -25,31 +26,39 @@ export async function selectUnresponsive(
   queues: readonly Queue[],
   timeoutMs: number,
 ): Promise<Queue[]> {
-  const vhost = queues[0]?.vhost
-  if (vhost === undefined) return []
-  await assertSupported(client, ['currentCounts'])
-  const available = queues.filter(isAvailable)
+  const reports = await fetchReports(client, queues.filter(isAvailable), timeoutMs)
+  const failures = indexByKey(reports.filter((report) => !isAvailable(report)))
+  return queues.filter((queue) => {
+    const failure = failures.get(keyOf(queue))
+    // Like rabbitmqctl, omits a classic queue that has crashed or whose node is down.
+    return isReplicated(queue) ? !isAvailable(queue) || failure !== undefined : failure?.state === 'unresponsive'
+  })
+}
+
+async function fetchReports(client: HttpClient, queues: readonly Queue[], timeoutMs: number): Promise<Queue[]> {
+  if (queues.length === 0) return []
+  const groups = groupValues(queues, (queue) => queue.vhost)
+  const vhost = groups.length === 1 ? queues[0]?.vhost : undefined
   // The broker takes up to a millisecond for each healthy queue.
+  const listing = await listReports(client, vhost, Math.min(timeoutMs, recheckTimeoutMs) + queues.length)
+  if (listing) return listing
+  if (vhost === undefined)
+    return (await mapConcurrently(groups, (group) => fetchReports(client, group, timeoutMs))).flat()
   const reports =
-    (await listReports(client, vhost, Math.min(timeoutMs, recheckTimeoutMs) + queues.length)) ??
-    (await queryEach(client, available, timeoutMs)) ??
-    (await listReports(client, vhost, timeoutMs + queues.length))
-  if (!reports)
-    throw new MissingFromApi(
-      `a queue in vhost '${vhost}' is unresponsive, but the management API of this version cannot tell which`,
-      "use the node's CLI tool with --via",
-    )
-  // Like rabbitmqctl, omits a classic queue that has crashed or whose node is down.
-  const failures = new Map(reports.filter((report) => !isAvailable(report)).map(({name, state}) => [name, state]))
-  return queues.filter((queue) =>
-    isReplicated(queue) ? !isAvailable(queue) || failures.has(queue.name) : failures.get(queue.name) === 'unresponsive',
+    (await queryEach(client, queues, timeoutMs)) ?? (await listReports(client, vhost, timeoutMs + queues.length))
+  if (reports) return reports
+  throw new MissingFromApi(
+    `a queue in vhost '${vhost}' is unresponsive, but the management API of this version cannot tell which`,
+    "use the node's CLI tool with --via",
   )
 }
 
-/** @returns `undefined` if a queue blocks the listing */
-function listReports(client: HttpClient, vhost: string, timeoutMs: number): Promise<Queue[] | undefined> {
-  const request = createRequest(client.withResponseTimeout(timeoutMs), path`/queues/${vhost}`)
-  return request(['name', 'messages', ...availabilityFields], queueTotalsOnly).catch(ignoreError(NoResponse))
+/** @returns `undefined` if a queue blocks the listing, and no reports if the virtual host has been deleted */
+function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: number): Promise<Queue[] | undefined> {
+  const request = createRequest(client.withResponseTimeout(timeoutMs), toListPath('queues', vhost))
+  return request(['vhost', 'name', 'messages', ...availabilityFields], queueTotalsOnly)
+    .catch(onStatus([404], () => []))
+    .catch(ignoreError(NoResponse))
 }
 
 /** @returns `undefined` if a request has not reached its queue, which the absence of a count shows */
@@ -58,7 +67,7 @@ async function queryEach(
   queues: readonly Queue[],
   timeoutMs: number,
 ): Promise<Queue[] | undefined> {
-  const query = (queue: Queue) => queryQueue(client, queue, ['name', 'messages'], timeoutMs)
+  const query = (queue: Queue) => queryQueue(client, queue, ['vhost', 'name', 'messages'], timeoutMs)
   const results = await mapConcurrently(queues, query).catch(ignoreError(InvalidName))
   const reports = results?.filter((report) => report !== undefined)
   const isUnreached = (report: Queue) =>
