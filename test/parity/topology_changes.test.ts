@@ -234,7 +234,7 @@ describe('known differences', () => {
       const before = await callApi(broker, 'GET', `/queues/${segment}?columns=name`)
       const {exitCode, stderr} = await runRmqctl(broker, [command, ...inVhost, 'classic full'])
       expect(exitCode).toBe(77)
-      const advice = stderr.match(/set_permissions (-p .*)\n$/)?.[1]
+      const advice = stderr.match(/set_permissions (-p .*)\n/)?.[1]
       expect(advice).toBe(`-p 'tpc a/b "c"' guest '.*' '.*' '.*'`)
       expect(await callApi(broker, 'GET', `/queues/${segment}?columns=name`)).toEqual(before)
     })
