@@ -7,17 +7,13 @@ import {ToolError, UsageError} from '../lib/errors.js'
 import {countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
+import {openExchangeDestination} from '../operations/messages/move/exchange_destination.js'
 import type {HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {moveMessages, moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
 import {countSelected} from '../operations/messages/move/peek_all.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {withRouteCleanup} from '../operations/messages/move/route.js'
-import {
-  fetchMoveSource,
-  type MoveSource,
-  openExchangeDestination,
-  openQueueDestination,
-} from '../operations/messages/move/source_destination.js'
+import {fetchMoveSource, type MoveSource, openQueueDestination} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
 import {confirm} from '../output/prompt.js'

@@ -1,0 +1,201 @@
+import * as exchanges from '../../../client/api/exchanges/index.js'
+import {assertAvailable} from '../../../client/api/queues/unavailable.js'
+import {ignoreNotFound} from '../../../client/broker_errors.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
+import {ToolError} from '../../../lib/errors.js'
+import type {VhostState} from '../../../model/vhost_state.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {loadVhost} from '../../state/load.js'
+import {warnOfUnroutableDeadLetters} from './dead_letter_keys.js'
+import {dataLossError, fetchSourceNodes, type MoveResult, mayBecomeUnroutable, TemporaryRoute} from './route.js'
+import {
+  assertNoLoss,
+  describeReceivers,
+  describeStaged,
+  type MoveDestination,
+  type MoveRequest,
+  type MoveSource,
+  openFilteredDestination,
+  withKeyedQueue,
+} from './source_destination.js'
+import {StagedRoute} from './staged_route.js'
+import {type Target, toExchangeTarget} from './staging_queues.js'
+
+/**
+ * A route cannot guard queues behind an exchange that it does not own.
+ *
+ * @throws ToolError (2) if one of the queues needs a guard
+ */
+async function assertStaysRoutable(client: HttpClient, source: MoveSource, vhost: string, names: Iterable<string>) {
+  const name = await findUnguardedQueue(client, source, vhost, names)
+  if (name !== undefined)
+    throw dataLossError(`before 3.13, RabbitMQ drops the messages for '${name}' if its node stops during the move`)
+}
+
+async function findUnguardedQueue(client: HttpClient, source: MoveSource, vhost: string, names: Iterable<string>) {
+  const nodes = await fetchSourceNodes(client, source)
+  for (const name of names) if (await ignoreNotFound(mayBecomeUnroutable(client, {vhost, name}, nodes))) return name
+  return undefined
+}
+
+/** Returns the name of a queue whose bindings disappear with its consumer or its node. */
+const findUnreliableQueue = async (
+  client: HttpClient,
+  source: MoveSource,
+  state: VhostState,
+  names: readonly string[],
+) => names.find((name) => !state.isLongLived(name)) ?? findUnguardedQueue(client, source, state.facts.vhost, names)
+
+/** The exchange types for which a copy with the same bindings routes identically. */
+const copyableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
+
+/**
+ * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source wherever the route can return
+ * them, even if loss is allowed. The caller must close the route.
+ *
+ * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
+ *   unavailable, (2) if it or a queue behind it may drop messages
+ */
+export async function openExchangeDestination(
+  client: HttpClient,
+  exchangeRef: ResourceRef,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const {source, total, routingKey, isLossAllowed} = request
+  const {vhost, name} = exchangeRef
+  const exchange = await exchanges.find(client, vhost, name)
+  if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
+  const state = await loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
+  const {routing} = state
+  const outgoingBindings = state.topology.bindings.filter((binding) => binding.source === name)
+  const alternate = routing.findAlternateExchange(name)
+  // A CC header can route a message to any of them, whatever its routing key is.
+  const receivers = state.findReceivers(name)
+  await assertAvailable(client, vhost, receivers)
+  if (outgoingBindings.length === 0 && alternate === undefined)
+    throw new ToolError(
+      `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
+      'unavailable',
+    )
+  if (routingKey !== undefined && routing.reachesQueue(name, {routingKey}) === 'never')
+    throw new ToolError(`unroutable: no binding on '${name}' matches the routing key '${routingKey}'.`, 'unavailable')
+  if (!isLossAllowed) await assertNoLoss(client, state, receivers, request)
+  const route = new TemporaryRoute(client, source, vhost)
+  const destination = {name, route, ...describeReceivers(client, state, receivers, request)}
+  if (total === 0) return destination
+
+  const routesAll = (each: string) => routing.reachesQueue(each) === 'certainly'
+  const doDownstreamExchangesRouteAll = outgoingBindings.every(
+    ({destination: target, destination_type: type}) => type === 'queue' || routesAll(target),
+  )
+  const isCaughtByAlternate = alternate !== undefined && routesAll(alternate) && doDownstreamExchangesRouteAll
+  const isRouted = isCaughtByAlternate || routing.reachesQueue(name, {routingKey}, state.isLongLived) === 'certainly'
+  // Unroutable messages must not return to the source with another key.
+  const isCopyable =
+    routingKey === undefined &&
+    vhost === source.vhost &&
+    copyableExchangeTypes.includes(exchange.type) &&
+    doDownstreamExchangesRouteAll
+  const needsCopy = !isRouted && isCopyable
+  if (!isLossAllowed) {
+    if (!isRouted && !isCopyable) throw dataLossError(`exchange '${name}' drops unroutable messages`)
+    const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
+      type === 'queue' ? [] : [...routing.findReachableQueues(target)],
+    )
+    await assertStaysRoutable(client, source, vhost, needsCopy ? indirectReceivers : receivers)
+  }
+  const unreliableQueue = needsCopy ? await findUnreliableQueue(client, source, state, receivers) : undefined
+  const isBypassed = exchange.internal || unreliableQueue !== undefined
+  if (isBypassed) {
+    const reason = exchange.internal ? 'is internal' : `would drop them if '${unreliableQueue}' went away`
+    const hasWaited = await request.acceptWarning(
+      `the messages would arrive through a temporary exchange, because '${name}' ${reason}. A consumer that republishes them there, as Celery does to retry a task, loses them. To avoid this, move them to a queue.`,
+    )
+    if (hasWaited) return openExchangeDestination(client, exchangeRef, {...request, since: clock.now()})
+  }
+  await warnOfUnroutableDeadLetters(client, state, receivers, {...request, exchange: name})
+  if (needsCopy) {
+    const open = isBypassed ? openExchangeCopy : openSortedDestination
+    return open(client, {type: exchange.type, bindings: outgoingBindings}, destination, request)
+  }
+  const entry = {vhost, name, internal: exchange.internal}
+  if (!request.filter) return {...destination, route: await TemporaryRoute.toExchange(client, source, entry)}
+  const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
+  return openFilteredDestination(client, {vhost, name, receivers, openRoute}, request)
+}
+
+/** The type and the outgoing bindings of an exchange. */
+interface ExchangeRoutes {
+  type: string
+  bindings: VhostState['topology']['bindings']
+}
+
+/**
+ * Stages the messages that match a binding of an exchange, and then publishes them to the exchange itself, so that consumers
+ * see its name. The others return to the source.
+ */
+async function openSortedDestination(
+  client: HttpClient,
+  {type, bindings}: ExchangeRoutes,
+  {name, receivers, fetchCapacity, findLoss}: MoveDestination,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const route = new StagedRoute(client, request.source, request)
+  const {vhost} = route
+  const entry = {vhost, name, internal: false, requiredBindings: bindings}
+  const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
+  await route.openStaged({type, alternate: 'unmatched', queueCount: 2}, async () => {
+    await route.addReturnPath('unmatched')
+    const staging = await route.addTarget({vhost, name, receivers, openRoute}, {isChecked: !request.filter})
+    for (const each of bindings) await route.bind(route.sortingExchange, staging, each.routing_key, each.arguments)
+    // This proves the permissions on the exchange before any message leaves the source.
+    await (await openRoute(client, {vhost, name: staging.name})).close()
+  })
+  return {
+    ...describeStaged(name, route),
+    // Without a filter, the messages that do not fit need not leave the source.
+    ...(!request.filter && {fetchCapacity, findLoss}),
+    countUnroutable: () => route.returned.unmatched,
+    recount: (result) => recountRouted(route, result, route.delivered.get(name) ?? 0),
+    explainFailure: (error) => route.withDeliveries(error, 'moved'),
+  }
+}
+
+/** Corrects the result of a staged move to an exchange, in which unroutable messages count as rejected. */
+function recountRouted({returned}: StagedRoute, result: MoveResult, moved: number): MoveResult {
+  const total = result.total - returned.unselected
+  const rejected = result.wasRejected ? total - moved : Math.max(result.rejected, returned.unmatched)
+  return {...result, total, moved, returned: returned.unselected, rejected}
+}
+
+/** Routes through a copy of an exchange, whose alternate exchange returns unroutable messages to the source. */
+async function openExchangeCopy(
+  client: HttpClient,
+  {type, bindings}: ExchangeRoutes,
+  destination: MoveDestination,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const route = new StagedRoute(client, request.source, request)
+  const copyBindings = async (copy: string) => {
+    await route.addReturnPath('unmatched')
+    for (const each of bindings)
+      await route.bind(copy, {name: each.destination, type: each.destination_type}, each.routing_key, each.arguments)
+  }
+  const countUnroutable = () => route.returned.unmatched
+  if (!request.filter) {
+    await route.openStaged({type, alternate: 'unmatched', queueCount: 1}, () => copyBindings(route.sortingExchange))
+    return {...destination, route, countUnroutable, listNotes: () => route.listNotes()}
+  }
+  const {name, receivers} = destination
+  await route.openStaged({type: 'fanout', queueCount: 2}, async () => {
+    const copy = await route.addExchange(type, {suffix: 'copy', alternateExchange: `${route.name}-unmatched`})
+    await copyBindings(copy)
+    const target = {...toExchangeTarget({vhost: route.vhost, name: copy}, receivers), name}
+    await route.bind(route.sortingExchange, await route.addTarget(target, {isChecked: false}))
+  })
+  // The copy accepts unroutable messages too, so the route counts them as both delivered and returned.
+  const recount = (result: MoveResult) =>
+    recountRouted(route, result, (route.delivered.get(name) ?? 0) - countUnroutable())
+  return {...describeStaged(name, route), countUnroutable, recount}
+}
