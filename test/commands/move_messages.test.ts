@@ -552,24 +552,73 @@ describe('the exchange of a message moved with --to-exchange', () => {
     },
   )
 
-  const unbindAtShovel = (index: number) =>
+  const unbindAtShovel = (index: number, queue = 'b') =>
     broker.on(/^PUT \/parameters/, (body) => {
       if (broker.startedShovels.length === index && JSON.stringify(body).includes('dest-exchange'))
-        broker.bindings = broker.bindings.filter(({source}) => source !== 'events')
+        broker.bindings = broker.bindings.filter(({destination}) => destination !== queue)
     })
 
   it('gets no message whose binding was deleted during the sorting', async () => {
     unbindAtShovel(0)
     expect(await move()).toMatchObject({
       exitCode: 3,
-      stderr: expect.stringContaining("binding of 'events' was deleted"),
+      stderr: expect.stringContaining('its routes have changed'),
     })
     expect([contents().a?.toSorted(), broker.leftovers]).toEqual([['other', 'paid'], []])
   })
 
-  it('causes an error if a binding was deleted during the delivery', async () => {
-    unbindAtShovel(1)
-    expect(await move()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('may have dropped')})
+  describe('if a binding is deleted during a delivery', () => {
+    const payloads = createMessages(2500).map(({payload}) => payload)
+    const filter = ['--header', 'task=pdf']
+    beforeEach(() => {
+      broker.addQueue(
+        'a',
+        payloads.map((payload) => ({payload, routingKey: 'paid', headers: {task: 'pdf'}})),
+      )
+    })
+
+    it.each([
+      ['direct', []],
+      ['direct', filter],
+      ['fanout', filter],
+    ])('loses no staged message, and repeats no earlier chunk: %s with %j', async (type, options) => {
+      broker.addExchange('events', type)
+      unbindAtShovel(3)
+      expect(await move(...options)).toMatchObject({
+        exitCode: 3,
+        stderr: expect.stringContaining("delivery of 1000 messages. These return to 'a'"),
+      })
+      expect(contents()).toEqual({
+        a: [...payloads.slice(2000), ...payloads.slice(1000, 2000)],
+        b: payloads.slice(0, 1000),
+      })
+      expect(broker.leftovers).toEqual([])
+    })
+
+    it('loses no staged message if the binding belonged to an exchange further on', async () => {
+      broker.bindings = []
+      broker.addExchange('next', 'fanout')
+      broker.bind('events', 'next', 'paid', {destination_type: 'exchange'})
+      broker.bind('next', 'b')
+      unbindAtShovel(1)
+      expect(await move()).toMatchObject({exitCode: 3})
+      expect(contents().a).toHaveLength(2500)
+    })
+
+    it('gets no further chunk of a move without staging', async () => {
+      broker.addExchange('events', 'fanout')
+      unbindAtShovel(0)
+      expect(await move()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('dropped up to 1000 messages')})
+      expect(contents().a).toEqual(payloads.slice(1000))
+    })
+
+    it.each(['direct', 'fanout'])('of type %s gets all messages while another binding routes them', async (type) => {
+      broker.addExchange('events', type)
+      broker.bind('events', broker.addQueue('c').name, 'paid')
+      unbindAtShovel(1, 'c')
+      expect(await move()).toMatchObject({exitCode: 0, stderr: ''})
+      expect(contents()).toEqual({a: [], b: payloads})
+    })
   })
 
   it('leaves the messages in order that a queue behind it has no room for', async () => {

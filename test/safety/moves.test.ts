@@ -1,7 +1,7 @@
 import {once} from 'node:events'
 import {describe, expect} from 'vitest'
-
 import {callApi} from '../helpers/broker/api.js'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
@@ -203,6 +203,37 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'errors')).toEqual(['a.error', 'b.error'])
     expect(await drainQueue(broker, vhost, 'mixed')).toEqual(['a.info'])
   })
+
+  for (const type of ['classic', 'quorum'])
+    it(`returns messages to a ${type} queue if their binding is deleted during the delivery`, async ({
+      isolatedVhost,
+      onTestFinished,
+    }) => {
+      const {vhost, rmqctl, declare, namesOf} = isolatedVhost
+      const binding = ['amq.direct', 'work', '--routing-key', 'parked']
+      await Promise.all([declare('parked', '--type', type), declare('work')])
+      await rmqctl('declare_binding', ...binding)
+      await fillQueue(broker, vhost, 'parked', 1100)
+      const proxy = new InterceptingProxy(broker.url)
+      onTestFinished(proxy.close)
+      let hasDeliveredChunk = false
+      let laterShovels = 0
+      const url = await proxy.http(async (request, response) => {
+        hasDeliveredChunk ||= request.url?.endsWith('-copies/contents') === true
+        const startsShovel = request.method === 'PUT' && request.url?.includes('/parameters/shovel/')
+        // One shovel sorts the second chunk, and the next one delivers it.
+        if (hasDeliveredChunk && startsShovel && ++laterShovels === 2) await rmqctl('delete_binding', ...binding)
+        await passThrough(request, response, proxy)
+      })
+      const args = ['move_messages', '-p', vhost, '--to-exchange', 'parked', 'amq.direct']
+      expect(await runRmqctl(broker, args, {...asRmqctl, env: {RMQCTL_URL: url}})).toMatchObject({
+        exitCode: 3,
+        stderr: expect.stringContaining('its routes changed during the delivery of 100 messages'),
+      })
+      const kept = [...(await drainQueue(broker, vhost, 'work')), ...(await drainQueue(broker, vhost, 'parked'))]
+      expect(kept.toSorted()).toEqual(numbers(1100).toSorted())
+      expect((await namesOf('queues')).toSorted()).toEqual(['parked', 'work'])
+    })
 
   it('refuses a partial move if the quorum queue would drop the remaining messages', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost

@@ -4,6 +4,7 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
+import {toCanonicalJson} from '../../../lib/json.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
@@ -19,7 +20,7 @@ import {
   openFilteredDestination,
   withKeyedQueue,
 } from './source_destination.js'
-import {StagedRoute} from './staged_route.js'
+import {type BindingPattern, StagedRoute} from './staged_route.js'
 import {type Target, toExchangeTarget} from './staging_queues.js'
 
 /**
@@ -50,6 +51,35 @@ const findUnreliableQueue = async (
 /** The exchange types for which a copy with the same bindings routes identically. */
 const copyableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 
+type Binding = VhostState['topology']['bindings'][number]
+
+const listOutgoing = (state: VhostState, exchange: string) =>
+  state.topology.bindings.filter(({source}) => source === exchange)
+
+/** Whether every message that matches a binding reaches a queue. */
+const leadsToQueue = ({routing}: VhostState, {destination, destination_type: type}: Binding) =>
+  type === 'queue' || routing.reachesQueue(destination) === 'certainly'
+
+/** Whether every message that an exchange gets, with the routing key if there is one, reaches a queue. */
+function routesAll(state: VhostState, exchange: string, routingKey?: string): boolean {
+  const {routing} = state
+  if (routing.reachesQueue(exchange, {routingKey}, state.isLongLived) === 'certainly') return true
+  const alternate = routing.findAlternateExchange(exchange)
+  if (alternate === undefined || routing.reachesQueue(alternate) !== 'certainly') return false
+  return listOutgoing(state, exchange).every((binding) => leadsToQueue(state, binding))
+}
+
+/** Whether every message that matches one of the patterns reaches a queue. */
+function routesPatterns(state: VhostState, exchange: string, patterns: readonly BindingPattern[]): boolean {
+  const toKey = (pattern: BindingPattern) => toCanonicalJson([pattern.routing_key, pattern.arguments])
+  const routed = listOutgoing(state, exchange).filter((binding) => leadsToQueue(state, binding))
+  const keys = new Set(routed.map(toKey))
+  return patterns.every((pattern) => keys.has(toKey(pattern))) || routesAll(state, exchange)
+}
+
+const loadRoutes = (client: HttpClient, {vhost, name}: ResourceRef, request: MoveRequest) =>
+  loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
+
 /**
  * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source wherever the route can return
  * them, even if loss is allowed. The caller must close the route.
@@ -66,9 +96,9 @@ export async function openExchangeDestination(
   const {vhost, name} = exchangeRef
   const exchange = await exchanges.find(client, vhost, name)
   if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
-  const state = await loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
+  const state = await loadRoutes(client, exchangeRef, request)
   const {routing} = state
-  const outgoingBindings = state.topology.bindings.filter((binding) => binding.source === name)
+  const outgoingBindings = listOutgoing(state, name)
   const alternate = routing.findAlternateExchange(name)
   // A CC header can route a message to any of them, whatever its routing key is.
   const receivers = state.findReceivers(name)
@@ -85,18 +115,13 @@ export async function openExchangeDestination(
   const destination = {name, route, ...describeReceivers(client, state, receivers, request)}
   if (total === 0) return destination
 
-  const routesAll = (each: string) => routing.reachesQueue(each) === 'certainly'
-  const doDownstreamExchangesRouteAll = outgoingBindings.every(
-    ({destination: target, destination_type: type}) => type === 'queue' || routesAll(target),
-  )
-  const isCaughtByAlternate = alternate !== undefined && routesAll(alternate) && doDownstreamExchangesRouteAll
-  const isRouted = isCaughtByAlternate || routing.reachesQueue(name, {routingKey}, state.isLongLived) === 'certainly'
+  const isRouted = routesAll(state, name, routingKey)
   // Unroutable messages must not return to the source with another key.
   const isCopyable =
     routingKey === undefined &&
     vhost === source.vhost &&
     copyableExchangeTypes.includes(exchange.type) &&
-    doDownstreamExchangesRouteAll
+    outgoingBindings.every((binding) => leadsToQueue(state, binding))
   const needsCopy = !isRouted && isCopyable
   if (!isLossAllowed) {
     if (!isRouted && !isCopyable) throw dataLossError(`exchange '${name}' drops unroutable messages`)
@@ -120,15 +145,19 @@ export async function openExchangeDestination(
     return open(client, {type: exchange.type, bindings: outgoingBindings}, destination, request)
   }
   const entry = {vhost, name, internal: exchange.internal}
-  if (!request.filter) return {...destination, route: await TemporaryRoute.toExchange(client, source, entry)}
+  const stillRoutes = isRouted
+    ? async () => routesAll(await loadRoutes(client, exchangeRef, request), name, routingKey)
+    : undefined
+  if (!request.filter)
+    return {...destination, stillRoutes, route: await TemporaryRoute.toExchange(client, source, entry)}
   const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
-  return openFilteredDestination(client, {vhost, name, receivers, openRoute}, request)
+  return openFilteredDestination(client, {vhost, name, receivers, openRoute, stillRoutes}, request)
 }
 
 /** The type and the outgoing bindings of an exchange. */
 interface ExchangeRoutes {
   type: string
-  bindings: VhostState['topology']['bindings']
+  bindings: readonly Binding[]
 }
 
 /**
@@ -143,14 +172,12 @@ async function openSortedDestination(
 ): Promise<MoveDestination> {
   const route = new StagedRoute(client, request.source, request)
   const {vhost} = route
-  const entry = {vhost, name, internal: false, requiredBindings: bindings}
+  const entry = {vhost, name, internal: false}
+  const stillRoutes = async () => routesPatterns(await loadRoutes(client, entry, request), name, bindings)
   const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
-  await route.openStaged({type, alternate: 'unmatched', queueCount: 2}, async () => {
+  await route.openStaged({type, alternate: 'unmatched', queueCount: 3}, async () => {
     await route.addReturnPath('unmatched')
-    const staging = await route.addTarget({vhost, name, receivers, openRoute}, {isChecked: !request.filter})
-    for (const each of bindings) await route.bind(route.sortingExchange, staging, each.routing_key, each.arguments)
-    // This proves the permissions on the exchange before any message leaves the source.
-    await (await openRoute(client, {vhost, name: staging.name})).close()
+    await route.addOnlyTarget({vhost, name, receivers, openRoute, stillRoutes}, bindings)
   })
   return {
     ...describeStaged(name, route),

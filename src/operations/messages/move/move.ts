@@ -165,6 +165,7 @@ class Move {
       await this.#moveChunk(size, isCancellable).catch(ignoreError(CapacityShrank))
       if (result.wasDisrupted) return
       await assertReceiversAvailable(client, options, movedBefore)
+      await assertStillRoutes(options, movedBefore, size)
       if (result.isStarved || result.wasRejected) return
     }
   }
@@ -236,4 +237,18 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
       : `The remaining messages are still in '${source.name}'.`
     throw new ToolError(`${summary}, because ${error.message} ${remainderText}`, 'partial')
   })
+}
+
+/**
+ * An exchange that loses its last route confirms messages and drops them.
+ *
+ * @param moved the number of messages moved before the last chunk
+ * @throws ToolError (3) if that may have happened to the last chunk
+ */
+async function assertStillRoutes({source, stillRoutes}: MoveOptions, moved: number, chunkSize: number) {
+  if (!stillRoutes || (await stillRoutes())) return
+  throw new ToolError(
+    `the move stopped after at least ${pluralize(moved, 'message')}, because the exchange has lost a route. It may have dropped up to ${pluralize(chunkSize, 'message')}. Any others are still in '${source.name}'.`,
+    'partial',
+  )
 }

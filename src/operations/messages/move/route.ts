@@ -6,7 +6,7 @@ import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import type {JsonObject} from '../../../lib/json.js'
 import {toExactPattern} from '../../../model/byte_pattern.js'
 import {replicaFields} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
@@ -47,8 +47,6 @@ export interface MoveResult extends ShovelOutcome {
   returned: number
 }
 
-type BindingPattern = Pick<bindings.BindingIdentity, 'routing_key' | 'arguments'>
-
 export interface BindingDestination {
   name: string
   type: 'queue' | 'exchange'
@@ -67,8 +65,6 @@ export class TemporaryRoute {
   exchange: string
   /** The queue whose lasting exchange is the entry exchange. */
   #queue: string | undefined
-  /** The bindings of the entry exchange without which it would drop messages. */
-  #requiredBindings: readonly BindingPattern[] = []
   readonly #declaredPolicies: string[] = []
   readonly #declaredExchanges: ResourceRef[] = []
   readonly #declaredQueues: string[] = []
@@ -115,15 +111,11 @@ export class TemporaryRoute {
     return route
   }
 
-  /**
-   * Opens a route to an exchange, through a temporary exchange if it is internal.
-   *
-   * @throws ToolError (3) if it has lost one of its `requiredBindings`
-   */
+  /** Opens a route to an exchange, through a temporary exchange if it is internal. */
   static async toExchange(
     client: HttpClient,
     source: ResourceRef,
-    exchange: ResourceRef & {internal: boolean; requiredBindings?: readonly BindingPattern[]},
+    exchange: ResourceRef & {internal: boolean},
     name?: string,
   ): Promise<TemporaryRoute> {
     const route = new TemporaryRoute(client, source, exchange.vhost, name)
@@ -134,9 +126,6 @@ export class TemporaryRoute {
       if (exchange.internal) return
       await route.#deleteExchange({vhost: route.vhost, name: route.exchange})
       route.exchange = exchange.name
-      route.#requiredBindings = exchange.requiredBindings ?? []
-      if (await route.#hasLostBinding())
-        throw new ToolError(`a binding of '${exchange.name}' was deleted. Run the command again.`, 'partial')
     })
     return route
   }
@@ -280,15 +269,13 @@ export class TemporaryRoute {
    * A shovel that publishes to a missing exchange requeues its messages until they reach their delivery limit.
    *
    * @throws ToolError (3) if the route's exchange is gone, for example because the process was suspended and a later move
-   *   took it for killed, or if the lasting exchange no longer leads to exactly its queue, or a required binding is gone
+   *   took it for killed, or if the lasting exchange no longer leads to exactly its queue
    */
   async assertOpen(): Promise<void> {
     const createError = (reason: string) =>
       new ToolError(`the move stopped, because ${reason}. Run the command again.`, 'partial')
     if (this.#hasGeneratedName && !(await exchanges.find(this.#client, this.#source.vhost, this.name)))
       throw createError('its temporary exchange was deleted')
-    if (await this.#hasLostBinding())
-      throw createError(`a binding of '${this.exchange}' was deleted, so it may have dropped messages in flight`)
     if (this.#queue === undefined) {
       if (this.exchange === this.name || (await exchanges.find(this.#client, this.vhost, this.exchange))) return
       throw createError(`the exchange '${this.exchange}' was deleted`)
@@ -299,13 +286,6 @@ export class TemporaryRoute {
       outgoing.some((each) => each.destination !== this.#queue || each.destination_type !== 'queue')
     )
       throw createError(`the bindings of exchange '${this.exchange}' have changed`)
-  }
-
-  async #hasLostBinding(): Promise<boolean> {
-    if (this.#requiredBindings.length === 0) return false
-    const toKey = (binding: BindingPattern) => toCanonicalJson([binding.routing_key, binding.arguments])
-    const keys = new Set((await bindings.listBySource(this.#client, this.vhost, this.exchange)).map(toKey))
-    return this.#requiredBindings.some((binding) => !keys.has(toKey(binding)))
   }
 
   /** Deletes the temporary objects. */

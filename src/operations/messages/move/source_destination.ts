@@ -88,6 +88,8 @@ export interface MoveDestination {
   fetchCapacity: (since?: number) => Promise<number>
   /** Loads the receivers again. Returns why they would lose some of so many messages, unless that is allowed. */
   findLoss: (messages: number) => Promise<string | undefined>
+  /** For an exchange that gets messages without staging: whether each of them still reaches a queue. */
+  stillRoutes?: Target['stillRoutes']
   /** Whether messages may return to the source, because they are rejected. */
   mayRequeue: boolean
   /** Returns how many messages the route has returned to the source so far. */
@@ -154,16 +156,13 @@ export async function openFilteredDestination(
   request: MoveRequest,
 ): Promise<MoveDestination> {
   const route = new StagedRoute(client, request.source, request)
-  await route.openStaged({type: 'fanout', queueCount: 1}, async () => {
-    const staging = await route.addTarget({...target, routingKey: request.routingKey}, {isChecked: false})
-    await route.bind(route.sortingExchange, staging)
-    // This proves the permissions on the target before any message leaves the source.
-    await (await target.openRoute(client, {vhost: route.vhost, name: staging.name})).close()
-  })
+  await route.openStaged({type: 'fanout', queueCount: target.stillRoutes ? 2 : 1}, () =>
+    route.addOnlyTarget({...target, routingKey: request.routingKey}, [{routing_key: '', arguments: {}}]),
+  )
   return {...describeStaged(target.name, route), explainFailure: (error) => route.withDeliveries(error, 'moved')}
 }
 
-/** The route checks its targets itself. */
+/** Returns the destination for a staged route, which checks its targets itself. */
 export const describeStaged = (name: string, route: StagedRoute): MoveDestination => ({
   name,
   route,
@@ -185,6 +184,7 @@ function measureMoveRisks(client: HttpClient, state: VhostState, names: readonly
   return measureArrivalRisks(client, state, names, {source, routingKey, ...volume}, since)
 }
 
+/** Returns the members of a `MoveDestination` that depend on its receiving queues. */
 export const describeReceivers = (
   client: HttpClient,
   state: VhostState,

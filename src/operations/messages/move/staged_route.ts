@@ -12,6 +12,7 @@ import {pluralize} from '../../../lib/text.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {replicaFields} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
+import type {Binding} from '../../../model/topology.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
@@ -77,7 +78,12 @@ interface Layout {
 interface Lane extends Omit<Transfer, 'count'> {
   /** Whether the target was checked for all messages before the move. Otherwise it is checked for each transfer. */
   isChecked: boolean
+  /** Has copies of the staged messages until the target is known to have routed them; see `Target.stillRoutes`. */
+  copies?: StagingQueue | undefined
 }
+
+/** What a binding matches. */
+export type BindingPattern = Pick<Binding, 'routing_key' | 'arguments'>
 
 type TransferResult = Awaited<ReturnType<typeof transferStaged>>
 
@@ -187,6 +193,22 @@ export class StagedRoute extends TemporaryRoute {
     return {name: from.name, type: 'queue'}
   }
 
+  /**
+   * Stages the messages that match one of the patterns for the only target of the route.
+   *
+   * @throws ToolError (77) if the user may not deliver to the target
+   */
+  async addOnlyTarget(to: Target, patterns: readonly BindingPattern[]): Promise<void> {
+    const from = await this.addStagingQueue()
+    const copies = to.stillRoutes && (await this.addQueueForCopies())
+    this.#lanes.push({from, to, copies, isChecked: !this.#options.filter})
+    for (const {name} of copies ? [from, copies] : [from])
+      for (const each of patterns)
+        await this.bind(this.sortingExchange, {name, type: 'queue'}, each.routing_key, each.arguments)
+    // This proves the permissions on the target before any message leaves the source.
+    await (await to.openRoute(this.#client, from)).close()
+  }
+
   /** Declares the exchange with the suffix `reason`, whose messages return to the source. */
   async addReturnPath(reason: ReturnReason): Promise<void> {
     const from = await this.addStagingQueue()
@@ -208,11 +230,11 @@ export class StagedRoute extends TemporaryRoute {
    * Declares a queue for copies of staged messages. It survives the same node failures as they do, and has no dead-letter
    * exchange: rejecting or dead-lettering a copy would duplicate its message.
    */
-  protected async addQueueForCopies(): Promise<ResourceRef> {
+  protected async addQueueForCopies(): Promise<StagingQueue> {
     const name = `${toStagingPrefix(this.name)}-copies`
-    const args = {'x-queue-type': String(this.#declaration.arguments['x-queue-type'])}
-    await this.addDisposableQueue(name, {...this.#declaration, arguments: args})
-    return {vhost: this.vhost, name}
+    const type = String(this.#declaration.arguments['x-queue-type'])
+    await this.addDisposableQueue(name, {...this.#declaration, arguments: {'x-queue-type': type}})
+    return {vhost: this.vhost, name, type}
   }
 
   async #waitUntilDurable(): Promise<void> {
@@ -359,9 +381,32 @@ export class StagedRoute extends TemporaryRoute {
     const guard = transfer.isChecked
       ? repeatAfterDelay(this.#client, check, this.#createdAt)
       : await runCheck(this.#client, check)
-    const result = await this.transfer(transfer, {guard, signal})
+    if (await hasLostRoute(transfer.to))
+      throw new ToolError('its routes have changed. Run the command again.', 'partial')
+    const result = await this.transfer(transfer, {guard, signal}).catch(async (error) => {
+      if (!(error instanceof MoveInProgressError)) await this.#restageIfUnrouted(transfer, signal)
+      throw error
+    })
+    await this.#restageIfUnrouted(transfer, signal)
+    if (transfer.copies) await queues.purge(this.#client, this.vhost, transfer.copies.name)
     if (listLastingNames(transfer.to.name).includes(result.exchange)) this.#lastingExchanges.add(result.exchange)
     return result
+  }
+
+  /**
+   * An exchange confirms the messages that it cannot route, and drops them. If it has lost a route during a transfer, their
+   * copies take their place in the staging queue, from where `close` returns them to the source.
+   *
+   * @throws ToolError (3) in that case
+   */
+  async #restageIfUnrouted({from, to, copies, count}: Lane & Transfer, signal: AbortSignal): Promise<void> {
+    if (!copies || !(await hasLostRoute(to))) return
+    if ((await countStaged(this.#client, from)) === count) return
+    await this.transfer({from: copies, to: toQueueTarget(from), count}, {signal})
+    throw new ToolError(
+      `its routes changed during the delivery of ${pluralize(count, 'message')}. These return to '${this.#staging.source.name}', although some may have arrived.`,
+      'partial',
+    )
   }
 
   protected async transfer(transfer: Transfer, options: {guard?: Guard; signal: AbortSignal}): Promise<TransferResult> {
@@ -398,6 +443,8 @@ export class StagedRoute extends TemporaryRoute {
     }
   }
 }
+
+const hasLostRoute = async ({stillRoutes}: Target) => stillRoutes !== undefined && !(await stillRoutes())
 
 /** The broker finishes only the running shovel by itself. */
 function explainOutage(error: unknown): never {

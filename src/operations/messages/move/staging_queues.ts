@@ -57,6 +57,8 @@ export interface Target extends ResourceRef {
   routingKey?: string | undefined
   /** Decides which risks are accepted. `return` is for the source, whose time limits applied before the move too. */
   operation?: 'move' | 'requeue' | 'return'
+  /** For a user's exchange: loads its routes again, and returns whether every staged message still reaches a queue. */
+  stillRoutes?: (() => Promise<boolean>) | undefined
   openRoute: (client: HttpClient, from: ResourceRef) => Promise<TemporaryRoute>
 }
 
