@@ -323,3 +323,26 @@ describe('apply --replace of an exchange', () => {
     })
   })
 })
+
+describe('apply after a run that was interrupted while it copied policies', () => {
+  it.each([
+    ['before the plan', /^GET \/overview/],
+    ['only after the plan', /^PUT \/policies/],
+  ])('leaves no copy behind that the broker stores %s', async (_, request) => {
+    const broker = new FakeBroker()
+    const createPolicies = (suffix: string) =>
+      ['a', 'b'].map((name) => ({vhost: '/', name, pattern: name + suffix, definition: {'max-length': 9}}))
+    for (const policy of createPolicies(''))
+      broker.policies.set(policy.name, {...policy, 'apply-to': 'all', priority: 0})
+    const definitions = writeDefinitionsFile(JSON.stringify({policies: createPolicies('$')}))
+    const delayedWrites: (() => unknown)[] = []
+    broker.once(/^PUT \/policies\/rmqctl-stand-in/, (body, [name = '']) => {
+      delayedWrites.push(() => broker.policies.set(name, {...body, name, vhost: '/'}))
+      return [504]
+    })
+    expect((await run('apply', '--retries', '0', definitions)).exitCode).not.toBe(0)
+    broker.once(request, () => void delayedWrites[0]?.())
+    expect(await run('apply', definitions)).toMatchObject({exitCode: 0})
+    expect([...broker.policies.values()]).toMatchObject(createPolicies('$'))
+  })
+})

@@ -1,4 +1,4 @@
-import {randomUUID} from 'node:crypto'
+import {createHash} from 'node:crypto'
 import {groupBy} from '../../../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {temporaryPolicyPrefix} from '../kinds/policies.js'
@@ -13,9 +13,10 @@ import type {Change} from '../plan/plan.js'
  */
 export function orderPolicyChanges(changes: readonly Change[]) {
   const changesByVhost = groupBy(changes, ({kind, item}) => `${kind.name} ${item.vhost}`)
+  const plannedNames = new Set(changes.map(({item}) => String(item.name)))
   const temporaryPolicies = [...changesByVhost.values()]
     .filter((group) => group.length > 1)
-    .flatMap((group) => group.filter(mayChangeCoverage).map(toTemporaryPolicy))
+    .flatMap((group) => group.filter(mayChangeCoverage).map((change) => toTemporaryPolicy(change, plannedNames)))
   const upserts = changes.filter(({action}) => action !== 'delete')
   const deletions = changes.filter(({action}) => action === 'delete')
   const steps = [
@@ -37,9 +38,27 @@ function mayChangeCoverage({action, item, live}: Change): boolean {
   return coverage(item) !== coverage(live)
 }
 
+/**
+ * Derives the name of a copy from its contents. A broker with a busy disk can store the copy of an interrupted run after
+ * the next run has made its plan (seen on 4.2.5). That run chooses the same name, and so deletes the copy.
+ *
+ * @param plannedNames include those of the earlier copies that the plan has found, and deletes itself
+ */
+function nameCopy(policy: JsonObject, plannedNames: ReadonlySet<string>): string {
+  const hash = createHash('sha256').update(toCanonicalJson(policy)).digest('hex').slice(0, 32)
+  for (let index = 0; ; index++) {
+    const name = `${temporaryPolicyPrefix}${hash}-${index}`
+    if (!plannedNames.has(name)) return name
+  }
+}
+
 /** A copy of the old version of a policy, which exists until all other policies have been changed. */
-function toTemporaryPolicy(change: Change): Record<'change' | 'creation' | 'removal', Change> {
-  const item = {...(change.live as JsonObject), name: `${temporaryPolicyPrefix}${randomUUID()}`}
+function toTemporaryPolicy(
+  change: Change,
+  plannedNames: ReadonlySet<string>,
+): Record<'change' | 'creation' | 'removal', Change> {
+  const live = change.live as JsonObject
+  const item = {...live, name: nameCopy(live, plannedNames)}
   const commonFields = {kind: change.kind, item, differences: [], isSecret: change.isSecret, effects: {}}
   return {
     change,
