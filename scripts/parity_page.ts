@@ -18,7 +18,8 @@ interface Summary {
 
 type ArgvPredicate = (argv: string[]) => boolean
 
-const httpSupport = {full: 'yes', partial: 'partial', none: 'no'}
+/** The words of the column "Over HTTP". */
+export const httpSupport = {full: 'yes', partial: 'partial', none: 'no'}
 
 /** Finds the command of a command line: the first argument that the catalogue lists for the tool. */
 function findCommand([tool = '', ...args]: string[], catalogue: CatalogueCommand[]) {

@@ -1,7 +1,7 @@
 import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {canPrintListsAsCsv, compareRows, compareRowsOn} from '../helpers/live/compare.js'
+import {canPrintListsAsCsv, compareOutcomes, compareRows, compareRowsOn} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {buildRouting, removeRouting, routingVhosts} from '../helpers/live/topology.js'
@@ -163,3 +163,13 @@ describe('what the API lacks', () => {
     expect(stdout).toMatch(/\["x-byte","long",-5\].*\["x-float","double",0.5\].*\["x-int","long",70000\]/)
   })
 })
+
+describe('side by side: queues that all respond', () =>
+  compareOutcomes(
+    broker,
+    [[], ['name', 'durable'], ['--queue-timeout', '5'], ['--local'], ['--formatter', 'json'], ['--silent']].map(
+      (options) => ({
+        args: ['list_unresponsive_queues', ...inPlain, ...options],
+      }),
+    ),
+  ))

@@ -5,6 +5,7 @@ import {chaosPage} from '../../../scripts/chaos_page.js'
 import {commandsPage} from '../../../scripts/commands_page.js'
 import {compatibilityPage} from '../../../scripts/compatibility_page.js'
 import {dataSourcesPage} from '../../../scripts/data_sources_page.js'
+import {type CatalogueCommand, httpSupport} from '../../../scripts/parity_page.js'
 import {schema} from '../../../src/operations/definitions/load/schema.js'
 import {readRecords} from '../../chaos/report.js'
 import {root} from '../../helpers/paths.js'
@@ -28,6 +29,14 @@ describe('npm run docs', () => {
 
   it('has been run since the last chaos round was recorded', () => {
     expect(readDoc('internals/chaos-results.md')).toBe(chaosPage(readRecords()))
+  })
+
+  it('has been run since a command gained or lost its HTTP implementation', () => {
+    const catalogue: CatalogueCommand[] = JSON.parse(readFileSync(join(root, 'test/data/catalogue.json'), 'utf8'))
+    const rows = readDoc('internals/parity.md').matchAll(/^\| `(\w+)` \| [a-z, ]+ \| (\w+) \|/gm)
+    expect([...rows].map(([, name, support]) => [name, support])).toEqual(
+      catalogue.map((command) => [command.name, httpSupport[command.class]]),
+    )
   })
 
   it('has been run since the schema of definitions changed', () => {
