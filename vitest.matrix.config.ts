@@ -101,6 +101,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/nodejs_versions': ['3.10.8'],
   'system/persistent_process': ['3.10.8'],
   'system/packages': ['4.2.5'],
+  'system/pager': ['3.10.8'],
   'system/pages': ['3.10.8'],
   'system/plugins': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
   'system/powershell': ['4.2.5'],

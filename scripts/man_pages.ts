@@ -162,6 +162,7 @@ const formatVariable = ([flag, variable = '', , meaning]: string[]) =>
 const otherVariables = [
   ['RABBITMQ_CLI_ALIASES_FILE', 'Alias file, with one "name = command" per line'],
   ['RMQCTL_TAB_MS', 'Broker timeout for shell completion, in milliseconds (default: 500)'],
+  ['PAGER', 'Pager for long output of rmqctl help on a terminal (default: less); empty or cat disables it'],
   ['NO_COLOR, FORCE_COLOR', 'Disable colours, or enable them even if the output is not a terminal'],
 ] as const
 

@@ -32,6 +32,7 @@ const programs = [
   'fish',
   'hyperfine',
   'icinga2-bin',
+  'less',
   'openssl',
   'python3',
   'sudo',

@@ -1,7 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
-import {getHelpPages, printHelp} from '../cli/help/index.js'
+import {getHelpPages} from '../cli/help/index.js'
+import {printPaged} from '../cli/help/pager.js'
 import {formatPage} from '../cli/help/rmqctl_pages.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp} from '../cli/oclif/plugins.js'
 import {listDocPages, searchDocPages} from '../cli/parser/doc_pages.js'
@@ -44,17 +45,17 @@ export default class Help extends BaseCommand<typeof Help> {
   protected override async work() {
     const {manifest, tool} = this.invocation
     const {topic, name, command, rest} = this.#lookup
-    if (command) return printHelp(this.io, {tool, command})
-    if (this.#pluginCommand) return printPluginHelp(this.config, this.#pluginCommand.id)
     const pages = getHelpPages(tool)
+    if (command) return printPaged(this.context, pages.formatCommand(tool, command, this.io.stdout))
+    if (this.#pluginCommand) return printPluginHelp(this.config, this.#pluginCommand.id)
     if (name === '' && this.args.command?.[0] !== '') {
       const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex
-      return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
+      return printPaged(this.context, page({...this.invocation, topic}, this.io.stdout))
     }
     if (!tool.isCompatibilityMode) {
       if (isPluginTopic(this.config, name)) return printPluginHelp(this.config, name)
       const page = topic === '' ? await formatPage(this.invocation, name, this.io.stdout) : undefined
-      if (page !== undefined) return this.io.print(`${page}\n`)
+      if (page !== undefined) return printPaged(this.context, page)
       const text = describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
       throw ToolError.bare(topic === '' ? `${text}\n${this.#suggestPages(name)}` : text, 'usage')
     }

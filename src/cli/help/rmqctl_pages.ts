@@ -160,7 +160,8 @@ function formatSections(sections: Section[], stream: Output): string {
 /** Formats `help guides` or `help reference`. */
 function formatDocIndex(pages: readonly DocPage[], stream: Output): string {
   const list = formatSections([['Pages', pages.map((page) => [page.name, readTitle(page)])]], stream)
-  return `${list}\n\n${formatParagraph("To read a page, run 'rmqctl help <page> | less'. See also 'man rmqctl'.", getWrapWidth(stream))}`
+  const command = stream.isInteractive ? 'rmqctl help <page>' : 'rmqctl help <page> | less'
+  return `${list}\n\n${formatParagraph(`To read a page, run '${command}'. See also 'man rmqctl'.`, getWrapWidth(stream))}`
 }
 
 const shortForms: DescriptionListItem[] = [

@@ -1,0 +1,58 @@
+import {once} from 'node:events'
+import {shellSplit} from '../../lib/shell_split.js'
+import type {Context} from '../../output/context.js'
+import type {Output} from '../../output/io.js'
+import {raiseSignal} from '../../output/signals.js'
+import {escapeStyledForTerminal} from '../../output/terminal.js'
+import {measureWidth} from '../../output/width.js'
+
+/**
+ * Prints help, through `$PAGER` or less if it is taller than the user's terminal. It returns when the pager has ended. If
+ * the pager is disabled or cannot be started, the text is printed plainly.
+ *
+ * @param text without a final newline
+ */
+export async function printPaged({io, env}: Context, text: string): Promise<void> {
+  const {stdout} = io
+  const isTerminal = stdout.isInteractive && stdout.canRedraw && !stdout.isBuffered && io.stdin.isTTY
+  const needsPager = isTerminal && isTallerThan(stdout, text)
+  const isPaged = needsPager && (await runPager(env, escapeStyledForTerminal(io.redactor.text(`${text}\n`))))
+  if (!isPaged) io.print(`${text}\n`)
+}
+
+function isTallerThan({rows, columns}: Output, text: string): boolean {
+  if (!rows || !columns) return false
+  const countRows = (line: string) => Math.max(1, Math.ceil(measureWidth(line) / columns))
+  return text.split('\n').reduce((sum, line) => sum + countRows(line), 0) > rows
+}
+
+/** @returns whether a pager was started. Its exit code is ignored, since some report Ctrl-C as a failure. */
+async function runPager(env: NodeJS.ProcessEnv, text: string): Promise<boolean> {
+  const pager = await startPager(env).catch(() => undefined)
+  if (!pager) return false
+  // The terminal sends Ctrl-C and Ctrl-\ to the pager too. If rmqctl ended first, the pager and the shell would share the keyboard.
+  const ignore = () => {}
+  const terminate = () => pager.kill()
+  process.on('SIGINT', ignore).on('SIGQUIT', ignore).on('SIGTERM', terminate)
+  try {
+    // The write fails if the user quits before the pager has read everything.
+    pager.stdin?.on('error', ignore).end(text)
+    await once(pager, 'exit')
+  } finally {
+    process.off('SIGINT', ignore).off('SIGQUIT', ignore).off('SIGTERM', terminate)
+  }
+  if (pager.killed) raiseSignal('SIGTERM')
+  return true
+}
+
+/** @returns `undefined` if `PAGER` disables paging or needs a shell */
+async function startPager(env: NodeJS.ProcessEnv) {
+  const [program, ...args] = shellSplit(env.PAGER ?? 'less') ?? []
+  if (!program || program === 'cat') return undefined
+  const {spawnProgram, withoutOwnVariables} = await import('../../config/executables.js')
+  // As in git: quit if the text fits (F), show bold text (R), and leave the text on the screen (X).
+  const pagerEnv = {LESS: 'FRX', ...withoutOwnVariables(env)}
+  const pager = spawnProgram(program, args, {env: pagerEnv, stdio: ['pipe', 'inherit', 'inherit']})
+  await once(pager, 'spawn')
+  return pager
+}
