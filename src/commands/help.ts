@@ -7,7 +7,7 @@ import {formatPage} from '../cli/help/rmqctl_pages.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp} from '../cli/oclif/plugins.js'
 import {listDocPages, searchDocPages} from '../cli/parser/doc_pages.js'
 import {listCommands, lookUpCommand} from '../cli/parser/manifest.js'
-import {describeUnknownCommand} from '../cli/parser/usage_errors.js'
+import {describeUnknownCommand, suggestOptionsPage} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {findClosestMatch} from '../lib/suggestion.js'
 
@@ -50,7 +50,10 @@ export default class Help extends BaseCommand<typeof Help> {
     if (this.#pluginCommand) return printPluginHelp(this.config, this.#pluginCommand.id)
     if (name === '' && this.args.command?.[0] !== '') {
       const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex
-      return printPaged(this.context, page({...this.invocation, topic}, this.io.stdout))
+      await printPaged(this.context, page({...this.invocation, topic}, this.io.stdout))
+      const advice = suggestOptionsPage(this.invocation)
+      if (advice && this.io.stdout.isInteractive) this.io.hint(advice)
+      return
     }
     if (!tool.isCompatibilityMode) {
       if (isPluginTopic(this.config, name)) return printPluginHelp(this.config, name)

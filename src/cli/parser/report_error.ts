@@ -49,8 +49,10 @@ export async function reportError(
       io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
     if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
-      const advice = await (await import('./usage_errors.js')).findConnectionAdvice(error, context, options)
-      for (const line of advice) io.errorVerbatim(line)
+      const {findConnectionAdvice, findOptionAdvice} = await import('./usage_errors.js')
+      const optionAdvice = error.exitCode === exitCodes.usage && 'options' in invocation && findOptionAdvice(invocation)
+      if (optionAdvice) io.hint(optionAdvice)
+      for (const line of await findConnectionAdvice(error, context, options)) io.errorVerbatim(line)
     }
     if (error instanceof UnexpectedResponse && error.cause && rawArgv.includes('--print-stacktrace'))
       printStack(io, error.cause)

@@ -11,7 +11,7 @@ import {
   type UsageError,
 } from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
-import {shellJoin} from '../../lib/shell_quote.js'
+import {shellJoin, shellQuote} from '../../lib/shell_quote.js'
 import {formatList} from '../../lib/text.js'
 import {suggestMatch} from '../../lib/wildcards.js'
 import type {Context} from '../../output/context.js'
@@ -57,7 +57,7 @@ export function describeUnknownCommand(
 /** Formats a usage error: the message, advice if there is any, and the usage in one line. */
 export function describeUsageError(stream: Output, error: UsageError, invocation: Invocation): string {
   const {tool, command} = invocation
-  const advice = findAdvice(error, invocation)
+  const advice = findOptionAdvice(invocation) ?? findAdvice(error, invocation)
   return [
     escapeLineForTerminal(`Error: ${redactSecrets(error.message)}`),
     ...(advice ? [escapeLineForTerminal(redactSecrets(advice))] : []),
@@ -87,6 +87,44 @@ function findAdvice(error: UsageError, {command, args}: Invocation): string | un
   const mayBeVhost = 'vhost' in flags && args.length === 1 && args[0] === names[0]
   return mayBeVhost ? `For a virtual host, use -p ${shellJoin(names)}.` : undefined
 }
+
+/** Points to the page of the global options if an option follows `help`, as in `rmqctl help --via`. */
+export function suggestOptionsPage({command, tokens, nameIndexes: [nameIndex = 0]}: Invocation): string | undefined {
+  if (command?.entry.id !== 'help') return undefined
+  const hasOption = tokens.some(
+    (token) => token.type === 'flag' && token.index > nameIndex && !resolveFlagName(token.name, command.Class.flags),
+  )
+  return hasOption ? "For the global options, run 'rmqctl help options'." : undefined
+}
+
+/** Programs that need arguments to be a template of --via, each with an example of them. */
+const viaArguments = new Map([
+  ['docker', 'exec -i CONTAINER'],
+  ['docker-compose', 'exec -T SERVICE'],
+  ['podman', 'exec -i CONTAINER'],
+  ['nerdctl', 'exec -i CONTAINER'],
+  ['kubectl', 'exec -i POD --'],
+  ['oc', 'exec -i POD --'],
+  ['ssh', '{host} {command}'],
+])
+
+/** Recognises a template of --via that the shell has split. The advice does not repeat its words, which may be secret. */
+function suggestQuotedVia({options, argv}: Invocation): string | undefined {
+  const formatExample = (program = '') => viaArguments.has(program) && `${program} ${viaArguments.get(program)}`
+  const via = lastValue(options, 'via')
+  let example = formatExample(via)
+  // sudo is a complete template by itself, so the next word decides.
+  if (via === 'sudo') {
+    const next = argv[argv.findIndex((arg) => /^(--via=)?sudo$/.test(arg)) + 1]
+    const rest = next === '-u' ? '-u USER' : formatExample(next)
+    example = rest && `sudo ${rest}`
+  }
+  return example ? `Put the whole template in quotes, as in --via ${shellQuote(example)}.` : undefined
+}
+
+/** Advice for any usage error, including an unknown command, whose cause may be a misused global option. */
+export const findOptionAdvice = (invocation: Invocation): string | undefined =>
+  suggestOptionsPage(invocation) ?? suggestQuotedVia(invocation)
 
 /** Advice for a failed connection, as lines. On first use, the URL of the broker may not be configured yet. */
 export async function findConnectionAdvice(

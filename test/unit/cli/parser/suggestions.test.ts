@@ -3,6 +3,7 @@ import {describe, expect, it} from 'vitest'
 import {suggestCommand} from '../../../../src/cli/parser/command_suggestions.js'
 import {lookUpCommand, readManifest} from '../../../../src/cli/parser/manifest.js'
 import {identifyTool} from '../../../../src/cli/parser/tools.js'
+import {shellQuote} from '../../../../src/lib/shell_quote.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs, withStreams} from '../../../helpers/run.js'
 import {sourceConfig} from '../../../helpers/sources.js'
@@ -164,4 +165,61 @@ it.each([
   [['import_definitions', 'scripts/demo/shop.yaml'], 'For YAML, use apply.'],
 ])('advises on %j, a habit from other tools', async (argv, advice) => {
   expect((await run(...argv)).stderr).toContain(advice)
+})
+
+describe('a global option after help', () => {
+  const hint = "For the global options, run 'rmqctl help options'.\n"
+  const terminal = withStreams({stdout: {isTTY: true}})
+
+  it.each(['help --via', 'help -p', 'help -A', 'diagnostics help --url'])(
+    'adds a hint to the error of %s',
+    async (line) => {
+      expect(await stderrOf(line)).toContain(hint)
+    },
+  )
+
+  it('adds a hint to the index on a terminal, but not in a pipe', async () => {
+    expect(await terminal.run('help', '--via-always')).toMatchObject({exitCode: 0, stderr: hint})
+    expect(await run('help', '--via-always')).toEqual(await run('help'))
+  })
+
+  it.each([
+    ['rmqctl', '--via-always help'],
+    ['rmqctl', 'help --list-commands'],
+    ['rmqctl', 'help list_queues -q'],
+    ['rmqctl', 'list_queues --via'],
+    ['rabbitmqctl', 'help --via'],
+    ['rabbitmqctl', 'help -q'],
+  ])('is not assumed in %s %s', async (program, line) => {
+    expect((await terminal.runAs(program, {}, ...line.split(' '))).stderr).not.toContain(hint)
+  })
+})
+
+describe('an unquoted template of --via', () => {
+  it.each([
+    ['--via docker exec -i c stop_app', 'docker exec -i CONTAINER'],
+    ['--via docker compose exec -T c stop_app', 'docker exec -i CONTAINER'],
+    ['stop_app --via=podman exec c', 'podman exec -i CONTAINER'],
+    ['--via kubectl exec -n mq pod -- stop_app', 'kubectl exec -i POD --'],
+    ['--via ssh mq1 stop_app', 'ssh {host} {command}'],
+    ['--via ssh -tt mq1 stop_app', 'ssh {host} {command}'],
+    ['--via sudo -u rabbitmq stop_app', 'sudo -u USER'],
+    ['--via sudo docker exec c stop_app', 'sudo docker exec -i CONTAINER'],
+  ])('gets a hint in %s', async (line, example) => {
+    expect(await stderrOf(line)).toContain(`Put the whole template in quotes, as in --via ${shellQuote(example)}.\n`)
+  })
+
+  it.each(['docker exec -i c', 'local', 'sudo', './on-node'])(
+    'is not assumed for the complete template %s',
+    async (via) => {
+      expect(await run('--via', via, 'stop_app', 'now')).toEqual(await run('stop_app', 'now'))
+    },
+  )
+
+  it.each(['--via docker exec -i c stop_app', '--via ssh mq1 stop_app'])(
+    'gets no hint in rabbitmqctl %s',
+    async (line) => {
+      expect((await runAs('rabbitmqctl', {}, ...line.split(' '))).stderr).not.toContain('template in quotes')
+    },
+  )
 })
