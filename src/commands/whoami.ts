@@ -1,9 +1,12 @@
 import {ApiCommand} from '../cli/base/api.js'
+import {findPermittedVhosts} from '../client/api/session/access.js'
 import * as session from '../client/api/session/index.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {readExpiry} from '../client/http/auth.js'
 import {compareBytes} from '../lib/byte_order.js'
+import {ignoreError, ToolError} from '../lib/errors.js'
 import {formatApproximateDuration, formatDateTime} from '../lib/numbers.js'
+import {formatList} from '../lib/text.js'
 import {fromJson} from '../output/columns.js'
 
 /** The JSON output has all of them. */
@@ -52,7 +55,23 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
       object: fromJson(result),
       rows: [Object.entries(result).map(([key, value]) => [key, [value].flat().join(', ')])],
     })
+    const permitted = await findPermittedVhosts(client, names).catch(ignoreError(ToolError))
+    const limitation = describeLimitedAccess(names, permitted)
+    if (limitation) this.io.warn(`Note: user '${user.name}' can see all virtual hosts, but ${limitation}.`)
   }
+}
+
+/** Names the virtual hosts with or without permissions, whichever are fewer. Returns `undefined` if the user has them in all. */
+function describeLimitedAccess(names: string[], permitted: Set<string> | undefined): string | undefined {
+  if (!permitted) return 'its permissions in them are unknown'
+  const quote = (name: string) => `'${name}'`
+  const granted = names.filter((name) => permitted.has(name)).map(quote)
+  const denied = names.filter((name) => !permitted.has(name)).map(quote)
+  if (denied.length === 0) return undefined
+  if (granted.length === 0) return 'has no permissions in any of them'
+  return granted.length < denied.length
+    ? `has permissions only in ${formatList(granted, maxShownVhosts)}`
+    : `has no permissions in ${formatList(denied, maxShownVhosts)}`
 }
 
 const describeExpiry = (expiry: number) =>

@@ -5,11 +5,22 @@ import {management, origin} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 import {createToken} from '../helpers/tokens.js'
 
-function mockUser(vhosts: string[], tags: string[] | string = ['monitoring', 'policymaker']) {
-  management().get('/api/whoami').reply(200, {name: 'alice', tags})
+function mockUser(vhosts: string[], tags: string[] | string = ['management', 'policymaker'], fields = {}) {
+  management()
+    .get('/api/whoami')
+    .reply(200, {name: 'alice', tags, ...fields})
   const list = vhosts.map((name) => ({name}))
   management().get('/api/vhosts').query(true).reply(200, list)
 }
+
+const grantsPath = '/api/users/alice/permissions'
+
+function mockPermitted(path: string, vhosts: string[]) {
+  const items = vhosts.map((vhost) => ({vhost, user: 'alice', configure: '', write: '', read: '.*'}))
+  management().get(path).query(true).reply(200, items)
+}
+
+const toNote = (clause: string) => `Note: user 'alice' can see all virtual hosts, but ${clause}.\n`
 
 const refuse = (reason: string, path = '/api/whoami') =>
   management().get(path).query(true).reply(401, {error: 'not_authorised', reason})
@@ -21,7 +32,7 @@ describe('whoami', () => {
       exitCode: 0,
       stdout: `Target:        ${origin}
 User:          alice
-Tags:          monitoring, policymaker
+Tags:          management, policymaker
 Virtual hosts: /, orders
 Credentials:   RMQCTL_PASSWORD
 `,
@@ -41,6 +52,7 @@ Credentials:   RMQCTL_PASSWORD
     mockUser(names)
     expect((await run('whoami')).stdout).toContain('v28, v29 and 5 more\n')
     mockUser(names, 'administrator')
+    mockPermitted(grantsPath, ['v10'])
     expect(JSON.parse((await run('whoami', '--formatter', 'json')).stdout)).toEqual({
       url: origin,
       tunnel: '',
@@ -51,6 +63,33 @@ Credentials:   RMQCTL_PASSWORD
       credentials: 'built in',
       token_expiry: '',
     })
+  })
+
+  describe.each([
+    ['administrator', grantsPath],
+    ['monitoring', '/api/exchanges'],
+  ])('with the %s tag', (tag, path) => {
+    it.each([
+      [['a', 'b', 'c'], ''],
+      [['a', 'b'], toNote("has no permissions in 'c'")],
+      [['a'], toNote("has permissions only in 'a'")],
+      [[], toNote('has no permissions in any of them')],
+    ])('tells permissions in %j from visibility with one request', async (permitted, stderr) => {
+      mockUser(['a', 'b', 'c'], tag)
+      mockPermitted(path, permitted)
+      expect(await run('whoami')).toEqual({exitCode: 0, stdout: expect.stringContaining('hosts: a, b, c\n'), stderr})
+    })
+
+    it('reports permissions that cannot be read as unknown', async () => {
+      mockUser(['a'], tag)
+      management().get(path).query(true).reply(403, 'Forbidden')
+      expect(await run('whoami')).toMatchObject({exitCode: 0, stderr: toNote('its permissions in them are unknown')})
+    })
+  })
+
+  it('reports the permissions of an administrator from another backend as unknown', async () => {
+    mockUser(['a'], 'administrator', {is_internal_user: false})
+    expect((await run('whoami')).stderr).toBe(toNote('its permissions in them are unknown'))
   })
 
   it('escapes a name that would forge a line', async () => {
