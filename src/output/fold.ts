@@ -3,18 +3,24 @@ import {measureWidth} from './width.js'
 /** Matches a word and the spaces before it. Quoted text is part of one word, as in a shell. An apostrophe is no quote. */
 const wordPattern = / *(?:\\[^ ]|(?<!\w)'[^']*'|"[^"]*"|[^ ])+/g
 
-/** The commands and topics of rmqctl that have no underscore, which tell `rmqctl doctor` from `rmqctl needs`. */
-const plainCommands =
-  'api|apply|await|batch|completion|config|diagnostics|diff|doctor|dump|help|login|logout|migrate|ping|plugins|queues|status|streams|top|upgrade|validate|whoami'
+/**
+ * The commands and topics of rmqctl that have no underscore, which tell `rmqctl doctor` from `rmqctl needs`. A test compares
+ * them with the manifest, which this layer cannot import.
+ */
+export const plainCommands =
+  'api|apply|autocomplete|await|batch|completion|config|decode|diagnostics|diff|doctor|dump|encode|environment|eval|exec|help|login|logout|migrate|ping|plan|plugins|queues|report|reset|shutdown|status|stop|streams|top|upgrade|validate|version|wait|whoami'
+
+const commandName = `(?:[a-z]+_\\w+|${plainCommands})\\b`
 
 /** Each matches the start of a suggested command, given the words from there on. */
 const commandStarts = [
-  new RegExp(`^\\(?(?:rmqctl|rabbitmqctl) (?:-|[a-z]+_|(?:eval|${plainCommands})\\b)`),
-  /^\(?(?:rabbitmq-[a-z]+ |export [A-Z'"]|[a-z]+_[a-z_]+ -)/,
+  new RegExp(`^\\(?(?:rmqctl|rabbitmqctl) (?:-|${commandName})`),
+  new RegExp(`^\\(?${commandName} -`),
+  /^\(?(?:rabbitmq-[a-z]+ |export [A-Z'"])/,
 ]
 
 /** Matches a command after the word `run`, unlike `the command again`. */
-const commandAfterRun = new RegExp(`^(?:[a-z]+_|(?:rabbitmqctl|chmod|docker|kubectl|sudo|${plainCommands})\\b)`)
+const commandAfterRun = new RegExp(`^(?:${commandName}|(?:rabbitmqctl|chmod|docker|kubectl|sudo)\\b)`)
 
 /** Match the prose that follows a command, given the last word of the command and the next two. */
 const commandEnds = [

@@ -1,7 +1,10 @@
 import {describe, expect, it} from 'vitest'
+import {shellJoin} from '../../../src/lib/shell_quote.js'
+import {formatCommand} from '../../../src/operations/diagnostics/text.js'
 import {createContext, type ProcessLike} from '../../../src/output/context.js'
-import {foldText} from '../../../src/output/fold.js'
+import {foldText, plainCommands} from '../../../src/output/fold.js'
 import type {Io} from '../../../src/output/io.js'
+import {manifest} from '../../helpers/sources.js'
 
 describe('foldText', () => {
   it('wraps between words, with an indentation', () => {
@@ -16,6 +19,7 @@ describe('foldText', () => {
     'nothing was changed: rmqctl needs a majority of the nodes to replace queues',
     'Fix the cause, then run the command again to finish it, or with --abort to roll it back.',
     "The user's permissions may not match the name of the broker's queue.",
+    'wait for the report of the plan, which shows the version of each node',
     'the reason is "a quotation that is much longer than one line"',
     'run trace_on first, or add --enable to turn it on while this command runs.',
     'To find the cause, run doctor. While it is down, use the URL of another node.',
@@ -49,6 +53,35 @@ describe('foldText', () => {
   it('does not wrap JSON, which may be the only copy of a message', () => {
     const json = JSON.stringify({payload: 'one two three four five six'})
     expect(foldText(json, 20)).toBe(json)
+  })
+})
+
+describe('the commands of the manifest', () => {
+  const ids = Object.values(manifest.commands).flatMap(({id, aliases}) => [id, ...aliases])
+  const names = [...new Set(ids.map((id) => id.replace(/:.*/, '')))]
+  const args = ['-p', 'a b', 'invoices', 'archive']
+
+  /** At a width of 1, a line is broken wherever that is allowed. */
+  const isBroken = (command: string) =>
+    [`use ${command}`, `run ${command}, and try again.`, `it failed (${command})`].some(
+      (text) => !foldText(text, 1).includes(command),
+    )
+
+  it('that have no underscore are exactly those of plainCommands', () => {
+    expect(plainCommands.split('|')).toEqual(names.filter((name) => !name.includes('_')).sort())
+  })
+
+  it('stay whole after the name of the program', () => {
+    const argvs = ids.map((id) => id.split(':')).flatMap((id) => [id, [...id, ...args], ['--profile', 'prod', ...id]])
+    expect(argvs.map(formatCommand).filter(isBroken)).toEqual([])
+  })
+
+  it('stay whole without the name of the program, as the client suggests them', () => {
+    const argvs = names.flatMap((name) => [
+      [name, ...args],
+      [name, '--profile', 'prod', ...args],
+    ])
+    expect(argvs.map(shellJoin).filter(isBroken)).toEqual([])
   })
 })
 
