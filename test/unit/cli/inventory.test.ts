@@ -4,6 +4,7 @@ import {join} from 'node:path'
 import {Command} from '@oclif/core/command'
 import {describe, expect, it} from 'vitest'
 import {ApiCommand} from '../../../src/cli/base/api.js'
+import {ListCommand} from '../../../src/cli/base/list.js'
 import {connectionFlags, generalFlags, ignoredFlags, tableFlags} from '../../../src/cli/parser/flags.js'
 import {blockNetwork} from '../../helpers/network.js'
 import {root} from '../../helpers/paths.js'
@@ -189,16 +190,19 @@ describe('every command', () => {
   it('prints help under each of its names, with usage, options and an example', async () => {
     const offenders = []
     for (const entry of entries) {
+      // Every list parses --all-vhosts, but one whose objects belong to no virtual host refuses it.
+      const {prototype, flags, columns} = entry.Class
+      const refusesAllVhosts = prototype instanceof ListCommand && !flags?.vhost && !columns.vhost
       for (const id of [entry.id, ...entry.aliases]) {
         const argv = id.split(':')
         const {exitCode, stdout, stderr} = await run('help', ...argv)
         const missing = [
           `Usage: rmqctl ${[...argv.slice(0, -1), entry.usage].join(' ')}\n`,
-          // Every list parses --all-vhosts, but help omits it where it is refused.
-          ...visibleFlagsOf(entry).flatMap(({name}) => (name === 'all-vhosts' ? [] : `--${name}`)),
+          ...visibleFlagsOf(entry).flatMap(({name}) => (name === 'all-vhosts' && refusesAllVhosts ? [] : `--${name}`)),
           `\n\nExamples\n  rmqctl ${argv.join(' ')}`,
         ].filter((text) => !stdout.includes(text))
         if (exitCode !== 0 || stderr !== '' || missing.length > 0) offenders.push({id, exitCode, stderr, missing})
+        if (refusesAllVhosts && stdout.includes('--all-vhosts')) offenders.push({id, surplus: '--all-vhosts'})
       }
     }
     expect(offenders).toEqual([])
