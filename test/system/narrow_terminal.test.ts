@@ -24,6 +24,8 @@ describe('on a narrow terminal', () => {
   const show = async (columns: number, argv: string) => {
     const env = {RMQCTL_URL: broker.url, PS1: '$ '}
     terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env, columns, rows: 60})
+    // Text that is typed before the prompt is echoed twice.
+    await terminal.waitFor(/^\$$/)
     await terminal.type(`'${process.execPath}' '${createToolLink('rmqctl')}' -q ${argv}; echo done\n`)
     const screen = await terminal.waitFor(/^done$/m)
     return screen.split('\n').slice(1, -2)
