@@ -1,6 +1,7 @@
-import type {ConnectionFlags} from '../../config/layers.js'
+import {type ConnectionFlags, findSetting} from '../../config/layers.js'
 import {explainRemoteTarget} from '../../config/local_via.js'
 import {readLayers} from '../../config/sources.js'
+import {findUrls} from '../../config/target.js'
 import {resolveViaSettings, type ViaSettings} from '../../config/via.js'
 import {fillTemplate, findRemoteShell} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'
@@ -12,24 +13,10 @@ import type {CommandInvocation, Invocation} from '../parser/invocation.js'
 import {isJsonFile} from '../parser/json_source.js'
 import {findSecretArg} from '../parser/redact_argv.js'
 import {getToolName} from '../parser/tools.js'
+import {assertDefaultNodeMatches} from './default_node.js'
 import {listMarkerFlags} from './delegation.js'
 import {getLocalTool, listLocalTools} from './local_tools.js'
-
-/** An invocation of the node's CLI tool (`--via`). */
-export interface ViaCall {
-  /** The tool and its arguments. */
-  argv: string[]
-  /** The same, with secrets redacted. */
-  redactedArgv: string[]
-  /** A secret argument, as a line for the tool's stdin. */
-  stdin?: string | undefined
-  /** The setting that specifies how to reach the tool, such as `--via`. */
-  source: string
-  /** Whether the command line is only printed, for --dry-run. In compatibility mode, the tool does the dry run. */
-  isPreview: boolean
-  /** Whether the tool reads rmqctl's stdin. */
-  readsStdin: boolean
-}
+import type {ViaCall} from './run.js'
 
 export interface ViaCallOptions {
   invocation: CommandInvocation
@@ -42,9 +29,11 @@ export interface ViaCallOptions {
   reason: string | undefined
   /** The node that has responded at the URL. The default node of a local tool may belong to another broker. */
   servingNode: string | undefined
+  /** Whether the command has tried the management API first. */
+  isFallback: boolean
 }
 
-/** @throws ToolError if `--via` is not configured, or if the tool cannot run the command */
+/** @throws ToolError if `--via` is not configured, or if the tool cannot run the command or may reach another broker */
 export async function planViaCall(context: Context, options: ViaCallOptions): Promise<ViaCall> {
   const {invocation, flags, readsStdin, reason} = options
   const tool = getToolName(invocation.topic)
@@ -68,6 +57,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     {program, secretIndex, readsStdin, markers, isScriptsOwnCall},
     via,
   )
+  if (via.isLocal && via.forwardedFlags.node === undefined) await checkDefaultNode(context, options, via.source)
   return {
     argv: fillTemplate(via.template, via.placeholders, argv),
     redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
@@ -76,6 +66,19 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
     readsStdin,
     stdin,
   }
+}
+
+/** @throws NodeNameRequired if a local tool without --node may act on another broker than the one at the URL */
+async function checkDefaultNode(context: Context, {invocation, flags, isFallback}: ViaCallOptions, source: string) {
+  if (invocation.options.get('dry-run') === true) return
+  const layers = await readLayers(flags, context)
+  // A command that neither has nor uses a URL can mean only the default node.
+  if (!isFallback && !findSetting(layers, 'url')) return
+  const urls = findUrls(layers).map(({address}) => address.url)
+  const toolFlags = [...invocation.options]
+    .filter(([name]) => name === 'longnames' || name === 'erlang-cookie')
+    .flatMap(([name, value]) => toFlagTokens(name, value).map(({text}) => text))
+  await assertDefaultNodeMatches(context.env, {urls, toolFlags, source})
 }
 
 /**

@@ -4,9 +4,10 @@ import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../..
 import type {Context} from '../../output/context.js'
 import type {Connection} from '../connection/connection.js'
 import {reportDryRun} from '../parser/variables.js'
-import type {ViaCall, ViaCallOptions} from './call.js'
+import type {ViaCallOptions} from './call.js'
+import type {ViaCall} from './run.js'
 
-type CommandLine = Omit<ViaCallOptions, 'reason' | 'servingNode'>
+type CommandLine = Omit<ViaCallOptions, 'reason' | 'servingNode' | 'isFallback'>
 
 const denialTexts = {
   login: "the management API refused rmqctl's login",
@@ -56,6 +57,7 @@ export class NodeTool {
       ...this.#commandLine,
       reason,
       servingNode: this.#servingNode,
+      isFallback: this.fallbackFor !== undefined,
     })
   }
 
@@ -133,7 +135,11 @@ export class NodeTool {
       return await this.plan(reason)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
-      this.#command.context.io.warn(`Note: the node's CLI tool cannot be used: ${error.message}`)
+      const {io} = this.#command.context
+      const note = `Note: the node's CLI tool cannot be used: ${error.message}`
+      // A script would have run with the real tool, so its log must show the remedy.
+      if (error instanceof (await import('./default_node.js')).NodeNameRequired) io.alert(note)
+      else io.warn(note)
       this.fallbackFor = undefined
       return undefined
     }

@@ -8,10 +8,25 @@ import {AlreadyReported, ConfigError, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
-import type {ViaCall} from './call.js'
 import {countDelegations, whileDelegating} from './delegation.js'
 import {listLocalTools} from './local_tools.js'
 import {printWithoutPrompt} from './password_prompt.js'
+
+/** An invocation of the node's CLI tool (`--via`). */
+export interface ViaCall {
+  /** The tool and its arguments. */
+  argv: string[]
+  /** The same, with secrets redacted. */
+  redactedArgv: string[]
+  /** A secret argument, as a line for the tool's stdin. */
+  stdin?: string | undefined
+  /** The setting that specifies how to reach the tool, such as `--via`. */
+  source: string
+  /** Whether the command line is only printed, for --dry-run. In compatibility mode, the tool does the dry run. */
+  isPreview: boolean
+  /** Whether the tool reads rmqctl's stdin. */
+  readsStdin: boolean
+}
 
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
@@ -135,6 +150,44 @@ export async function runStep(
   } finally {
     cancelTimer()
   }
+}
+
+/**
+ * Runs one of RabbitMQ's CLI tools for its stdout, whatever its exit code. It gets no stdin, and its stderr is discarded.
+ *
+ * @returns `undefined` if it has timed out
+ * @throws ToolError (69) if it cannot be started
+ */
+export function readOutput(
+  env: NodeJS.ProcessEnv,
+  [program = '', ...args]: readonly string[],
+  source: string,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  return whileDelegating(env, async (markedEnv) => {
+    let cancelTimer = () => {}
+    try {
+      const child = spawnProgram(program, args, {
+        stdio: ['ignore', 'pipe', 'ignore'],
+        env: withoutOwnVariables(markedEnv),
+      })
+      const chunks: Buffer[] = []
+      child.stdout?.on('data', (chunk) => chunks.push(chunk))
+      let hasTimedOut = false
+      cancelTimer = clock.setTimer(() => {
+        hasTimedOut = true
+        child.kill('SIGKILL')
+        // A child process of a wrapper script may still hold the pipe open.
+        child.stdout?.destroy()
+      }, timeoutMs)
+      await once(child, 'close')
+      return hasTimedOut ? undefined : Buffer.concat(chunks).toString()
+    } catch (error) {
+      throw toSpawnError(error, program, source)
+    } finally {
+      cancelTimer()
+    }
+  })
 }
 
 function toSpawnError(error: unknown, program: string, source: string): unknown {

@@ -1,7 +1,9 @@
-import {mkdtempSync, writeFileSync} from 'node:fs'
+import {existsSync, mkdtempSync, readFileSync, writeFileSync} from 'node:fs'
 import {hostname} from 'node:os'
 import {join} from 'node:path'
-import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
+import nock from 'nock'
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+import {clock} from '../../../../src/lib/clock.js'
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {brokerHeaders} from '../../../helpers/connections.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -113,6 +115,99 @@ describe('--via local', () => {
     expect(await runLink(...argv, json)).toMatchObject({exitCode: 7})
     expect(await runLink(...argv, `@${file}`)).toMatchObject({exitCode: 64})
     expect(await runOnHost(`${argv.join(' ')} ${json} --via local`)).toMatchObject({exitCode: 64})
+  })
+})
+
+describe('the default node of --via local', () => {
+  const closedUrl = 'http://127.0.0.1:9'
+  const refusingUrl = 'http://127.0.0.1:15673'
+  const advice = 'name the node with -n'
+  const writeTool = (name: string, script: string) =>
+    writeFileSync(join(host.tools, name), `#!/bin/sh\n${script}\n`, {mode: 0o755})
+  const runScript = (line: string, RMQCTL_URL: string) =>
+    runAs('rabbitmqctl', {PATH, RMQCTL_URL, RMQCTL_VIA: 'local', RMQCTL_RETRIES: '0'}, ...line.split(' '))
+  const getQueryFile = () => join(host.tools, 'query')
+
+  function setListeners(ports: Record<string, number>, tool = 'rabbitmq-diagnostics') {
+    const listeners = Object.entries({clustering: 25672, ...ports}).map(([protocol, port]) => ({protocol, port}))
+    writeTool(tool, `echo "$*" >>${getQueryFile()}; echo 'warning: {locale}'; echo '${JSON.stringify({listeners})}'`)
+  }
+
+  beforeEach(() => {
+    writeTool('rabbitmqctl', 'exit 7')
+    const mockOverview = (origin: string) => nock(origin).persist().get('/api/overview').query(true).optionally()
+    mockOverview(refusingUrl).reply(401, {error: 'not_authorized', reason: 'Login failed'}, brokerHeaders)
+    mockOverview(closedUrl).reply(503)
+  })
+
+  describe.each([
+    ['delete_queue q', 77],
+    ['reset', 69],
+    ['delete_queue q --via-always', 69],
+  ])('for %s', (line, exitCode) => {
+    it.each([{http: 15672}, {}])('is refused with the listeners %j if another broker has the port', async (ports) => {
+      setListeners(ports)
+      expect(await runScript(line, refusingUrl)).toMatchObject({exitCode, stderr: expect.stringContaining(advice)})
+    })
+
+    it('is refused during an outage if it has another management port', async () => {
+      setListeners({https: 15671})
+      expect(await runScript(line, closedUrl)).toMatchObject({exitCode: 69, stderr: expect.stringContaining(advice)})
+    })
+
+    it('is used if it has the port of the URL', async () => {
+      setListeners({https: 15671, http: 15673})
+      expect(await runScript(line, refusingUrl)).toMatchObject({exitCode: 7})
+    })
+  })
+
+  it('is used during an outage if it lacks the management plugin', async () => {
+    setListeners({'http/prometheus': 15692})
+    // nock accepts every connection, so a closed port needs a process of its own.
+    expect(await runLink('status', '--retries=0')).toMatchObject({exitCode: 7})
+  })
+
+  it('is used if it is stopped, or has opened its port while booting', async () => {
+    writeTool('rabbitmq-diagnostics', 'exit 64')
+    expect(await runScript('start_app', closedUrl)).toMatchObject({exitCode: 7})
+    expect(await runScript('await_startup', refusingUrl)).toMatchObject({exitCode: 7})
+  })
+
+  it('is used if it has the default port of the scheme', async () => {
+    setListeners({https: 443})
+    expect(await runScript('reset', 'https://localhost')).toMatchObject({exitCode: 7})
+  })
+
+  it.each([
+    ['delete_queue q -n hare@host', closedUrl],
+    ['reset --dry-run', closedUrl],
+    ['reset', ''],
+  ])('is not queried for %s with the URL "%s"', async (line, url) => {
+    setListeners({https: 15671})
+    expect(await runScript(line, url)).toMatchObject({exitCode: 7})
+    expect(existsSync(getQueryFile())).toBe(false)
+  })
+
+  it.each([
+    ['rabbitmq-diagnostics', 'listeners'],
+    ['rabbitmqctl', 'status'],
+  ])('is queried once with %s %s, and the options that reach it', async (tool, command) => {
+    setListeners({http: 15672}, tool)
+    await runScript('delete_queue q -l --erlang-cookie bunny --if-empty', closedUrl)
+    expect(readFileSync(getQueryFile(), 'utf8')).toBe(`${command} --formatter json --longnames --erlang-cookie bunny\n`)
+  })
+
+  it('is refused if the query times out', async () => {
+    writeTool('rabbitmq-diagnostics', 'exec /bin/sleep 60')
+    const timers = vi.spyOn(clock, 'setTimer').mockImplementation((expire) => {
+      expire()
+      return () => {}
+    })
+    onTestFinished(() => timers.mockRestore())
+    expect(await runScript('reset', closedUrl)).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('in time'),
+    })
   })
 })
 
