@@ -605,6 +605,24 @@ describe('the exchange of a message moved with --to-exchange', () => {
       expect(contents().a).toHaveLength(2500)
     })
 
+    it('keeps and names the copies of the messages if they cannot return', async () => {
+      unbindAtShovel(1)
+      let isFailing = true
+      broker.on(/^PUT \/parameters/, (body) =>
+        isFailing && JSON.stringify(body).includes('-copies')
+          ? [400, {error: 'bad_request', reason: 'failed'}]
+          : undefined,
+      )
+      const {exitCode, stderr} = await move()
+      const [copies = ''] = broker.leftovers
+      expect([exitCode, broker.getPayloads(copies)]).toEqual([3, payloads.slice(0, 1000)])
+      expect(stderr).toContain(`move_messages -p / ${copies} a`)
+      expect(stderr).not.toContain('These return')
+      isFailing = false
+      expect(await run('move_messages', copies, 'a')).toMatchObject({exitCode: 0})
+      expect(contents().a).toHaveLength(2500)
+    })
+
     it('gets no further chunk of a move without staging', async () => {
       broker.addExchange('events', 'fanout')
       unbindAtShovel(0)

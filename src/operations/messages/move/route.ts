@@ -67,7 +67,7 @@ export class TemporaryRoute {
   #queue: string | undefined
   readonly #declaredPolicies: string[] = []
   readonly #declaredExchanges: ResourceRef[] = []
-  readonly #declaredQueues: string[] = []
+  readonly #declaredQueues = new Set<string>()
   readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
   /** The guard exchange of each queue that may become unroutable, by queue name. */
@@ -206,8 +206,13 @@ export class TemporaryRoute {
 
   /** Declares a queue that is deleted with the route, whatever it holds. */
   protected async addDisposableQueue(name: string, declaration: queues.QueueDeclaration): Promise<void> {
-    this.#declaredQueues.push(name)
+    this.#declaredQueues.add(name)
     await queues.declare(this.#client, this.vhost, name, declaration)
+  }
+
+  /** Lets a disposable queue outlast the route. */
+  protected keepQueue(name: string): void {
+    this.#declaredQueues.delete(name)
   }
 
   async bind(source: string, destination: BindingDestination, routingKey = '', args: JsonObject = {}): Promise<void> {
@@ -293,8 +298,8 @@ export class TemporaryRoute {
     for (const name of this.#declaredPolicies.splice(0))
       await ignoreNotFound(policies.clear(this.#client, 'policies', this.vhost, name))
     for (const exchange of this.#declaredExchanges.splice(0)) await this.#deleteExchange(exchange)
-    for (const name of this.#declaredQueues.splice(0))
-      await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
+    for (const name of this.#declaredQueues) await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
+    this.#declaredQueues.clear()
   }
 
   #deleteExchange = ({vhost, name}: ResourceRef) => ignoreNotFound(exchanges.remove(this.#client, vhost, name))

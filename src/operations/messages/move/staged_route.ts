@@ -5,7 +5,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {omitUndefined} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
@@ -401,10 +401,17 @@ export class StagedRoute extends TemporaryRoute {
    */
   async #restageIfUnrouted({from, to, copies, count}: Lane & Transfer, signal: AbortSignal): Promise<void> {
     if (!copies || !(await hasLostRoute(to))) return
-    if ((await countStaged(this.#client, from)) === count) return
-    await this.transfer({from: copies, to: toQueueTarget(from), count}, {signal})
+    if ((await countStaged(this.#client, from).catch(ignoreError(ToolError))) === count) return
+    const source = this.#staging.source.name
+    const summary = `its routes changed during the delivery of ${pluralize(count, 'message')}`
+    const restaging = {from: copies, to: toQueueTarget(from), count}
+    const result = await this.transfer(restaging, {signal}).catch(ignoreError(ToolError))
+    if (result?.remaining === 0 && !result.wasDisrupted)
+      throw new ToolError(`${summary}. These return to '${source}', although some may have arrived.`, 'partial')
+    this.keepQueue(copies.name)
+    const command = this.#client.formatCommand(['move_messages', '-p', this.vhost, copies.name, source])
     throw new ToolError(
-      `its routes changed during the delivery of ${pluralize(count, 'message')}. These return to '${this.#staging.source.name}', although some may have arrived.`,
+      `${summary}, and their copies could not be returned. The next move out of '${source}' deletes the copies, so first run ${command}`,
       'partial',
     )
   }
@@ -414,8 +421,10 @@ export class StagedRoute extends TemporaryRoute {
     return transferStaged(this.#client, this.#staging, transfer, options)
   }
 
-  async #explainFailure({vhost, name, receivers}: Target, cause: ToolError): Promise<ToolError> {
-    const isDeleted = receivers.includes(name) && !(await queues.exists(this.#client, vhost, name).catch(() => true))
+  async #explainFailure({vhost, name, receivers, stillRoutes}: Target, cause: ToolError): Promise<ToolError> {
+    // An exchange may have the name of its queue, and its error says where the messages are.
+    const isQueue = !stillRoutes && receivers.includes(name)
+    const isDeleted = isQueue && !(await queues.exists(this.#client, vhost, name).catch(() => true))
     const summary = isDeleted
       ? `queue '${name}' was deleted during the move.`
       : `not all messages could be moved to '${name}': ${cause.message}`
