@@ -639,6 +639,15 @@ describe('the exchange of a message moved with --to-exchange', () => {
     })
   })
 
+  it('has its routes checked between chunks without a listing of all bindings', async () => {
+    broker.addExchange('events', 'fanout')
+    broker.addQueue('a', createMessages(2500))
+    for (let index = 0; index < 25; index++) broker.bind('events', broker.addQueue(`q${index}`).name)
+    broker.once(/^PUT \/parameters/, () => void broker.requests.splice(0))
+    expect(await move()).toMatchObject({exitCode: 0})
+    expect(broker.requests.filter((request) => /^GET \/(bindings|exchanges|consumers)$/.test(request))).toEqual([])
+  })
+
   it('leaves the messages in order that a queue behind it has no room for', async () => {
     broker.bind('events', 'b', 'other')
     broker.addQueue('b', [], {'x-max-length': 1, 'x-overflow': 'reject-publish'})

@@ -1,3 +1,4 @@
+import {listBySource} from '../../../client/api/bindings/index.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
@@ -69,9 +70,10 @@ function routesAll(state: VhostState, exchange: string, routingKey?: string): bo
   return listOutgoing(state, exchange).every((binding) => leadsToQueue(state, binding))
 }
 
+const toKey = (pattern: BindingPattern) => toCanonicalJson([pattern.routing_key, pattern.arguments])
+
 /** Whether every message that matches one of the patterns reaches a queue. */
 function routesPatterns(state: VhostState, exchange: string, patterns: readonly BindingPattern[]): boolean {
-  const toKey = (pattern: BindingPattern) => toCanonicalJson([pattern.routing_key, pattern.arguments])
   const routed = listOutgoing(state, exchange).filter((binding) => leadsToQueue(state, binding))
   const keys = new Set(routed.map(toKey))
   return patterns.every((pattern) => keys.has(toKey(pattern))) || routesAll(state, exchange)
@@ -79,6 +81,17 @@ function routesPatterns(state: VhostState, exchange: string, patterns: readonly 
 
 const loadRoutes = (client: HttpClient, {vhost, name}: ResourceRef, request: MoveRequest) =>
   loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
+
+/**
+ * Whether one request shows that an exchange routes as before: all its earlier bindings lead straight to queues, and still
+ * exist. That spares `loadRoutes`, which lists the virtual host if the exchange has many queues.
+ */
+async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef, earlier: readonly Binding[]) {
+  const isToQueue = (binding: Binding) => binding.destination_type === 'queue'
+  if (!earlier.every(isToQueue)) return false
+  const keys = new Set((await listBySource(client, vhost, name)).filter(isToQueue).map(toKey))
+  return earlier.every((binding) => keys.has(toKey(binding)))
+}
 
 /**
  * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source wherever the route can return
@@ -145,9 +158,10 @@ export async function openExchangeDestination(
     return open(client, {type: exchange.type, bindings: outgoingBindings}, destination, request)
   }
   const entry = {vhost, name, internal: exchange.internal}
-  const stillRoutes = isRouted
-    ? async () => routesAll(await loadRoutes(client, exchangeRef, request), name, routingKey)
-    : undefined
+  const stillRoutesAll = async () =>
+    (alternate === undefined && (await keepsQueueBindings(client, exchangeRef, outgoingBindings))) ||
+    routesAll(await loadRoutes(client, exchangeRef, request), name, routingKey)
+  const stillRoutes = isRouted ? stillRoutesAll : undefined
   if (!request.filter)
     return {...destination, stillRoutes, route: await TemporaryRoute.toExchange(client, source, entry)}
   const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
@@ -173,7 +187,9 @@ async function openSortedDestination(
   const route = new StagedRoute(client, request.source, request)
   const {vhost} = route
   const entry = {vhost, name, internal: false}
-  const stillRoutes = async () => routesPatterns(await loadRoutes(client, entry, request), name, bindings)
+  const stillRoutes = async () =>
+    (await keepsQueueBindings(client, entry, bindings)) ||
+    routesPatterns(await loadRoutes(client, entry, request), name, bindings)
   const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
   await route.openStaged({type, alternate: 'unmatched', queueCount: 3}, async () => {
     await route.addReturnPath('unmatched')
