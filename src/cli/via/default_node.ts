@@ -5,6 +5,7 @@
 
 import {once} from 'node:events'
 import {connect} from 'node:net'
+import {getPort} from '../../config/urls.js'
 import {ToolError} from '../../lib/errors.js'
 import {getLocalTool, listLocalTools} from './local_tools.js'
 import {readOutput} from './run.js'
@@ -65,8 +66,6 @@ async function listManagementPorts(env: NodeJS.ProcessEnv, {toolFlags, source}: 
     return undefined
   }
 }
-
-const getPort = ({port, protocol}: URL): number => Number(port || (protocol === 'https:' ? 443 : 80))
 
 async function acceptsConnections(url: URL): Promise<boolean> {
   const socket = connect({host: url.hostname.replace(/^\[|\]$/g, ''), port: getPort(url)})
