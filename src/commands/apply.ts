@@ -12,7 +12,7 @@ import {compare} from '../operations/definitions/plan/comparison.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
-import type {Selection} from '../operations/recreate/recovery.js'
+import type {Selection} from '../operations/replace/recovery.js'
 
 export default class Apply extends ApiCommand<typeof Apply> {
   static override summary = 'Apply definitions files to the broker'

@@ -12,7 +12,7 @@ import {compare} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import type {Requirements} from '../operations/preflight.js'
-import type {Selection} from '../operations/recreate/recovery.js'
+import type {Selection} from '../operations/replace/recovery.js'
 
 export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'

@@ -31,7 +31,7 @@ import {
   formatFindingSentence,
   formatFindingsBySeverity,
 } from '../operations/diagnostics/text.js'
-import {findInterrupted, interruptionRules, selectLeftoverMessages} from '../operations/recreate/interrupted.js'
+import {findInterrupted, interruptionRules, selectLeftoverMessages} from '../operations/replace/interrupted.js'
 import {createLimitLoader} from '../operations/snapshot/limits.js'
 import {fetchLinks, withLinks} from '../operations/snapshot/links.js'
 import {hasInaccessibleVhosts, mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'

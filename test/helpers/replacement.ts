@@ -1,6 +1,6 @@
 import type {JsonObject} from '../../src/lib/json.js'
-import {type ReplacementItem, temporaryObjectName} from '../../src/operations/recreate/item.js'
-import type {Journal} from '../../src/operations/recreate/journal.js'
+import {type ReplacementItem, temporaryObjectName} from '../../src/operations/replace/item.js'
+import type {Journal} from '../../src/operations/replace/journal.js'
 
 export const classic = {'x-queue-type': 'classic'}
 export const quorum = {'x-queue-type': 'quorum'}

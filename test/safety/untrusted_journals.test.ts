@@ -1,6 +1,6 @@
 import {afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {checksumOf, fromRecord, type JournalRecord} from '../../src/operations/recreate/journal.js'
+import {checksumOf, fromRecord, type JournalRecord} from '../../src/operations/replace/journal.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'

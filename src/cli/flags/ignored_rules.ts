@@ -3,7 +3,7 @@ import {findCatchAllProblem} from '../../lib/patterns.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
 import type {IgnoreTest} from '../../operations/diagnostics/finding.js'
 import {healthRules} from '../../operations/diagnostics/health/index.js'
-import {interruptionRules} from '../../operations/recreate/interrupted.js'
+import {interruptionRules} from '../../operations/replace/interrupted.js'
 import {compilePattern} from '../views/conditions.js'
 
 /** The connectivity checks that can end with a warning. */

@@ -6,15 +6,15 @@ import {pluralize} from '../../lib/text.js'
 import {describeMessages} from '../../model/queue_counts.js'
 import {chooseLastingExchange, describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {preflight} from '../../operations/preflight.js'
-import {type AbortedItem, abortRuns} from '../../operations/recreate/abort.js'
+import {type AbortedItem, abortRuns} from '../../operations/replace/abort.js'
 import {
   describeJournal,
   describeKeptShovels,
   quoteName,
   readJournals,
   stoppedShovelsWarning,
-} from '../../operations/recreate/journal.js'
-import {reconstructJournal} from '../../operations/recreate/lost_journal.js'
+} from '../../operations/replace/journal.js'
+import {reconstructJournal} from '../../operations/replace/lost_journal.js'
 import {
   findTrustProblem,
   inspectRun,
@@ -22,7 +22,7 @@ import {
   type Selection,
   selectsRun,
   type UnfinishedRun,
-} from '../../operations/recreate/recovery.js'
+} from '../../operations/replace/recovery.js'
 import {fromJson} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'

@@ -2,7 +2,7 @@ import {expect, it} from 'vitest'
 
 import {healthRules} from '../../../src/operations/diagnostics/health/index.js'
 import {upgradeRules} from '../../../src/operations/diagnostics/upgrade/index.js'
-import {interruptionRules} from '../../../src/operations/recreate/interrupted.js'
+import {interruptionRules} from '../../../src/operations/replace/interrupted.js'
 import {pages} from '../../helpers/pages.js'
 
 // Scripts rely on these names: changing a row of the page is a breaking change.

@@ -7,7 +7,7 @@ import {isIgnoredFinding, mergeFindings, runRules} from '../../../../src/operati
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
 import {federationLinkDownRule} from '../../../../src/operations/diagnostics/health/links.js'
 import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
-import {interruptionRules} from '../../../../src/operations/recreate/interrupted.js'
+import {interruptionRules} from '../../../../src/operations/replace/interrupted.js'
 import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
 import type {Snapshot} from '../../../../src/operations/snapshot/snapshot.js'
 import {emptySnapshot} from '../../../helpers/unstaged_findings.js'

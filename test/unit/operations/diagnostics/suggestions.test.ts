@@ -1,7 +1,7 @@
 import {expect, it} from 'vitest'
 import {failureScenarios} from '../../../../scripts/demo/failure_scenarios.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
-import {interruptionRules} from '../../../../src/operations/recreate/interrupted.js'
+import {interruptionRules} from '../../../../src/operations/replace/interrupted.js'
 import {unstagedFindings} from '../../../helpers/unstaged_findings.js'
 
 /** The files that wait for the finding of a rule on a broker, and run its command. */

@@ -1,26 +1,26 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {ToolError} from '../../../../src/lib/errors.js'
-import type {ReplacementItem} from '../../../../src/operations/recreate/item.js'
-import {raiseDeliveryLimits} from '../../../../src/operations/recreate/queues/delivery_limits.js'
+import {LeftoverMessagesError} from '../../../../src/operations/replace/errors.js'
+import type {ReplacementItem} from '../../../../src/operations/replace/item.js'
+import {raiseDeliveryLimits} from '../../../../src/operations/replace/queues/delivery_limits.js'
 import {
   confirmQuorumQueuesEmpty,
   discardUnavailableQueues,
   drainOldQueues,
-} from '../../../../src/operations/recreate/queues/drain.js'
-import {QueueGroup, toReplacement} from '../../../../src/operations/recreate/queues/group.js'
-import {inspectQueues, refreshQueues} from '../../../../src/operations/recreate/queues/inspect.js'
-import {createPublisherCheck} from '../../../../src/operations/recreate/queues/publishers.js'
-import {restoreQueues} from '../../../../src/operations/recreate/queues/restore.js'
-import {rollBackQueues} from '../../../../src/operations/recreate/queues/roll_back.js'
-import {ShovelScheduler} from '../../../../src/operations/recreate/queues/shovel_scheduler.js'
-import {swapQueues, TemporaryQueueNeededError} from '../../../../src/operations/recreate/queues/swap.js'
-import {clearTemporaryPolicies} from '../../../../src/operations/recreate/queues/temporary_policy.js'
+} from '../../../../src/operations/replace/queues/drain.js'
+import {QueueGroup, toReplacement} from '../../../../src/operations/replace/queues/group.js'
+import {inspectQueues, refreshQueues} from '../../../../src/operations/replace/queues/inspect.js'
+import {createPublisherCheck} from '../../../../src/operations/replace/queues/publishers.js'
+import {restoreQueues} from '../../../../src/operations/replace/queues/restore.js'
+import {rollBackQueues} from '../../../../src/operations/replace/queues/rollback.js'
+import {ShovelScheduler} from '../../../../src/operations/replace/queues/shovel_scheduler.js'
+import {swapQueues, TemporaryQueueNeededError} from '../../../../src/operations/replace/queues/swap.js'
+import {clearTemporaryPolicies} from '../../../../src/operations/replace/queues/temporary_policy.js'
 import {
   createTemporaryQueues,
   deleteTemporaryQueues,
-} from '../../../../src/operations/recreate/queues/temporary_queue.js'
-import {LeftoverMessagesError} from '../../../../src/operations/recreate/rollback.js'
-import {ReplacementRun} from '../../../../src/operations/recreate/run.js'
+} from '../../../../src/operations/replace/queues/temporary_queue.js'
+import {ReplacementRun} from '../../../../src/operations/replace/run.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {connectToMock} from '../../../helpers/mock_client.js'

@@ -10,20 +10,20 @@ import {removeShovel} from '../messages/move/shovel.js'
 import type {ResourceRef} from '../state/counts.js'
 import {isTemporary} from '../temporary.js'
 import {blockClients, unblockClients} from './block_clients.js'
-import {replaceExchange} from './exchange.js'
-import type {ItemRef, ReplacementItem} from './item.js'
-import {describeJournal, describeKeptShovels, quoteName, stoppedShovelsWarning} from './journal.js'
-import {raiseDeliveryLimits} from './queues/delivery_limits.js'
-import {type ProgressOptions, replaceQueues} from './queues/replace.js'
-import {abortQueues} from './queues/roll_back.js'
-import {inspectObjects, type UnfinishedRun} from './recovery.js'
 import {
   createIncompleteError,
   IncompleteReplacementError,
   LeaseLostError,
   LeftoverMessagesError,
   QueueVanishedError,
-} from './rollback.js'
+} from './errors.js'
+import {replaceExchange} from './exchange.js'
+import type {ItemRef, ReplacementItem} from './item.js'
+import {describeJournal, describeKeptShovels, quoteName, stoppedShovelsWarning} from './journal.js'
+import {raiseDeliveryLimits} from './queues/delivery_limits.js'
+import {type ProgressOptions, replaceQueues} from './queues/replace.js'
+import {abortQueues} from './queues/rollback.js'
+import {inspectObjects, type UnfinishedRun} from './recovery.js'
 import {ReplacementRun} from './run.js'
 import {finishPendingMoves, listShovelsToStop, restoreShovels, type Shovel} from './shovels.js'
 

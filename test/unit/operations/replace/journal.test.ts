@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
 
 import {computeChecksum} from '../../../../src/operations/checksums.js'
-import {checksumOf, findVerified, toRecord} from '../../../../src/operations/recreate/journal.js'
-import {ReplacementRun} from '../../../../src/operations/recreate/run.js'
+import {checksumOf, findVerified, toRecord} from '../../../../src/operations/replace/journal.js'
+import {ReplacementRun} from '../../../../src/operations/replace/run.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
 const {servers, open} = useConnections()

@@ -4,8 +4,8 @@ import {omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Retention} from '../../../model/retention.js'
+import {createRedeclaredError} from '../errors.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from '../item.js'
-import {createRedeclaredError} from '../rollback.js'
 
 /** An item, and the queue that has its name. */
 type QueueState = {item: ReplacementItem; queue?: Queue | undefined}

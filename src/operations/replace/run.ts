@@ -8,6 +8,7 @@ import {omitUndefined} from '../../lib/json.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
 import type {ResourceRef} from '../state/counts.js'
 import {generateTemporaryName} from '../temporary.js'
+import {LeaseLostError} from './errors.js'
 import type {ReplacementItem} from './item.js'
 import {
   checksumOf,
@@ -24,7 +25,6 @@ import {
 } from './journal.js'
 import {Lease, waitForLeaseRelease} from './lease.js'
 import type {UnfinishedRun} from './recovery.js'
-import {LeaseLostError} from './rollback.js'
 import {runTestShovel} from './shovels.js'
 
 /** A journaled run that replaces queues and exchanges. Another run can finish it once its lease has expired. */

@@ -7,7 +7,7 @@ import {HttpError, isTimeoutOrRateLimit, ToolError, UnknownOutcome} from '../../
 import {poll} from '../../lib/poll.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import type {ResourceRef} from '../state/counts.js'
-import {LeaseLostError} from './rollback.js'
+import {LeaseLostError} from './errors.js'
 
 /** How long a lease remains valid after its last renewal. */
 const leaseTtlMs = 5000

@@ -1,20 +1,20 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {ChecksumWriter, createPolicyStore} from '../../../../src/operations/checksums.js'
-import {abortRuns} from '../../../../src/operations/recreate/abort.js'
-import {blockClients, unblockClients} from '../../../../src/operations/recreate/block_clients.js'
-import {type ReplaceOptions, replaceAll, resumeRun} from '../../../../src/operations/recreate/index.js'
+import {abortRuns} from '../../../../src/operations/replace/abort.js'
+import {blockClients, unblockClients} from '../../../../src/operations/replace/block_clients.js'
+import {IncompleteReplacementError} from '../../../../src/operations/replace/errors.js'
+import {type ReplaceOptions, replaceAll, resumeRun} from '../../../../src/operations/replace/index.js'
 import {
   checksumOf,
   isVerified,
   type Journal,
   listJournals,
   toRecord,
-} from '../../../../src/operations/recreate/journal.js'
-import {reconstructJournal} from '../../../../src/operations/recreate/lost_journal.js'
-import {inspectRun} from '../../../../src/operations/recreate/recovery.js'
-import {IncompleteReplacementError} from '../../../../src/operations/recreate/rollback.js'
-import {ReplacementRun} from '../../../../src/operations/recreate/run.js'
-import {finishPendingMoves, listShovelsToStop, restoreShovels} from '../../../../src/operations/recreate/shovels.js'
+} from '../../../../src/operations/replace/journal.js'
+import {reconstructJournal} from '../../../../src/operations/replace/lost_journal.js'
+import {inspectRun} from '../../../../src/operations/replace/recovery.js'
+import {ReplacementRun} from '../../../../src/operations/replace/run.js'
+import {finishPendingMoves, listShovelsToStop, restoreShovels} from '../../../../src/operations/replace/shovels.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createSilentContext} from '../../../helpers/context.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'

@@ -1,11 +1,11 @@
 import {isPartialFailure, ToolError} from '../../../lib/errors.js'
-import type {ReplacementItem} from '../item.js'
 import {
   createIncompleteError,
   type IncompleteReplacementError,
   LeftoverMessagesError,
   QueueVanishedError,
-} from '../rollback.js'
+} from '../errors.js'
+import type {ReplacementItem} from '../item.js'
 import type {ReplacementRun} from '../run.js'
 import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.js'
 import {CancelledError, confirmQuorumQueuesEmpty, discardUnavailableQueues, drainOldQueues} from './drain.js'
@@ -20,7 +20,7 @@ import {
 import {inspectQueues} from './inspect.js'
 import {assertPublishersBlocked} from './publishers.js'
 import {restoreQueues} from './restore.js'
-import {rollBackQueues} from './roll_back.js'
+import {rollBackQueues} from './rollback.js'
 import {ShovelScheduler} from './shovel_scheduler.js'
 import {swapQueues, TemporaryQueueNeededError} from './swap.js'
 import {clearTemporaryPolicies} from './temporary_policy.js'

@@ -12,8 +12,8 @@ import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {Exchange} from '../../model/topology.js'
 import type {ResourceRef} from '../state/counts.js'
 import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
+import {createIncompleteError, createRedeclaredError, LeaseLostError} from './errors.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
-import {createIncompleteError, createRedeclaredError, LeaseLostError} from './rollback.js'
 
 type ItemCheck = (item: ReplacementItem) => Promise<void>
 

@@ -1,13 +1,13 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import type {ToolError} from '../../../../src/lib/errors.js'
-import {type ReplaceOptions, replaceAll} from '../../../../src/operations/recreate/index.js'
-import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
 import {
   IncompleteReplacementError,
   LeaseLostError,
   LeftoverMessagesError,
-} from '../../../../src/operations/recreate/rollback.js'
+} from '../../../../src/operations/replace/errors.js'
+import {type ReplaceOptions, replaceAll} from '../../../../src/operations/replace/index.js'
+import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/replace/item.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
