@@ -12,7 +12,7 @@ import {compare} from '../operations/definitions/plan/comparison.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
-import type {Selection} from '../operations/replace/recovery.js'
+import type {RunSelection} from '../operations/replace/recovery.js'
 
 export default class Apply extends ApiCommand<typeof Apply> {
   static override summary = 'Apply definitions files to the broker'
@@ -81,7 +81,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
     const options = {...this.#loadOptions, filter: new ItemFilter(['queues,exchanges'])}
     const items = files && [...(await loadDesiredState(files, options)).present.values()]
     const includesVhost = (name: string) => (this.explicitVhost ?? name) === name
-    const selection: Selection = items
+    const selection: RunSelection = items
       ? toSelection(items)
       : {includesVhost, includes: (item) => includesVhost(item.vhost)}
     await abortAndReport(this, {selection, vhost: this.explicitVhost, flags: this.flags})

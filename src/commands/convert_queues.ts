@@ -12,7 +12,7 @@ import {compare} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import type {Requirements} from '../operations/preflight.js'
-import type {Selection} from '../operations/replace/recovery.js'
+import type {RunSelection} from '../operations/replace/recovery.js'
 
 export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'
@@ -55,7 +55,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
-  get #selection(): Selection {
+  get #selection(): RunSelection {
     const {queue: names} = this.args
     const isMatch = compilePattern(this.flags.match)
     const includesVhost = (name: string) => this.flags['all-vhosts'] || name === this.flags.vhost

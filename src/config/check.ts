@@ -2,7 +2,7 @@ import {stat} from 'node:fs/promises'
 import {validateToken} from '../client/http/auth.js'
 import {isLoopback} from '../client/http/options.js'
 import {type Explanation, formatExplanation, ToolError} from '../lib/errors.js'
-import {findTrustProblem} from '../lib/file_owners.js'
+import {findOwnershipProblem} from '../lib/file_owners.js'
 import {shellJoin} from '../lib/shell_quote.js'
 import {capitalize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
@@ -230,7 +230,7 @@ type FileProblem = Pick<ConfigFinding, 'status'> & Explanation
 export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'tables'>): Promise<FileProblem[]> {
   const {file, tables} = profiles
   const usedKeys = [...tables.values()].filter(isTable).flatMap((table) => Object.keys(table))
-  const trustProblem = await findTrustProblem(file)
+  const trustProblem = await findOwnershipProblem(file)
   if (trustProblem) {
     const hasCommands = usedKeys.some((key) => commandKeys.has(key))
     const summary = `${capitalize(trustProblem.reason)}${hasCommands ? ', so its commands are not run' : ''}`

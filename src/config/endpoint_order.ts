@@ -1,6 +1,6 @@
 import {mkdir, writeFile} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
-import {findTrustProblem} from '../lib/file_owners.js'
+import {findOwnershipProblem} from '../lib/file_owners.js'
 import {readTextFile} from '../output/input.js'
 import type {SourcedValue} from './layers.js'
 import {locateXdgDirectory} from './profiles.js'
@@ -41,7 +41,7 @@ function shuffle<T>(targets: readonly T[]): T[] {
 async function incrementRunCounter(env: NodeJS.ProcessEnv): Promise<number> {
   const file = join(locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache'), 'rmqctl', 'turn')
   // With `sudo -E`, root uses the home directory of another user, who could have planted a symbolic link there.
-  if (await findTrustProblem(file)) return randomInt(1_000_000)
+  if (await findOwnershipProblem(file)) return randomInt(1_000_000)
   const previous = await readTextFile(file).catch(() => '')
   const counter = /^\d{1,9}$/.test(previous.trim()) ? Number(previous) + 1 : randomInt(1_000_000)
   try {

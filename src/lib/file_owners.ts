@@ -5,7 +5,7 @@ import {ConfigError} from './errors.js'
 import {shellJoin} from './shell_quote.js'
 
 /** Why a file is not trusted and how to fix that, each as a clause. */
-export interface TrustProblem {
+export interface OwnershipProblem {
   reason: string
   remedy: string
 }
@@ -20,7 +20,7 @@ const maxSymlinks = 40
  *
  * @returns `undefined` if the file is trusted, and on systems without POSIX file ownership, such as Windows
  */
-export async function findTrustProblem(file: string): Promise<TrustProblem | undefined> {
+export async function findOwnershipProblem(file: string): Promise<OwnershipProblem | undefined> {
   const uid = process.getuid?.()
   if (uid === undefined) return undefined
   let remainingSegments = ['/', ...splitPath(resolve(file))]
@@ -52,7 +52,7 @@ export async function findTrustProblem(file: string): Promise<TrustProblem | und
  * @throws ConfigError (78) if other users could have modified the file
  */
 export async function assertTrusted(file: string, messagePrefix: string): Promise<void> {
-  const problem = await findTrustProblem(file)
+  const problem = await findOwnershipProblem(file)
   if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${problem.remedy}.`)
 }
 

@@ -3,7 +3,7 @@ import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
 import {locateXdgDirectory} from '../../config/profiles.js'
 import {isTimeoutOrRateLimit} from '../../lib/errors.js'
-import {findTrustProblem} from '../../lib/file_owners.js'
+import {findOwnershipProblem} from '../../lib/file_owners.js'
 import {readTextFile} from '../../output/input.js'
 
 const ttlMs = 30_000
@@ -78,7 +78,7 @@ async function openCache(env: NodeJS.ProcessEnv, cacheKey: string) {
   const cacheHome = locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache')
   const file = join(cacheHome, 'rmqctl', 'names', createHash('sha256').update(cacheKey).digest('hex'))
   // Root may run with the home directory of another user, who must not be able to redirect it to other files.
-  if (await findTrustProblem(file)) return undefined
+  if (await findOwnershipProblem(file)) return undefined
   const entry: CacheEntry = (await readEntry(file).catch(() => undefined)) ?? {responses: {}, failedAt: 0}
   // Without a cache, every completion sends a request.
   const write = (next: CacheEntry) =>

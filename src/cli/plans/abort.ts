@@ -19,7 +19,7 @@ import {
   findTrustProblem,
   inspectRun,
   listRecoverySteps,
-  type Selection,
+  type RunSelection,
   selectsRun,
   type UnfinishedRun,
 } from '../../operations/replace/recovery.js'
@@ -28,7 +28,7 @@ import type {Io} from '../../output/io.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface AbortOptions {
-  selection: Selection
+  selection: RunSelection
   /** The virtual host in which to look for temporary queues that have lost their journal. */
   vhost: string | undefined
   flags: {'dry-run': boolean; 'trust-journal': string[] | undefined}

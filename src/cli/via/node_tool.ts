@@ -95,7 +95,7 @@ export class NodeTool {
   async assertApiResponds(): Promise<void> {
     if (!this.fallbackFor || !this.#hasVia) return
     const response = await overview.get(this.fallbackFor.client).catch((error) => {
-      this.#outage = describeOutage(error)
+      this.#outage = describeApiFailure(error)
       if (this.#outage !== undefined || (error instanceof ToolError && error.denial && this.#mayBypassLogin))
         throw error
     })
@@ -147,7 +147,7 @@ export class NodeTool {
 }
 
 /** Why the management API is unreachable, as a clause; `undefined` for any other error. */
-function describeOutage(error: unknown): string | undefined {
+function describeApiFailure(error: unknown): string | undefined {
   if (!(error instanceof ToolError) || !isTransient(error)) return undefined
   if (HttpError.is(error, 429) || (error instanceof TimedOut && error.limit === 'deadline')) return undefined
   return error.summary

@@ -83,7 +83,7 @@ export function compilePattern(pattern = '.*'): (text: string) => boolean {
   }
 }
 
-interface Comparison {
+interface ColumnCondition {
   column: string
   operator: string
   operand: string
@@ -93,7 +93,7 @@ interface Comparison {
   text: string
 }
 
-function findEqualityViolation({column, operator, operand, number, value, text}: Comparison): string | undefined {
+function findEqualityViolation({column, operator, operand, number, value, text}: ColumnCondition): string | undefined {
   const isElement = Array.isArray(value) && value.some((each) => formatCell(each) === operand)
   const isEqual = text === operand || isElement || (isNumber(value) && Number(text) === number)
   if (operator === '=') return isEqual ? undefined : `${column} is ${text}, not ${operand}`
@@ -105,7 +105,7 @@ function findEqualityViolation({column, operator, operand, number, value, text}:
   return isTypeMismatch ? `${column} is ${text}, which cannot be compared with ${operand}` : undefined
 }
 
-function findRangeViolation({column, operator, operand, number = 0, value, text}: Comparison): string | undefined {
+function findRangeViolation({column, operator, operand, number = 0, value, text}: ColumnCondition): string | undefined {
   const actual = isNumber(value) ? Number(text) : parseDateMs(text)
   if (actual === undefined) return `${column} is ${text}, which is not a number`
   const isLess = actual < number

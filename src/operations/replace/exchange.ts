@@ -33,7 +33,7 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem,
       if (!matchesExchange(exchange, item.from)) throw createRedeclaredError(item)
       await saveAndDelete(client, item, check)
     }
-    await recreateAndRestore(client, item, item.to)
+    await redeclareWithBindings(client, item, item.to)
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
     // The replacement counts as done if the new exchange exists after the rollback.
@@ -50,7 +50,7 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem,
  * @returns whether the exchange is the new one
  */
 export async function abortExchange(client: HttpClient, item: ReplacementItem): Promise<boolean> {
-  await recreateAndRestore(client, item, item.from)
+  await redeclareWithBindings(client, item, item.from)
   return matchesExchange(await exchanges.find(client, item.vhost, item.name), item.to)
 }
 
@@ -102,7 +102,7 @@ async function assertBindingsVisible(client: HttpClient, vhost: string): Promise
   if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
 }
 
-async function recreateAndRestore(client: HttpClient, item: ReplacementItem, definition: ResourceDefinition) {
+async function redeclareWithBindings(client: HttpClient, item: ReplacementItem, definition: ResourceDefinition) {
   const tempExchange = toTemporaryExchange(item)
   const {vhost, name} = item
   const exchange = {vhost, name, ...definition}

@@ -13,14 +13,14 @@ import {checksumOf, describeJournal, findVerified, type Journal, quoteName, type
 import {definitionFields, isReplaced} from './queues/definition.js'
 
 /** The objects that a command line names. */
-export interface Selection {
+export interface RunSelection {
   includes(item: ItemRef): boolean
   /** Decides for a run that has no items left. */
   includesVhost(name: string): boolean
 }
 
 /** Whether a command line names one of the objects of a run. */
-export const selectsRun = ({includes, includesVhost}: Selection, {vhost, items}: Journal): boolean =>
+export const selectsRun = ({includes, includesVhost}: RunSelection, {vhost, items}: Journal): boolean =>
   items.length === 0 ? includesVhost(vhost) : items.some(includes)
 
 /** An item of a journal, with its state on the broker. */
@@ -53,7 +53,7 @@ export interface UnfinishedRun extends StoredJournal {
 export async function inspectRun(
   client: HttpClient,
   listed: StoredJournal,
-  selection: Selection,
+  selection: RunSelection,
 ): Promise<UnfinishedRun> {
   const verified = await findVerified(client, listed)
   const stored = verified ?? listed
@@ -77,7 +77,7 @@ export async function inspectRun(
   }
 }
 
-function findDistrustReason(stored: StoredJournal, isVerified: boolean, {includes}: Selection) {
+function findDistrustReason(stored: StoredJournal, isVerified: boolean, {includes}: RunSelection) {
   if (stored.isReconstructed) return 'its journal is missing, so check list_user_limits for users that it has blocked'
   if (!isVerified)
     return `its journal cannot be verified: an earlier version of rmqctl or any policymaker may have written it (if it is forged, run clear_global_parameter ${stored.name})`

@@ -32,7 +32,7 @@ export type CurrentNode = {
 }
 
 /** The global parameter of one run. */
-export interface StoredJournal {
+export interface StoredRestartJournal {
   name: string
   /** `heartbeat` changes with each write, and is `null` once the run has stopped in an orderly way. */
   value: Progress & {heartbeat: number | null}
@@ -56,7 +56,7 @@ const prefix = `rmqctl-${purpose}-`
 const listJournals = async (client: HttpClient) =>
   (await parameters.listGlobalByPrefix(client, prefix)).filter(
     ({name, value}) => /^[\w-]{1,64}$/.test(name) && isProgress(value),
-  ) as StoredJournal[]
+  ) as StoredRestartJournal[]
 
 function isProgress(value: Json): boolean {
   const hasTypes = (object: Json | undefined, types: Record<string, string>): object is JsonObject =>
@@ -84,7 +84,7 @@ const checksumOf = (name: string, progress: Progress) => computeChecksum({...pro
  */
 export async function listUnverified(
   client: HttpClient,
-  journals: readonly StoredJournal[],
+  journals: readonly StoredRestartJournal[],
   trustedChecksums: readonly string[],
 ): Promise<string[]> {
   const refusals: string[] = []
@@ -98,7 +98,7 @@ export async function listUnverified(
   return refusals
 }
 
-const isUnchanged = ({name, value}: StoredJournal, earlier: readonly StoredJournal[]) =>
+const isUnchanged = ({name, value}: StoredRestartJournal, earlier: readonly StoredRestartJournal[]) =>
   value.heartbeat === null ||
   earlier.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
 
@@ -108,10 +108,10 @@ const isUnchanged = ({name, value}: StoredJournal, earlier: readonly StoredJourn
  *
  * @throws LeaseHeldError if a run is alive
  */
-export async function listInterrupted(client: HttpClient): Promise<StoredJournal[]> {
+export async function listInterrupted(client: HttpClient): Promise<StoredRestartJournal[]> {
   const initial = await listJournals(client)
-  const isAlive = (journals: StoredJournal[]) => !journals.every((journal) => isUnchanged(journal, initial))
-  const until = (journals: StoredJournal[]) =>
+  const isAlive = (journals: StoredRestartJournal[]) => !journals.every((journal) => isUnchanged(journal, initial))
+  const until = (journals: StoredRestartJournal[]) =>
     isAlive(journals) || journals.every(({value}) => value.heartbeat === null)
   const latest = await client.waitFor('the lease of another rolling restart to expire', () =>
     poll(() => listJournals(client), {initial, until, intervalMs: 1000, timeoutMs: leaseTtlMs}),
@@ -135,7 +135,7 @@ export class RestartJournal {
   #timer: NodeJS.Timeout | undefined
   #pendingWrite: Promise<void> | undefined
   readonly #client: HttpClient
-  readonly #predecessors: readonly StoredJournal[]
+  readonly #predecessors: readonly StoredRestartJournal[]
 
   /**
    * @param progress changes to it are stored by the next heartbeat
@@ -144,7 +144,7 @@ export class RestartJournal {
   constructor(
     client: HttpClient,
     readonly progress: Progress,
-    predecessors: readonly StoredJournal[],
+    predecessors: readonly StoredRestartJournal[],
   ) {
     this.#client = client
     this.#predecessors = predecessors
@@ -203,7 +203,7 @@ export class RestartJournal {
     // A run that took over may have finished already, or have stopped in its turn.
     const isReplaced =
       others.length === journals.length && this.#timer !== undefined && Date.now() - this.#writtenAt > leaseTtlMs
-    const isKnown = ({name, value}: StoredJournal) =>
+    const isKnown = ({name, value}: StoredRestartJournal) =>
       this.#predecessors.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
     // A forged journal must not stop a run that has a node out of service.
     for (const {name} of others.filter((other) => !isKnown(other)))

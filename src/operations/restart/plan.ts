@@ -16,7 +16,7 @@ import {readinessRules} from '../diagnostics/upgrade/readiness.js'
 import {findSingleStepObstacle, matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {Requirements} from '../preflight.js'
 import {describeJournal, listJournals} from '../replace/journal.js'
-import {type CurrentNode, listInterrupted, listUnverified, type Progress, type StoredJournal} from './journal.js'
+import {type CurrentNode, listInterrupted, listUnverified, type Progress, type StoredRestartJournal} from './journal.js'
 import {hasOutdatedStatistics, listLosses, type MessageLoss} from './losses.js'
 import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, type NodeState} from './nodes.js'
 import {fetchQueueStates, hasSingleCopy, type QueueState} from './queues.js'
@@ -75,7 +75,7 @@ export interface RestartPlan {
   /** The findings of `check_upgrade` that block the upgrade. */
   upgradeBlockers: Finding[]
   progress: Progress
-  interrupted: StoredJournal[]
+  interrupted: StoredRestartJournal[]
 }
 
 /** How long a run can be resumed. The same command a month later is meant for a new patch. */
@@ -134,7 +134,7 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
 
 /** A different or much later command restarts all nodes, but also takes over one that was left out of service. */
 function resumeProgress(
-  interrupted: readonly StoredJournal[],
+  interrupted: readonly StoredRestartJournal[],
   states: readonly NodeState[],
   options: RestartOptions,
 ): Progress {

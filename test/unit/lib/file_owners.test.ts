@@ -19,7 +19,7 @@ import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {orderEndpoints} from '../../../src/config/endpoint_order.js'
 import {createProfileLayer} from '../../../src/config/layers.js'
-import {findTrustProblem} from '../../../src/lib/file_owners.js'
+import {findOwnershipProblem} from '../../../src/lib/file_owners.js'
 import {mockFiles} from '../../helpers/file_system.js'
 import {mockNetwork} from '../../helpers/network.js'
 import {runAs} from '../../helpers/run.js'
@@ -48,7 +48,7 @@ function make(path: string, mode: number, text?: string): string {
   return full
 }
 
-const findReason = async (file: string) => (await findTrustProblem(file))?.reason
+const findReason = async (file: string) => (await findOwnershipProblem(file))?.reason
 
 describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
   it('that the current user owns, or does not exist yet', async () => {
@@ -97,7 +97,7 @@ describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => 
   it('behind links that form a cycle', async () => {
     symlinkSync('b', join(directory, 'a'))
     symlinkSync('a', join(directory, 'b'))
-    expect(await findTrustProblem(join(directory, 'a'))).toBeUndefined()
+    expect(await findOwnershipProblem(join(directory, 'a'))).toBeUndefined()
   })
 
   describe.runIf(isRoot)('of another user', () => {

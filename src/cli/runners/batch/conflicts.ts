@@ -5,7 +5,7 @@
  */
 
 /** The objects that a command changes or depends on. */
-export interface ResourceAccess {
+export interface LineAccess {
   /** Names the commands that it may overlap with. A command without a group runs alone. */
   group?: string
   changes: readonly string[]
@@ -16,10 +16,10 @@ export interface ResourceAccess {
 }
 
 /** @param name the first argument of the command */
-type Rule = (vhost: string, name: string | undefined) => ResourceAccess
+type Rule = (vhost: string, name: string | undefined) => LineAccess
 
 const key = (...parts: readonly (string | undefined)[]) => JSON.stringify(parts)
-const changeOf = (group: string, object: string): ResourceAccess => ({group, changes: [object], dependencies: []})
+const changeOf = (group: string, object: string): LineAccess => ({group, changes: [object], dependencies: []})
 
 const user: Rule = (_, name) => changeOf('users', key('user', name))
 const permissions: Rule = (vhost, name) => ({
@@ -67,10 +67,10 @@ const rules: Readonly<Record<string, Rule>> = {
 }
 
 /** For a command that may change anything. */
-export const unrestrictedAccess: ResourceAccess = {changes: [], dependencies: []}
+export const unrestrictedAccess: LineAccess = {changes: [], dependencies: []}
 
 /** @param id the command's id, with its topic */
-export function getResourceAccess(id: string, vhost: string, [name, ...values]: readonly string[]): ResourceAccess {
+export function getLineAccess(id: string, vhost: string, [name, ...values]: readonly string[]): LineAccess {
   const rule = Object.hasOwn(rules, id) ? rules[id] : undefined
   if (rule) return {...rule(vhost, name), isRemoval: mayRemove(id, values)}
   return /^(diagnostics:)?(list|check)_/.test(id) ? {...unrestrictedAccess, group: 'reads'} : unrestrictedAccess
@@ -87,17 +87,17 @@ function mayRemove(id: string, values: readonly string[]): boolean {
  * an earlier line has to prevent.
  */
 export function restrictAccess(
-  access: ResourceAccess,
+  access: LineAccess,
   batch: {username: string | undefined; keepsGoing: boolean},
-): ResourceAccess {
+): LineAccess {
   const changesLogin = access.changes.includes(key('user', batch.username))
   return changesLogin || (access.isRemoval && !batch.keepsGoing) ? unrestrictedAccess : access
 }
 
 /** Whether two commands must keep their order. */
-export const isConflicting = (one: ResourceAccess, other: ResourceAccess): boolean =>
+export const isConflicting = (one: LineAccess, other: LineAccess): boolean =>
   one.group === undefined || one.group !== other.group || affects(one, other) || affects(other, one)
 
 /** Whether one command changes an object that the other changes or depends on. */
-const affects = ({changes}: ResourceAccess, other: ResourceAccess): boolean =>
+const affects = ({changes}: LineAccess, other: LineAccess): boolean =>
   changes.some((name) => other.changes.includes(name) || other.dependencies.includes(name))

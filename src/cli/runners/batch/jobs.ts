@@ -16,7 +16,7 @@ import {type CommandInvocation, hasCommand, lastValue, parseCommandLine} from '.
 import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {redactCommandLine, redactCommandName} from '../../parser/redact_argv.js'
 import {runNested} from '../../parser/report_error.js'
-import {getResourceAccess, type ResourceAccess, unrestrictedAccess} from './conflicts.js'
+import {getLineAccess, type LineAccess, unrestrictedAccess} from './conflicts.js'
 import {type BatchLine, type InvalidLine, splitLines} from './lines.js'
 
 /** What the commands of a batch inherit from the `batch` command. */
@@ -31,7 +31,7 @@ export class BatchJob {
 
   constructor(
     readonly line: number,
-    public access: ResourceAccess,
+    public access: LineAccess,
     /** Whether it makes a change, so that its output is only a confirmation. */
     readonly isChange: boolean,
     scope: Scope,
@@ -81,7 +81,7 @@ async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promi
   const vhost = lastValue(invocation.options, 'vhost') ?? parent.settings.vhost
   // With --match or --where, the objects that it will change are not known yet.
   const isNamed = !selectsObjects(Class, invocation.options)
-  const access = isNamed ? getResourceAccess(id, vhost, invocation.args) : unrestrictedAccess
+  const access = isNamed ? getLineAccess(id, vhost, invocation.args) : unrestrictedAccess
   const scope = {invocation, context, parent, inherited}
   if (invocation.options.has('help')) return new BatchJob(number, access, false, scope)
   const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand

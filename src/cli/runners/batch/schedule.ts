@@ -1,4 +1,4 @@
-import {isConflicting, type ResourceAccess} from './conflicts.js'
+import {isConflicting, type LineAccess} from './conflicts.js'
 
 export interface Schedule {
   /** How many jobs may run at the same time. */
@@ -8,7 +8,7 @@ export interface Schedule {
 }
 
 /** Starts jobs in order, each after those that it conflicts with, and waits until all are done. */
-export async function runAll<J extends {access: ResourceAccess}>(
+export async function runAll<J extends {access: LineAccess}>(
   jobs: readonly J[],
   {parallel, mayStart}: Schedule,
   run: (job: J) => Promise<void>,

@@ -14,7 +14,7 @@ import type {Risk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {listEncodings} from '../../../output/redactor.js'
 import {quoteName} from '../../replace/journal.js'
-import type {Selection} from '../../replace/recovery.js'
+import type {RunSelection} from '../../replace/recovery.js'
 import {describeUnmanagedShovel, listShovels, mustStop, type Shovel, usesItem} from '../../replace/shovels.js'
 import {listAmqp10Notes} from '../../state/amqp10.js'
 import type {ResourceRef} from '../../state/counts.js'
@@ -47,7 +47,7 @@ interface ComparisonOptions extends PruneOptions, AnalysisOptions {
   /** Whether to exclude a change from the plan. */
   isExcluded?: (change: Change) => boolean
   /** The queues and exchanges that the command line names. Default: those of the desired state. */
-  selection?: Selection
+  selection?: RunSelection
   findMigratedQueue?: (queue: ResourceRef) => MigratedQueue | undefined
 }
 

@@ -17,7 +17,7 @@ import {classicArguments} from '../../../model/queue_arguments.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {type Journal, listJournals} from '../../replace/journal.js'
 import {describeOrphans} from '../../replace/lost_journal.js'
-import {type Selection, selectsRun} from '../../replace/recovery.js'
+import {type RunSelection, selectsRun} from '../../replace/recovery.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
 import {loadWholeVhost} from '../../state/load.js'
 import {isTemporary} from '../../temporary.js'
@@ -32,7 +32,7 @@ export interface ConversionOptions {
   vhosts: readonly string[]
   /** The names of the queues to convert; empty for all queues. */
   names: readonly string[]
-  selection: Selection
+  selection: RunSelection
   /** Whether to convert a queue even if that breaks its clients. */
   ignoresClients: boolean
 }

@@ -4,7 +4,13 @@ import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import {type ItemRef, temporaryObjectName} from '../../replace/item.js'
 import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../replace/journal.js'
 import {describeOrphans} from '../../replace/lost_journal.js'
-import {inspectRun, listRecoverySteps, type Selection, selectsRun, type UnfinishedRun} from '../../replace/recovery.js'
+import {
+  inspectRun,
+  listRecoverySteps,
+  type RunSelection,
+  selectsRun,
+  type UnfinishedRun,
+} from '../../replace/recovery.js'
 import {usesItem} from '../../replace/shovels.js'
 import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
@@ -15,7 +21,7 @@ import {duringReplacement} from './risks.js'
 const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 
 /** Selects the queues and exchanges among some definitions. */
-export function toSelection(items: readonly DefinitionItem[]): Selection {
+export function toSelection(items: readonly DefinitionItem[]): RunSelection {
   const resources = items.filter(({kind}) => kind === queue || kind === exchange)
   const keys = new Set(resources.map(({kind, item}) => keyOf(kind, item)))
   return {

@@ -2,7 +2,7 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {getResourceAccess, isConflicting, restrictAccess} from '../../../../src/cli/runners/batch/conflicts.js'
+import {getLineAccess, isConflicting, restrictAccess} from '../../../../src/cli/runners/batch/conflicts.js'
 import {splitLines} from '../../../../src/cli/runners/batch/lines.js'
 import {runAll} from '../../../../src/cli/runners/batch/schedule.js'
 
@@ -68,7 +68,7 @@ describe('the lines of a batch', () => {
 })
 
 describe('two commands of a batch', () => {
-  const claims = ([id = '', vhost = '/', ...argv]: readonly string[]) => getResourceAccess(id, vhost, argv)
+  const claims = ([id = '', vhost = '/', ...argv]: readonly string[]) => getLineAccess(id, vhost, argv)
 
   for (const [one, other, ordered] of [
     [['add_user', '/', 'a'], ['add_user', '/', 'b'], false],
@@ -118,7 +118,7 @@ it.each([
   ['change_password guest s3cret', true, true],
 ])('the line %s, with --keep-going=%s, runs alone: %s', (line, keepsGoing, expected) => {
   const [id = '', ...args] = line.split(' ')
-  const {group} = restrictAccess(getResourceAccess(id, '/', args), {username: 'guest', keepsGoing})
+  const {group} = restrictAccess(getLineAccess(id, '/', args), {username: 'guest', keepsGoing})
   expect(group === undefined).toBe(expected)
 })
 
