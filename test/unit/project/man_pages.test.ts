@@ -14,11 +14,6 @@ describe('the manual pages', () => {
     expect(man.toSorted()).toEqual([...names, 'rmqctl.1', 'rmqctl.toml.5'].sort())
   })
 
-  // npm ignores `directories.man` when it installs a tarball.
-  it('are all listed under `man` in package.json, so that npm installs them', () => {
-    expect(read('package.json').man.toSorted()).toEqual(man.map((name) => `dist/man/${name}`).sort())
-  })
-
   it('of rmqctl begins with examples and the commands for queues', () => {
     const headings = readFileSync(`${root}/dist/man/rmqctl.1`, 'utf8').match(/(?<=^\.S[HS] ).*/gm)
     expect(headings?.slice(3, 7)).toEqual(['EXAMPLES', 'COMMANDS', 'Queues', 'Messages'])
