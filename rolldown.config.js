@@ -12,6 +12,7 @@ const entries = readdirSync(join(import.meta.dirname, 'src'), {recursive: true, 
 export default defineConfig({
   cwd: import.meta.dirname,
   input: {
+    start: 'src/start.ts',
     main: 'src/main.ts',
     help_class: 'src/cli/help/help_class.ts',
     ...Object.fromEntries(entries.map((name) => [name, `src/${name}.ts`])),

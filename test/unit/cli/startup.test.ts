@@ -1,10 +1,10 @@
-import {spawn} from 'node:child_process'
+import {spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
-import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 
-import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 import {brokerHeaders} from '../../helpers/connections.js'
 import {mainBundle, program} from '../../helpers/paths.js'
 import {Servers} from '../../helpers/servers.js'
@@ -65,4 +65,32 @@ it('prints no warnings of Node.js', async () => {
   const env = {NODE_TLS_REJECT_UNAUTHORIZED: '0', RMQCTL_RETRIES: '0'}
   const {stderr} = await runVia(['--url', 'https://127.0.0.1:9', '-q', 'list_users'], env)
   expect(stderr).toMatch(/^Error: .* refused the connection: .*\n'rmqctl .* doctor' diagnoses .*\n$/)
+})
+
+describe('bin/run.cjs', () => {
+  /** Runs a copy of the file. @param bundle the content of `dist/start.cjs`, if there is a build */
+  function runCopy(bundle?: string) {
+    const clone = mkdtempSync(join(tmpdir(), 'rmqctl-start-'))
+    onTestFinished(() => rmSync(clone, {recursive: true}))
+    cpSync(program, join(clone, 'bin/run.cjs'))
+    if (bundle) {
+      mkdirSync(join(clone, 'dist'))
+      writeFileSync(join(clone, 'dist/start.cjs'), bundle)
+    }
+    return spawnSync(process.execPath, [join(clone, 'bin/run.cjs'), '--password', 's3cret'], {encoding: 'utf8'})
+  }
+
+  it('hides its arguments from the process list before it loads the program', () => {
+    expect(runCopy('console.log(process.title); exports.start = () => {}')).toMatchObject({
+      status: 0,
+      stdout: 'rmqctl\n',
+    })
+  })
+
+  it('says how to build a clone', () => {
+    expect(runCopy()).toMatchObject({
+      status: 1,
+      stderr: expect.stringMatching(/^rmqctl is not built.*\n.* run prepare\n$/),
+    })
+  })
 })
