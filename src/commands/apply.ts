@@ -37,7 +37,8 @@ export default class Apply extends ApiCommand<typeof Apply> {
     ...scopeFlags,
     ...accessFlags,
     replace: Flags.boolean({
-      summary: 'Recreate queues and exchanges that cannot be changed in place, preserving their messages and bindings',
+      summary:
+        'Replace queues and exchanges that cannot be changed in place, preserving their messages and bindings (beta)',
     }),
     ...planFlags,
     ...recoveryFlags(...Object.keys(scopeFlags), 'replace', 'expect'),

@@ -46,6 +46,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
   static override verifyWith = 'list_queues'
   static override isExtension = true
+  static override state = 'beta'
   static override exits = planExits
   static override limits = {idleMs: 0}
   static override effect = 'write' as const

@@ -69,6 +69,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   static override effect = 'write' as const
   static override verifyWith = 'cluster_status'
   static override isExtension = true
+  static override state = 'beta'
   static override isForAllVhosts = true
   static override singleClusterReason = 'each cluster needs its own plan and restart command'
   static override exits = {

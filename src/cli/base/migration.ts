@@ -43,6 +43,7 @@ export const queueTypeFlag = {
  */
 export abstract class MigrationCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
+  static override state = 'beta'
   static override exits = planExits
   static override limits = {idleMs: 0}
   static override singleClusterReason = 'it uses --from and --to to select clusters'

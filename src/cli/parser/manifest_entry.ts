@@ -53,12 +53,18 @@ export function describeCommand(cached: Command.Cached): ManifestEntry {
   const flags = Object.values(cached.flags).sort((a, b) => Number(!b.helpGroup) - Number(!a.helpGroup))
   return {
     ...statics,
+    ...(cached.state === 'beta' && markAsBeta(statics)),
     usage: statics.usage ?? deriveUsage(cached),
     args: mapValues(cached.args, (arg) => ({...arg, description: withDefault(arg.description, arg.default)})),
     flags: Object.fromEntries(flags.map((flag) => [flag.name, describeFlag(flag)])),
     columns: columns.length > 0 ? columns : undefined,
   }
 }
+
+const markAsBeta = ({summary, description = summary}: CommandStatics) => ({
+  summary: `${summary} (beta)`,
+  description: `${description}. This command is in beta: its options and output may still change`,
+})
 
 function describeFlag(flag: Command.Flag.Cached): ManifestFlag {
   const summary = withDefault(flag.summary ?? flag.description, flag.default)

@@ -13,7 +13,7 @@ const topics = {
 /** The topics that exist only in rmqctl, with their descriptions. */
 const extensionTopics: Readonly<Record<string, string>> = {
   config: 'Settings and profiles',
-  migrate: 'Blue-green migration between clusters',
+  migrate: 'Blue-green migration between clusters (beta)',
 }
 
 /** The tool that the user called. */
