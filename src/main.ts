@@ -4,8 +4,10 @@ import type {Hooks} from '@oclif/core/interfaces'
 import {loadConfig} from './cli/oclif/config.js'
 import {findPluginCommand, isPluginTopic, printPluginHelp, runPluginCommand} from './cli/oclif/plugins.js'
 import {runCommand} from './cli/oclif/scope.js'
+import {checkCmdQuotes} from './cli/parser/cmd_quotes.js'
 import {parseCommandFlags} from './cli/parser/command_flags.js'
 import {findCommand} from './cli/parser/find_command.js'
+import {assertLeadingFlags} from './cli/parser/invalid_flags.js'
 import {
   type CommandInvocation,
   getCommandArgv,
@@ -19,10 +21,12 @@ import {isNagiosMode} from './cli/parser/nagios_mode.js'
 import {redactCommandName} from './cli/parser/redact_argv.js'
 import {reportError} from './cli/parser/report_error.js'
 import {identifyTool, type Tool} from './cli/parser/tools.js'
+import {describeUnknownCommand} from './cli/parser/usage_errors.js'
 import {dryRunNote, isDryRunByVariable, reportIgnoredVariables} from './cli/parser/variables.js'
 import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
 import {countDelegations, hasMarkerFlags} from './cli/via/delegation.js'
 import {AlreadyReported, exitCodes, ToolError} from './lib/errors.js'
+import {findClosestMatch} from './lib/suggestion.js'
 import {type Context, createContext, type ProcessLike} from './output/context.js'
 import {Shutdown} from './output/signals.js'
 
@@ -84,7 +88,7 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   runtime.title = tool.name
   let invocation: Invocation | undefined
   try {
-    if (process.platform === 'win32') (await import('./cli/parser/cmd_quotes.js')).checkCmdQuotes(context.io, argv)
+    if (process.platform === 'win32') checkCmdQuotes(context.io, argv)
     if (tool.name === 'rabbitmqadmin') {
       const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.js')
       const event = {id: tool.name, argv: [...argv], Command: undefined}
@@ -152,7 +156,7 @@ async function runBuiltInCommand(context: Context, unparsed: CommandInvocation):
   const invocation = await parseCommandFlags(unparsed, env)
   const {options, tool, command} = invocation
   if (options.get('help') === true) return (await import('./cli/help/index.js')).printHelp(io, invocation)
-  await reportIgnoredVariables(context, command.entry.id)
+  reportIgnoredVariables(context, command.entry.id)
   if (isDryRunByVariable(command.Class, options, env)) io.warn(dryRunNote)
   if (!tool.isCompatibilityMode && selectsSeveralProfiles(getRequestedProfiles(invocation, env)))
     return (await import('./cli/runners/fleet/run.js')).runFleet({invocation, context})
@@ -164,19 +168,17 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   const {io} = context
   const {manifest, tool, topic, name, rawArgv} = invocation
   const redactedName = redactCommandName(name, rawArgv)
-  if (!tool.isCompatibilityMode) await (await import('./cli/parser/invalid_flags.js')).assertLeadingFlags(invocation)
+  if (!tool.isCompatibilityMode) await assertLeadingFlags(invocation)
   if (name !== '' && !tool.isCompatibilityMode) {
     if (isPluginTopic(manifest.config, name)) {
       if (invocation.options.has('help')) return printPluginHelp(manifest.config, name)
       throw new ToolError(`start the command line with one of the commands in 'rmqctl help ${name}'.`, 'usage')
     }
-    const {describeUnknownCommand} = await import('./cli/parser/usage_errors.js')
     throw ToolError.bare(describeUnknownCommand(invocation, name, redactedName), 'usage')
   }
   if (isNagiosMode(invocation.tokens)) throw new ToolError('the command line does not specify a health check', 'usage')
   const pages = (await import('./cli/help/index.js')).getHelpPages(tool)
   if (name !== '') {
-    const {findClosestMatch} = await import('./lib/suggestion.js')
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
     if (suggestion) io.errorVerbatim(`\nCommand '${redactedName}' not found. \nDid you mean '${suggestion}'? \n`)
     else io.errorVerbatim(`\nCommand '${redactedName}' not found. \n`, await pages.formatOverview(context, invocation))

@@ -3,6 +3,7 @@ import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/poli
 import {vhost} from '../cli/parser/flags.js'
 import {ignoreError, ToolError} from '../lib/errors.js'
 import type {NamedPolicy} from '../model/policy.js'
+import {describeDisplacedDeadLettering} from '../operations/diagnostics/displaced_policies.js'
 
 export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   static override summary = 'Create or replace a policy'
@@ -35,7 +36,6 @@ export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   }
 
   async #warnOfDisplaced(policy: NamedPolicy) {
-    const {describeDisplacedDeadLettering} = await import('../operations/diagnostics/displaced_policies.js')
     // The policy is set, so the command has succeeded.
     const warnings = await describeDisplacedDeadLettering(this.client, policy).catch(ignoreError(ToolError))
     for (const warning of warnings ?? [])

@@ -7,9 +7,12 @@ import {resolveSettings, type Settings, type TargetNode} from '../../config/reso
 import {ignoreError, ToolError, UsageError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import type {Requirements} from '../../operations/preflight.js'
+import {preflight} from '../../operations/preflight.js'
 import {CommandNode} from '../connection/command_node.js'
 import {Connection} from '../connection/connection.js'
 import type {ErrorTexts} from '../errors/error_texts.js'
+import {explainError} from '../errors/explain_error.js'
+import {parseJsonArgument} from '../flags/json_argument.js'
 import {connectionFlags, findOwnFlag} from '../parser/flags.js'
 import {JsonSource} from '../parser/json_source.js'
 import {isNagiosMode} from '../parser/nagios_mode.js'
@@ -174,8 +177,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** @throws NothingChanged if the broker does not meet `requirements` */
   protected override async preflight(): Promise<void> {
-    if (this.requirements)
-      await (await import('../../operations/preflight.js')).preflight(this.client, this.requirements)
+    if (this.requirements) await preflight(this.client, this.requirements)
   }
 
   /**
@@ -187,8 +189,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (effect === 'read' || this.invocation.tool.isCompatibilityMode) return
     if (isExtension) return this.work().catch(ignoreError(DryRunEnd))
     for (const value of Object.values<unknown>(this.args))
-      if (value instanceof JsonSource)
-        await (await import('../flags/json_argument.js')).parseJsonArgument(this.io, value)
+      if (value instanceof JsonSource) await parseJsonArgument(this.io, value)
   }
 
   /** Makes an interrupted command report its changes. Commands that know more about them override it. */
@@ -243,7 +244,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   override async catch(error: Error): Promise<void> {
     if (!this.connection?.isOpen) throw error
-    const {explainError} = await import('../errors/explain_error.js')
     const {errorTexts, verifyWith} = this.statics
     const timeoutError = () => this.timeoutError()
     throw await explainError(error, {command: this, errorTexts, verifyWith, timeoutError, sizeAdvice: this.sizeAdvice})

@@ -7,6 +7,7 @@ import type {Context} from '../../output/context.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
 import {Printer} from '../../output/printer.js'
+import {readJsonFile} from '../flags/json_file.js'
 import {enterScope, type Scope} from '../oclif/scope.js'
 import type {Effect} from '../parser/command_class.js'
 import {
@@ -131,8 +132,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     const argValues = Object.values(args)
     this.printer = new Printer(this, this.flags, this.statics.defaultFormatter, this.statics.isExtension)
     this.via = new NodeTool(this, {invocation, argValues, flags: this.flags, readsStdin: this.toolReadsStdin})
-    for (const source of argValues.filter(isJsonFile))
-      source.text = await (await import('../flags/json_file.js')).readJsonFile(this.io, source.path)
+    for (const source of argValues.filter(isJsonFile)) source.text = await readJsonFile(this.io, source.path)
   }
 
   /** The steps of every command: validate, prepare, banner, preflight, and then work or, with --dry-run, preview. */

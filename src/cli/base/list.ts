@@ -11,6 +11,8 @@ import {type Columns, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
 import type {ListPart} from '../../output/formatters/formatter.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
+import {listInAllVhosts} from '../lists/all_vhosts.js'
+import {explainEmptyList} from '../lists/empty_list.js'
 import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import type {Effect} from '../parser/command_class.js'
 import {listFlags, timeout} from '../parser/flags.js'
@@ -180,7 +182,6 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const items = query.sortAndLimit(all)
     const unavailable = query.describeUnavailable(names)
     if (items.length === 0) {
-      const {explainEmptyList} = await import('../lists/empty_list.js')
       const isPrinted =
         this.collected !== undefined ||
         (await explainEmptyList(this, {
@@ -206,7 +207,6 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   async *#fetchBatches(fields: string[]): AsyncGenerator<R[]> {
     const list = (vhost: string | undefined) => this.items(fields, vhost)
     if (!this.query.isAllVhosts) return yield this.collected ?? (await list(this.flags.vhost))
-    const {listInAllVhosts} = await import('../lists/all_vhosts.js')
     yield* listInAllVhosts(this, {list, growsWithTopology: this.statics.growsWithTopology})
   }
 

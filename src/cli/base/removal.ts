@@ -5,8 +5,10 @@ import type {Columns} from '../../output/columns.js'
 import type {Effect} from '../parser/command_class.js'
 import type {bulkFlags} from '../parser/flags.js'
 import type {RemovalWording} from '../removal/bulk_removal.js'
+import {BulkRemoval} from '../removal/bulk_removal.js'
 import type {RemovalTargets} from '../removal/revalidate_removal.js'
 import type {Selection} from '../views/conditions.js'
+import {parseSelection} from '../views/conditions.js'
 import {printOutcome} from './action.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
@@ -46,7 +48,6 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     await super.init()
     const {match, where} = this.flags
     if (match === undefined && where === undefined) return
-    const {parseSelection} = await import('../views/conditions.js')
     const {columns, defaultColumns, flags} = this.statics
     const isNarrowed = this.explicitVhost !== undefined && columns.vhost && !flags?.vhost
     const vhostConditions = isNarrowed ? [`vhost=${this.explicitVhost}`] : []
@@ -64,9 +65,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     super.announce(this.selection ? `Looking for ${this.statics.wording.many}${where} ...` : banner)
   }
 
-  /** Imported lazily, since only a selection needs it. */
-  async #createBulkRemoval(selection: Selection) {
-    const {BulkRemoval} = await import('../removal/bulk_removal.js')
+  #createBulkRemoval(selection: Selection) {
     const {client, flags, statics, targets} = this
     return new BulkRemoval<R>({
       client,
@@ -81,12 +80,12 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   }
 
   protected override async preview(): Promise<void> {
-    if (this.selection) await (await this.#createBulkRemoval(this.selection)).list()
+    if (this.selection) await this.#createBulkRemoval(this.selection).list()
     else await super.preview()
   }
 
   protected override async work(): Promise<void> {
     if (!this.selection) return printOutcome(this, (await this.perform()) as Term | undefined)
-    await (await this.#createBulkRemoval(this.selection)).remove(this.flags.yes)
+    await this.#createBulkRemoval(this.selection).remove(this.flags.yes)
   }
 }

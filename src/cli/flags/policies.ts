@@ -5,6 +5,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {NamedPolicy, Policy} from '../../model/policy.js'
+import {findTypos} from '../../operations/definitions/load/typos.js'
 import {type Columns, displayAs, fields} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'
@@ -57,13 +58,12 @@ export async function setPolicy(
     await policies.set(client, kind, vhost, name, policy)
   } catch (error) {
     if (error instanceof policies.PolicyRejected && !io.options.isCompatibilityMode)
-      for (const mistake of await findMistakes(policy)) io.warn(`Note: ${mistake}.`)
+      for (const mistake of findMistakes(policy)) io.warn(`Note: ${mistake}.`)
     throw error
   }
 }
 
-async function findMistakes({pattern, definition}: Policy): Promise<string[]> {
-  const {findTypos} = await import('../../operations/definitions/load/typos.js')
+function findMistakes({pattern, definition}: Policy): string[] {
   const hint = `the pattern is a regular expression, not a wildcard: write '.*' for all names`
   return [...(pattern.startsWith('*') ? [hint] : []), ...findTypos({name: 'policy'}, {definition})]
 }

@@ -4,6 +4,7 @@ import {shellQuote} from '../../lib/shell_quote.js'
 import {type FormatterName, formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from './command_class.js'
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from './flags.js'
+import {createInvalidFlagsError} from './invalid_flags.js'
 import {type CommandInvocation, lastValue} from './invocation.js'
 import {assertRunsCheck, isNagiosMode} from './nagios_mode.js'
 import {assertDeliberateSelectors} from './selectors.js'
@@ -38,8 +39,7 @@ export async function parseCommandFlags(
     : getFlagDefinitions(Class, isTable)
   const parsed = await parseTokens(tokens, definitions)
   const {args, options: all, invalid} = parsed
-  if (invalid.length > 0)
-    throw (await import('./invalid_flags.js')).createInvalidFlagsError(invocation, parsed, definitions)
+  if (invalid.length > 0) throw createInvalidFlagsError(invocation, parsed, definitions)
   // `--no-quiet` means the same as no `--quiet`.
   const options = new Map([...all].filter(([name, value]) => value !== false || mayBeNegated(definitions[name])))
   const commandArgs = args.slice(invocation.nameIndexes.length)

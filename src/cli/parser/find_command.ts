@@ -1,4 +1,5 @@
 import type {Context} from '../../output/context.js'
+import {expandAlias} from './aliases.js'
 import {type CommandLine, type Invocation, lastValue, type Program, parseCommandLine} from './invocation.js'
 import {loadCommand, lookUpCommand} from './manifest.js'
 
@@ -30,7 +31,6 @@ export async function findCommand(
   }
   const aliasesFile = lastValue(options, 'aliases-file') ?? context.env.RABBITMQ_CLI_ALIASES_FILE
   if (command || match.name === '' || aliasesFile === undefined) return invocation
-  const {expandAlias} = await import('./aliases.js')
   return (await expandAlias(context.io, invocation, aliasesFile)) ?? invocation
 }
 

@@ -2,10 +2,13 @@ import {AlreadyReported, exitCodes, ProblemList, ToolError, UnexpectedResponse, 
 import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {bold, type Io} from '../../output/io.js'
+import {printPluginResult} from '../../output/nagios.js'
 import type {Invocation} from './invocation.js'
 import {isNagiosMode} from './nagios_mode.js'
 import {fromOclifError} from './oclif_errors.js'
 import {redactCommandLine} from './redact_argv.js'
+import {formatUsage} from './usage.js'
+import {describeUsageError, findConnectionAdvice, findOptionAdvice} from './usage_errors.js'
 
 /**
  * Prints an error that ended a command.
@@ -24,16 +27,14 @@ export async function reportError(
   const {tool, rawArgv} = invocation
   const error = fromOclifError(thrown)
   if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
-    const {printPluginResult} = await import('../../output/nagios.js')
     return printPluginResult(io, {status: 'UNKNOWN', summary: error instanceof Error ? error.message : `${error}`})
   }
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
     if (!tool.isCompatibilityMode) {
-      io.errorVerbatim((await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
+      io.errorVerbatim(describeUsageError(io.stderr, error, invocation))
       return error.exitCode
     }
     const redactedArgs = redactCommandLine(invocation, 'rawArgv').join(' ')
-    const {formatUsage} = await import('./usage.js')
     const usage = formatUsage(tool, invocation.command, bold(io.stderr))
     io.errorVerbatim(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
     return error.exitCode
@@ -49,7 +50,6 @@ export async function reportError(
       io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
     if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
-      const {findConnectionAdvice, findOptionAdvice} = await import('./usage_errors.js')
       const optionAdvice = error.exitCode === exitCodes.usage && 'options' in invocation && findOptionAdvice(invocation)
       if (optionAdvice) io.hint(optionAdvice)
       for (const line of await findConnectionAdvice(error, context, options)) io.errorVerbatim(line)

@@ -4,6 +4,7 @@ import type {Io} from '../../output/io.js'
 import type {CommandClass} from './command_class.js'
 import type {CommandInvocation} from './invocation.js'
 import type {Options} from './tokenize.js'
+import {suggestVariable} from './variable_suggestions.js'
 
 /** The global flags that have no `RMQCTL_…` variable. docs/reference/configuration.md lists them. */
 export const flagsWithoutVariable = [
@@ -50,7 +51,7 @@ const internalVariablePattern = /^RMQCTL_(TAB_|TEST_|VIA_DEPTH$|BINPATH$|REDIREC
  * Warns of `RMQCTL_…` variables that have no effect, without their values. A script may have its own, such as
  * RMQCTL_VERSION, so most commands name an unknown variable only if it resembles one that is not set.
  */
-export async function reportIgnoredVariables({io, env}: Context, commandId: string): Promise<void> {
+export function reportIgnoredVariables({io, env}: Context, commandId: string): void {
   const optionOnly = [...flagsWithoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(toVariableName)
   const profileOnly = settingKeys.filter((key) => settingSpecs[key].kind === 'words').map(toVariableName)
   const known = [...settingKeys, 'config', 'profile', 'dry-run', 'trace-http']
@@ -62,7 +63,7 @@ export async function reportIgnoredVariables({io, env}: Context, commandId: stri
   for (const name of Object.keys(env)) {
     if (!name.startsWith('RMQCTL_') || !env[name] || recognized.has(name) || internalVariablePattern.test(name))
       continue
-    const intended = (await import('./variable_suggestions.js')).suggestVariable(name, known)
+    const intended = suggestVariable(name, known)
     if (intended && !env[intended]) io.hint(`Warning: ${name} is ignored. Did you mean ${intended}?`)
     else if (diagnosticCommands.includes(commandId)) io.hint(`Note: ${name} is not a setting of rmqctl.`)
   }

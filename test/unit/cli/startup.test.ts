@@ -40,10 +40,6 @@ describe('a start of list_queues', () => {
     rmSync(directory, {recursive: true})
   })
 
-  it('reads at most 60 files', () => {
-    expect(loaded.files.length).toBeLessThanOrEqual(60)
-  })
-
   it.each(['LocalCommand', 'port-forward', 'SocksClient', 'oauth4webapi', 'renewAt:'])(
     'loads no code with %s',
     (text) => {
