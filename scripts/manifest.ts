@@ -1,18 +1,17 @@
 import {existsSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
-
 import {Plugin} from '@oclif/core/config'
 import type {Manifest} from '@oclif/core/interfaces'
 import {settings} from '@oclif/core/settings'
-
 import {describeCommand, type ManifestEntry} from '../src/cli/parser/manifest_entry.js'
 import {mapValues} from '../src/lib/collections.js'
+import {assertSupportedFlags} from './flag_support.js'
 
 /**
  * Has oclif compute the manifest of the build, with the options of `oclif manifest`. That command lists the commands in the
  * order of the file system; here they are sorted.
  *
- * @throws Error if a hook is missing, or if a command cannot be loaded or is incomplete
+ * @throws Error if a hook is missing, or if a command cannot be loaded, is incomplete or has an unsupported flag
  */
 export async function createManifest(root: string): Promise<Manifest> {
   settings.enableAutoTranspile = false
@@ -25,9 +24,12 @@ export async function createManifest(root: string): Promise<Manifest> {
       throw new TypeError(
         `The command ${id} needs a base class from src/cli/base/, and \`static override effect = 'read' as const\` or 'write'.`,
       )
-  for (const [id] of commands)
-    if (!('work' in (await plugin.findCommand(id, {must: true})).prototype))
+  for (const [id] of commands) {
+    const {prototype, baseFlags, flags} = await plugin.findCommand(id, {must: true})
+    if (!('work' in prototype))
       throw new TypeError(`The command ${id} must implement work(): its base class has run() and parses the flags.`)
+    assertSupportedFlags(id, {...baseFlags, ...flags})
+  }
   // oclif ignores a hook that it cannot find.
   for (const {target} of Object.values(plugin.hooks).flat())
     if (!existsSync(join(root, `${target}.cjs`)))

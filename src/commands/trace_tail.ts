@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
+import {timeout, vhost, withOptionalValue} from '../cli/parser/flags.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
@@ -49,14 +49,18 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override verifyWith = 'list_vhosts name tracing'
   static override flags = {
     ...vhost,
-    published: Flags.string({
-      helpValue: '[<exchange>]',
-      summary: 'Print messages that are published, to one exchange or to any',
-    }),
-    delivered: Flags.string({
-      helpValue: '[<queue>]',
-      summary: 'Print messages that are delivered to consumers, from one queue or from any',
-    }),
+    published: withOptionalValue(
+      Flags.string({
+        helpValue: '[<exchange>]',
+        summary: 'Print messages that are published, to one exchange or to any',
+      }),
+    ),
+    delivered: withOptionalValue(
+      Flags.string({
+        helpValue: '[<queue>]',
+        summary: 'Print messages that are delivered to consumers, from one queue or from any',
+      }),
+    ),
     exchange: Flags.string({
       exclusive: ['published', 'delivered', 'enable'],
       helpValue: '<exchange[:key]>',

@@ -194,7 +194,7 @@ describe('close_all_connections', () => {
     it(`refuses ${option} if it is not a number`, async () => {
       const {exitCode, stdout, stderr} = await run(...argv, option, 'x')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-      expect(stderr).toContain(`invalid value for ${option}: x\n`)
+      expect(stderr).toContain(`invalid value for ${option}: x (expected an integer)\n`)
     })
   }
 

@@ -69,7 +69,7 @@ describe('set_policy', () => {
     it(`refuses '${input}' as a priority`, async () => {
       const {exitCode, stdout, stderr} = await run(...argv, `--priority=${input}`)
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-      const reason = input ? `invalid value for --priority: ${input}` : '--priority needs a value'
+      const reason = input ? `invalid value for --priority: ${input} (expected an integer)` : '--priority needs a value'
       expect(stderr).toContain(`Error: ${reason}\n`)
     })
   }

@@ -23,7 +23,7 @@ const unsupportedInfoKeys = (line: string, names: string): InvalidCase => [
 const invalidFlag = (line: string, flag: string, value: string): InvalidCase => [
   line,
   64,
-  value ? `invalid value for ${flag}: ${value}` : `unknown option ${flag}`,
+  value ? `invalid value for ${flag}: ${value} (expected an integer)` : `unknown option ${flag}`,
 ]
 
 const bothModesError = 'Cannot set both online and offline'

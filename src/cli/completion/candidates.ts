@@ -69,13 +69,12 @@ async function completeAtCursor(
   const variadicArg = args.find(([, {multiple}]) => multiple)
   const [name] = args[scanned.args.length - invocation.nameIndexes.length] ?? variadicArg ?? []
   if (name === undefined) return prefix === '' && !isAfterDoubleDash ? completeFlag(prefix, scope) : {candidates: []}
-  const completions = await completeValue({...scope, name, placeholder: name, isArgument: true, prefix})
+  const completions = await completeValue({...scope, name, isArgument: true, prefix})
   return isAfterDoubleDash ? completions : omitFlagLikeValues(completions)
 }
 
 function completeFlagValue(name: string, prefix: string, scope: Scope): Promise<Completions> {
-  const placeholder = /^<(.*)>$/.exec((scope.flagDefinitions[name] as {helpValue?: string}).helpValue ?? '')?.[1] ?? ''
-  return completeValue({...scope, name, placeholder, isArgument: false, prefix})
+  return completeValue({...scope, name, isArgument: false, prefix})
 }
 
 /** A value that begins with a dash would be parsed as a flag. */

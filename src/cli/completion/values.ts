@@ -35,13 +35,11 @@ export interface CompletionScope {
 /** The argument or flag whose value is being completed. */
 interface ValueQuery extends CompletionScope {
   name: string
-  /** The value placeholder in the help of a flag, such as `file`, or the name of an argument. */
-  placeholder: string
   isArgument: boolean
   prefix: string
 }
 
-/** The kind of broker object to complete, by argument name, flag name or placeholder. */
+/** The kind of broker object to complete, by the name of the argument or the flag. */
 const kindByName: Record<string, NameKind> = {
   destination: 'queues',
   exchange: 'exchanges',
@@ -53,7 +51,30 @@ const kindByName: Record<string, NameKind> = {
   stream: 'streams',
   username: 'users',
   vhost: 'vhosts',
+  'dest-exchange': 'exchanges',
+  'dest-queue': 'queues',
+  'preferred-leader-node': 'nodes',
+  'src-exchange': 'exchanges',
+  'src-queue': 'queues',
+  'to-vhost': 'vhosts',
 }
+
+/** The arguments and flags that take a path, besides those whose names end with `file`. The command may precede a name. */
+const pathNames = new Set([
+  'allow-dir',
+  'cacert',
+  'cert',
+  'config',
+  'directory',
+  'file_path',
+  'input',
+  'key',
+  'override',
+  'publish_message from',
+])
+
+/** The arguments and flags that take a column, an operator and a value. */
+const conditionNames = new Set(['condition', 'max', 'min', 'warn-max', 'warn-min', 'where'])
 
 /** The kind of broker object that the argument `name` refers to, by command. */
 const nameKindByCommand: Record<string, NameKind> = {
@@ -74,8 +95,8 @@ const nameKindByCommand: Record<string, NameKind> = {
   update_policy: 'policies',
 }
 
-/** Exceptions to `kindByName`, by command and argument. */
-const kindOverrides: Record<string, NameKind> = {'move_messages source': 'queues'}
+/** Exceptions to `kindByName`, by command and name. */
+const kindOverrides: Record<string, NameKind> = {'move_messages source': 'queues', 'list_user_limits user': 'users'}
 
 /** Commands whose argument is a new name, which cannot be completed. */
 const creatingCommands = new Set(['add_user', 'add_vhost', 'declare_exchange', 'declare_queue'])
@@ -109,35 +130,55 @@ const toCompletions = (names: readonly string[]): Completions => ({candidates: n
 
 /** Finds the completions for the value of an argument or a flag. */
 export async function completeValue(query: ValueQuery): Promise<Completions> {
-  const {id, Class, name, placeholder, isArgument} = query
-  if (name === 'formatter' && Class?.supportsNagios) return toCompletions([...formatterNames, 'nagios'])
+  const {Class, name, isArgument} = query
   if (isArgument && 'isJson' in (Class?.args[name] ?? {})) return completeJsonFile(query.prefix)
-  const definition = isArgument ? Class?.args[name] : Class?.flags?.[name]
-  if (definition && 'options' in definition && definition.options) return toCompletions(definition.options)
-  const values = staticValues[`${id} ${name}`] ?? staticValues[name]
-  if (values) return toCompletions(values)
-  const policyKeys = policyKeysByCommand[id]
-  if (policyKeys && name === 'unset') return toCompletions(policyKeys)
-  if (policyKeys && name === 'key=value') return completePolicyPair(policyKeys, query.prefix)
-  const columns = Object.keys(Class?.columns ?? {})
-  if (name === 'column' || placeholder === 'column') return toCompletions(columns)
-  if (placeholder === 'condition' || placeholder === 'column=number')
-    return {...toCompletions(columns.map((column) => `${column}=`)), isPartial: true}
   if (name === 'profile') return toCompletions([...(await readProfiles(query.flags, query.context)).tables.keys()])
-  if (name === 'setting') return {...toCompletions(settingKeys.map((key) => `${key}=`)), isPartial: true}
-  if (/^(file|file_path|directory|pidfile)$/.test(placeholder)) return {candidates: [], allowsFiles: true}
-  const kind =
-    isArgument && name === 'name'
-      ? nameKindByCommand[id]
-      : (kindOverrides[`${id} ${name}`] ?? kindByName[name] ?? kindByName[placeholder])
-  if (!kind || (isArgument && creatingCommands.has(id))) return {candidates: []}
-  return toCompletions(await fetchNames(kind, query))
+  const values = listFixedValues(query)
+  if (values) return toCompletions(values)
+  const pairs = completePair(query)
+  if (pairs) return pairs
+  if (takesPath(query)) return {candidates: [], allowsFiles: true}
+  const kind = findObjectKind(query)
+  return toCompletions(kind ? await fetchNames(kind, query) : [])
+}
+
+/** Lists the possible values, if they depend neither on the broker nor on this machine. */
+function listFixedValues({id, Class, name, isArgument}: ValueQuery): readonly string[] | undefined {
+  if (name === 'formatter' && Class?.supportsNagios) return [...formatterNames, 'nagios']
+  const definition = isArgument ? Class?.args[name] : Class?.flags?.[name]
+  if (definition && 'options' in definition && definition.options) return definition.options
+  if (name === 'column' || name === 'sort') return Object.keys(Class?.columns ?? {})
+  if (name === 'unset') return policyKeysByCommand[id]
+  return staticValues[`${id} ${name}`] ?? staticValues[name]
+}
+
+/** Completes a value of the form `key=value`. Returns `undefined` if the argument or flag takes another form. */
+function completePair({id, Class, name, prefix}: ValueQuery): Completions | undefined {
+  const policyKeys = policyKeysByCommand[id]
+  if (policyKeys && name === 'key=value') return completePolicyPair(policyKeys, prefix)
+  if (conditionNames.has(name)) return toKeyCompletions(Object.keys(Class?.columns ?? {}))
+  return name === 'setting' ? toKeyCompletions(settingKeys) : undefined
+}
+
+const toKeyCompletions = (keys: readonly string[]): Completions => ({
+  ...toCompletions(keys.map((key) => `${key}=`)),
+  isPartial: true,
+})
+
+const takesPath = ({id, name}: ValueQuery) =>
+  name.endsWith('file') || pathNames.has(name) || pathNames.has(`${id} ${name}`)
+
+/** Returns the kind of existing broker object that the value names, if it names one. */
+function findObjectKind({id, name, isArgument}: ValueQuery): NameKind | undefined {
+  if (isArgument && creatingCommands.has(id)) return undefined
+  if (isArgument && name === 'name') return nameKindByCommand[id]
+  return kindOverrides[`${id} ${name}`] ?? kindByName[name]
 }
 
 /** Completes a key, or its value if the key has a fixed set of them. */
 function completePolicyPair(keys: readonly string[], prefix: string): Completions {
   const key = keys.find((each) => prefix.startsWith(`${each}=`))
-  if (key === undefined) return {...toCompletions(keys.map((each) => `${each}=`)), isPartial: true}
+  if (key === undefined) return toKeyCompletions(keys)
   const schema = policySettings[key as keyof typeof policySettings]
   return toCompletions('enum' in schema ? schema.enum.map((value) => `${key}=${value}`) : [])
 }

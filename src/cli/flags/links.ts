@@ -72,7 +72,7 @@ export const shovelSettings = {
 
 /** Each flag is named after the key that it sets. */
 export const upstreamSettings = {
-  uri: Flags.string({required: true, multiple: true, ...uriHelp('AMQP URI of the upstream')}),
+  uri: Flags.string({required: true, multiple: true, multipleNonGreedy: true, ...uriHelp('AMQP URI of the upstream')}),
   exchange: textFlag('exchange', 'Upstream exchange (default: the name of the federated exchange)'),
   queue: textFlag('queue', 'Upstream queue (default: the name of the federated queue)'),
   'prefetch-count': prefetchFlag,

@@ -6,12 +6,18 @@ import {getOrCompute, mapValues} from '../../lib/collections.js'
 export const repeatable = (options: {helpValue: string; summary: string; exclusive?: string[]}) =>
   Flags.string({multiple: true, multipleNonGreedy: true, ...options})
 
-const extensionGroup = 'EXTENSION'
-
 /** Marks flags that the same command of RabbitMQ's CLI tools lacks. They are not available in compatibility mode. */
-export const extensionFlags = <F extends FlagInput>(flags: F): F => inHelpGroup(extensionGroup, flags)
+export const extensionFlags = <F extends FlagInput>(flags: F): F =>
+  inHelpGroup(extensionHelpGroup, mapValues(flags, (flag): object => ({...flag, isExtension: true})) as F)
 
-export const isExtensionFlag = (flag?: {helpGroup?: string | undefined}): boolean => flag?.helpGroup === extensionGroup
+/** Whether `extensionFlags` has marked a flag. oclif's manifest lacks the mark, so pass a flag of the command's class. */
+const isExtensionFlag = (flag: object = {}): boolean => 'isExtension' in flag
+
+/** The `helpGroup` of the flags that the help omits in compatibility mode. */
+export const extensionHelpGroup = 'EXTENSION'
+
+/** Lets a flag be given without a value, in which case its `parse` receives an empty string. */
+export const withOptionalValue = <F extends object>(flag: F): F => ({...flag, isValueOptional: true})
 
 const inHelpGroup = <F extends FlagInput>(helpGroup: string, flags: F) =>
   mapValues(flags, (flag): FlagInput[string] => ({...flag, helpGroup})) as F
@@ -146,7 +152,7 @@ export const tableFlags = {
 /** An integer of any size, as in Erlang. */
 export const integer = Flags.custom<number | bigint>({
   async parse(text) {
-    if (!/^[-+]?\d+$/.test(text)) throw new Error(`${text} is not an integer`)
+    if (!/^[-+]?\d+$/.test(text)) throw new Error('expected an integer')
     return Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text)
   },
 })
@@ -163,17 +169,19 @@ const defaultWatchInterval = 5
 const watchInterval = Flags.custom<number>({
   async parse(text) {
     if (text === '') return defaultWatchInterval
-    if (!/^[1-9]\d*$/.test(text)) throw new Error(`${text} is not a number of seconds`)
+    if (!/^[1-9]\d*$/.test(text)) throw new Error('expected a positive number of seconds')
     return Number(text)
   },
 })
 
 /** For lists and reports, which can be repeated. */
 export const watchFlag = {
-  watch: watchInterval({
-    helpValue: '[<seconds>]',
-    summary: 'Refresh at this interval (default: 5 seconds) until interrupted',
-  }),
+  watch: withOptionalValue(
+    watchInterval({
+      helpValue: '[<seconds>]',
+      summary: 'Refresh at this interval (default: 5 seconds) until interrupted',
+    }),
+  ),
 }
 
 /** Selects objects: in a list, or instead of a name. */

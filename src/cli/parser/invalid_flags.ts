@@ -3,8 +3,9 @@ import {redactSecrets} from '../../lib/redact.js'
 import {findMisspelled} from '../../lib/spelling.js'
 import {globalFlags} from './flags.js'
 import type {Invocation} from './invocation.js'
+import {formatParseReason} from './oclif_errors.js'
 import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.js'
-import {type FlagDefinitions, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
+import {type FlagDefinitions, type InvalidFlag, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
 
 /** Our flags, with their names in rabbitmqadmin v1 and v2, kubectl and curl, and the names that people guess. */
 const foreignSpellings: Record<string, string[]> = {
@@ -103,8 +104,6 @@ export function suggestFlag(spelling: string, definitions: FlagDefinitions): str
   return name && `--${name}`
 }
 
-type InvalidFlag = ParsedTokens['invalid'][number]
-
 /** Names the invalid flags of a command line, but nothing that may be a secret. */
 export function createInvalidFlagsError(
   invocation: Invocation,
@@ -120,17 +119,15 @@ export function createInvalidFlagsError(
     return new UsageError(['Invalid options for this command:', ...lines].join('\n'))
   }
   const isSecretMissing = args.length <= nameIndexes.length + findSecretArg(command?.Class.args).index
-  const describe = ({spelling, value, index}: InvalidFlag) => {
+  const describe = (flag: InvalidFlag) => {
+    const {spelling} = flag
     const advice = findFlagAdvice(spelling, invocation, definitions)
     const isCertainlyFlag = isLongFlag(spelling) && (!isSecretMissing || advice || isKnown(spelling, invocation))
     if (!isCertainlyFlag && !isFlagVisible(spelling, redactedArgv))
       return 'an unknown option is not shown, because it may be a secret: put -- before a secret that starts with a dash'
-    if (resolveFlagName(spelling, definitions) === undefined)
-      return `unknown option ${spelling}${advice ? ` (${advice})` : ''}`
-    if (value !== '') return `invalid value for ${spelling}: ${redactSecrets(value, spelling)}`
-    if (invalid.some((next) => next.index === index + 1))
-      return `${spelling} needs a value: if it starts with a dash, attach it with =`
-    return `${spelling} needs a value${isLetterGroup(argv[index] ?? '') ? ' after a space' : ''}`
+    const name = resolveFlagName(spelling, definitions)
+    if (name === undefined) return `unknown option ${spelling}${advice ? ` (${advice})` : ''}`
+    return flag.value === '' ? describeMissingValue(flag, invalid, argv) : describeInvalidValue(flag, name)
   }
   const takesValue = (arg = '') => definitions[resolveFlagName(arg, definitions) ?? '']?.type === 'option'
   // The rest of a group of letters, and a value that was taken for a flag, only repeat the previous problem.
@@ -138,6 +135,19 @@ export function createInvalidFlagsError(
     previous?.index === index || (previous?.index === index - 1 && takesValue(argv[index - 1]))
   const problems = invalid.filter((flag, position) => !repeatsProblem(flag, invalid[position - 1])).map(describe)
   return new UsageError([...new Set(problems)].join('; '))
+}
+
+const describeInvalidValue = ({spelling, value, reason}: InvalidFlag, name: string) =>
+  `invalid value for ${spelling}: ${redactSecrets(value, name)}${formatParseReason(name, reason)}`
+
+function describeMissingValue(
+  {spelling, index}: InvalidFlag,
+  invalid: readonly InvalidFlag[],
+  argv: readonly string[],
+) {
+  if (invalid.some((next) => next.index === index + 1))
+    return `${spelling} needs a value: if it starts with a dash, attach it with =`
+  return `${spelling} needs a value${isLetterGroup(argv[index] ?? '') ? ' after a space' : ''}`
 }
 
 const isLongFlag = (arg: string) => /^-(-[a-z]+)+$/.test(arg)

@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 import {mapValues} from '../../lib/collections.js'
 import type {ExitName} from '../../lib/errors.js'
 import type {Effect} from './command_class.js'
-import {isExtensionFlag} from './flags.js'
+import {extensionHelpGroup} from './flags.js'
 
 /** oclif copies the static members of each command into its manifest. `BaseCommand` documents them. */
 interface CommandStatics {
@@ -41,7 +41,7 @@ export interface ManifestFlag {
   helpValue?: string | undefined
   summary: string
   hidden?: boolean
-  /** Whether the flag is unavailable in compatibility mode. */
+  /** Whether the help omits the flag in compatibility mode. */
   isExtension: boolean
 }
 
@@ -72,7 +72,7 @@ function describeFlag(flag: Command.Flag.Cached): ManifestFlag {
     ...flag,
     helpValue: flag.type === 'option' ? `${flag.helpValue ?? `<${flag.options?.join('|') ?? 'value'}>`}` : undefined,
     summary: flag.required ? `${summary} (required)` : summary,
-    isExtension: isExtensionFlag(flag),
+    isExtension: flag.helpGroup === extensionHelpGroup,
   }
 }
 

@@ -1,5 +1,7 @@
 import {stripVTControlCharacters} from 'node:util'
 import {AlreadyReported, exitCodes, ToolError, toExitName, UsageError} from '../../lib/errors.js'
+import {isSecretName, redactSecrets} from '../../lib/redact.js'
+import {toClause} from '../../lib/text.js'
 
 /**
  * The messages of oclif's parser, and one sentence for each. oclif has no codes for them, and quotes values that may be
@@ -8,7 +10,6 @@ import {AlreadyReported, exitCodes, ToolError, toExitName, UsageError} from '../
 const parserMessages: [pattern: RegExp, sentence: string][] = [
   [/^Expected (--[\w-]+)=.* to be one of: ([^\n]*).*/s, '$1 must be one of $2'],
   [/^Expected .* to be one of: ([^\n]*).*/s, 'the argument must be one of $1'],
-  [/^Parsing (--[\w-]+) \n.*/s, 'invalid value for $1'],
   [/^Unexpected arguments?: .*/s, 'too many arguments.'],
   [/^Missing \d+ required args?\b.*/s, 'not enough arguments.'],
   [/^Nonexistent flags?: (--[a-z-]+)[=,\n].*/s, 'unknown option $1'],
@@ -35,8 +36,22 @@ export function fromOclifError(error: unknown): unknown {
   const {exit: exitCode = exitCodes.unavailable} = error.oclif
   if (error.code === 'EEXIT') return new AlreadyReported(exitCode)
   const text = stripVTControlCharacters(error.message).replace(/^The following errors? occurred:\s*/, '')
+  const [, flag, reason] = /^Parsing (--[\w-]+) \n\t(.*)/.exec(text) ?? []
+  if (flag) return new UsageError(`invalid value for ${flag}${formatParseReason(flag, reason)}`)
   const known = parserMessages.find(([pattern]) => pattern.test(text))
   if (known) return new UsageError(text.replace(...known))
   if ('parse' in error) return new UsageError(text.replace(/\n.*/s, ''))
   return new ToolError(text, toExitName(exitCode), {exitCode, cause: error})
+}
+
+/**
+ * Formats the message of a failed `parse` for the end of a usage error, such as ` (expected an integer)`.
+ *
+ * @param name the flag or the argument. If it holds a secret, the result is empty, because the message may quote the value.
+ */
+export function formatParseReason(name: string, message = ''): string {
+  const [firstLine = ''] = message.split('\n')
+  if (firstLine === '' || isSecretName(name)) return ''
+  const withoutValue = firstLine.replace(/^Expected (.*?) but received: .*/s, 'expected $1')
+  return ` (${toClause(redactSecrets(withoutValue))})`
 }

@@ -37,9 +37,24 @@ export interface ParsedTokens {
   argIndexes: number[]
   /** The last value of a repeated flag wins, unless the flag takes multiple values. */
   options: Options
-  /** The invalid flags in the order typed, with their positions in argv. A missing value is empty. */
-  invalid: {spelling: string; value: string; index: number}[]
+  /** The invalid flags, in the order typed. */
+  invalid: InvalidFlag[]
 }
+
+/** A flag that is unknown, lacks its value, or has a value of the wrong type. */
+export interface InvalidFlag {
+  /** The flag as it was typed, such as `-t`. */
+  spelling: string
+  /** The rejected value; empty if the value is missing. */
+  value: string
+  /** The position in argv. */
+  index: number
+  /** The message of the flag's `parse`, if that has rejected the value. It may quote the value. */
+  reason?: string
+}
+
+/** What a flag token sets, or why it is invalid, and whether the next token is its value. */
+type FlagReading = {takesNext: boolean} & ({name: string; value: string | boolean} | {invalid: InvalidFlag})
 
 /**
  * Splits argv as rabbitmqctl does, by the strict rules of Elixir's OptionParser: `--name=value`, `-n=value`, `-qs`, `-t5`,
@@ -67,42 +82,77 @@ export function tokenize(argv: readonly string[]): Token[] {
 export async function parseTokens(tokens: readonly Token[], definitions: FlagDefinitions): Promise<ParsedTokens> {
   const values: ValueToken[] = []
   const options = new Map<string, boolean | string[]>()
-  const invalid: ParsedTokens['invalid'] = []
-  const names = getNamesBySpelling(definitions)
-
-  /** @returns whether the flag has consumed the value after it */
-  const parseFlag = async ({name: spelling, inlineValue, index}: FlagToken, next: string | undefined) => {
-    const name = names.get(spelling)
-    const flag = definitions[name ?? '']
-    if (name === undefined || flag === undefined) {
-      const negated = spelling.startsWith('--no-') ? names.get(`--${spelling.slice(5)}`) : undefined
-      if (negated && definitions[negated]?.type === 'boolean' && inlineValue === undefined) options.set(negated, false)
-      else invalid.push({spelling, value: (negated && inlineValue) ?? '', index})
-      // An unknown letter consumes the value after it, an unknown long flag does not.
-      return inlineValue === undefined && lengthOf(spelling) === 2 && next !== undefined
-    }
-    if (flag.type === 'boolean') {
-      if (inlineValue === undefined || inlineValue === 'true') options.set(name, true)
-      else if (inlineValue === 'false') options.set(name, false)
-      else invalid.push({spelling, value: inlineValue, index})
-      return false
-    }
-    const implicitValue = getImplicitValue(flag)
-    const takesNext =
-      inlineValue === undefined && next !== undefined && (implicitValue === undefined || (await accepts(flag, next)))
-    const value = inlineValue ?? (takesNext ? next : implicitValue)
-    if (value === undefined || !(await accepts(flag, value))) invalid.push({spelling, value: value ?? '', index})
-    else options.set(name, [...((flag.multiple && (options.get(name) as string[])) || []), value])
-    return takesNext
-  }
-
+  const invalid: InvalidFlag[] = []
   for (let position = 0; position < tokens.length; position++) {
-    const [token, next] = [tokens[position] as Token, tokens[position + 1]]
-    if (token.type === 'value') values.push(token)
-    else if (await parseFlag(token, next?.type === 'value' && !next.isLiteral ? next.text : undefined)) position++
+    const token = tokens[position] as Token
+    if (token.type === 'value') {
+      values.push(token)
+      continue
+    }
+    const reading = await readFlag(token, tokens[position + 1], definitions)
+    if (reading.takesNext) position++
+    if ('invalid' in reading) invalid.push(reading.invalid)
+    else options.set(reading.name, mergeValue(definitions[reading.name], options.get(reading.name), reading.value))
   }
-  const args = values.map(({text}) => text)
-  return {args, argIndexes: values.map(({index}) => index), options, invalid}
+  return {args: values.map(({text}) => text), argIndexes: values.map(({index}) => index), options, invalid}
+}
+
+/** Adds a value to the earlier values of a flag with `multiple`. For any other flag, the value replaces them. */
+function mergeValue(
+  flag: FlagDefinitions[string] | undefined,
+  earlier: boolean | string[] | undefined,
+  value: string | boolean,
+) {
+  if (typeof value === 'boolean') return value
+  const keepsEarlier = flag?.type === 'option' && flag.multiple && Array.isArray(earlier)
+  return keepsEarlier ? [...earlier, value] : [value]
+}
+
+async function readFlag(
+  token: FlagToken,
+  nextToken: Token | undefined,
+  definitions: FlagDefinitions,
+): Promise<FlagReading> {
+  const next = nextToken?.type === 'value' && !nextToken.isLiteral ? nextToken.text : undefined
+  const name = resolveFlagName(token.name, definitions)
+  const flag = definitions[name ?? '']
+  if (name === undefined || flag === undefined) return readNegatedOrUnknownFlag(token, next, definitions)
+  return flag.type === 'boolean' ? readBooleanFlag(token, name) : readOptionFlag(token, next, name, flag)
+}
+
+function readNegatedOrUnknownFlag(
+  token: FlagToken,
+  next: string | undefined,
+  definitions: FlagDefinitions,
+): FlagReading {
+  const {name: spelling, inlineValue, index} = token
+  const negated = spelling.startsWith('--no-') ? resolveFlagName(`--${spelling.slice(5)}`, definitions) : undefined
+  if (negated && definitions[negated]?.type === 'boolean' && inlineValue === undefined)
+    return {name: negated, value: false, takesNext: false}
+  // An unknown letter consumes the value after it, an unknown long flag does not.
+  const takesNext = inlineValue === undefined && lengthOf(spelling) === 2 && next !== undefined
+  return {invalid: {spelling, value: (negated && inlineValue) ?? '', index}, takesNext}
+}
+
+function readBooleanFlag({name: spelling, inlineValue = 'true', index}: FlagToken, name: string): FlagReading {
+  if (inlineValue === 'true' || inlineValue === 'false') return {name, value: inlineValue === 'true', takesNext: false}
+  return {invalid: {spelling, value: inlineValue, index}, takesNext: false}
+}
+
+async function readOptionFlag(
+  token: FlagToken,
+  next: string | undefined,
+  name: string,
+  flag: OptionFlag<unknown>,
+): Promise<FlagReading> {
+  const {name: spelling, inlineValue, index} = token
+  const value = inlineValue ?? next
+  const takesNext = inlineValue === undefined && next !== undefined
+  const reason = value === undefined ? undefined : await findValueProblem(flag, value)
+  if (value !== undefined && reason === undefined) return {name, value, takesNext}
+  // In `--watch messages`, the word that the flag rejects is an argument.
+  if ('isValueOptional' in flag && inlineValue === undefined) return {name, value: '', takesNext: false}
+  return {invalid: {spelling, value: value ?? '', index, ...(reason && {reason})}, takesNext}
 }
 
 /** Returns the name of a flag from its spelling, such as `--vhost` or `-p`. */
@@ -118,7 +168,8 @@ function getNamesBySpelling(definitions: FlagDefinitions): Map<string, string> {
   namesCache.set(definitions, names)
   for (const [name, flag] of Object.entries(definitions)) {
     for (const long of [name, ...(flag.aliases ?? [])]) names.set(`--${long}`, name)
-    for (const char of [flag.char ?? [], flag.charAliases ?? []].flat()) names.set(`-${char}`, name)
+    const letterAliases = flag.aliases?.filter((alias) => alias.length === 1) ?? []
+    for (const char of [flag.char ?? [], flag.charAliases ?? [], letterAliases].flat()) names.set(`-${char}`, name)
   }
   return names
 }
@@ -127,10 +178,6 @@ function splitAtEquals(text: string): [spelling: string, inlineValue: string | u
   const index = text.indexOf('=')
   return index === -1 ? [text, undefined] : [text.slice(0, index), text.slice(index + 1)]
 }
-
-/** A flag whose help shows `[<value>]` may be given without one. */
-const getImplicitValue = ({helpValue}: OptionFlag<unknown>): string | undefined =>
-  typeof helpValue === 'string' && /^\[[^\]]*\]$/.test(helpValue) ? '' : undefined
 
 /** In code points, not UTF-16 code units. */
 const lengthOf = (text: string) => [...text].length
@@ -143,12 +190,19 @@ function splitGroup(group: string, inline: string | undefined): string[] {
   return value === undefined ? letters : [...letters.slice(0, -1), `${letters.at(-1)}=${value}`]
 }
 
-/** rabbitmqctl lists a value of the wrong type among the invalid flags, so it is tried before there is a command object. */
-async function accepts(flag: OptionFlag<unknown>, value: string): Promise<boolean> {
+/**
+ * Returns the message with which the `parse` of a flag rejects a value. rabbitmqctl lists such a value among the invalid
+ * flags, so it is tried before there is a command object. oclif's parser checks every value again, including those that
+ * cannot be tried here.
+ */
+async function findValueProblem(flag: OptionFlag<unknown>, value: string): Promise<string | undefined> {
+  // oclif splits the value before it calls `parse`.
+  if (flag.delimiter) return undefined
   try {
-    await flag.parse(value, {} as Parameters<typeof flag.parse>[1], flag)
-    return true
-  } catch {
-    return false
+    await flag.parse(value, undefined as never, flag)
+    return undefined
+  } catch (error) {
+    // A `parse` that uses its second parameter, the command, fails with a TypeError here.
+    return error instanceof TypeError ? undefined : (error as Error).message
   }
 }

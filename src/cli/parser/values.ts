@@ -1,8 +1,9 @@
-import type {FlagInput} from '@oclif/core/interfaces'
+import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 import {parse} from '@oclif/core/parser'
-import {mapValues} from '../../lib/collections.js'
+import {UsageError} from '../../lib/errors.js'
 import {type CommandDefinition, connectionFlags, globalFlags} from './flags.js'
 import type {Invocation} from './invocation.js'
+import {formatParseReason} from './oclif_errors.js'
 import type {Options} from './tokenize.js'
 
 /** Precedes the values of a flag if oclif would take one of them, such as `-secret`, for another flag. */
@@ -19,8 +20,14 @@ export function toParserInput(
   {args, options}: Pick<Invocation, 'args' | 'options'>,
   definitions: CommandDefinition,
 ): CommandDefinition & {argv: string[]} {
+  const flagInput = toFlagInput(options, definitions.flags)
+  const argInput = toArgInput(args, definitions.args)
+  return {argv: [...flagInput.argv, '--', ...argInput.argv], args: argInput.args, flags: flagInput.flags}
+}
+
+function toFlagInput(options: Options, definitions: FlagInput): {argv: string[]; flags: FlagInput} {
   const flags = Object.fromEntries(
-    Object.entries(definitions.flags).filter(([name, flag]) => options.has(name) || !omissibleFlags.has(flag)),
+    Object.entries(definitions).filter(([name, flag]) => options.has(name) || !omissibleFlags.has(flag)),
   )
   const argv: string[] = []
   for (const [name, values] of options) {
@@ -28,21 +35,41 @@ export function toParserInput(
     if (flag?.type === 'boolean' && (values || flag.allowNo)) argv.push(values ? `--${name}` : `--no-${name}`)
     if (flag?.type !== 'option' || typeof values === 'boolean') continue
     const prefix = values.some((value) => /^-[^\d]/.test(value)) ? escapePrefix : ''
-    const parseEscaped: typeof flag.parse = (text, ...rest) => flag.parse(text.slice(prefix.length), ...rest)
+    const parseEscaped: typeof flag.parse = (text, ...rest) => flag.parse(removeEscapePrefix(text), ...rest)
     if (prefix) flags[name] = {...flag, parse: parseEscaped}
     argv.push(...values.flatMap((value) => [`--${name}`, prefix + value]))
   }
-  // oclif would read an omitted argument from standard input, which may belong to the calling script.
-  const withoutStdin = mapValues(definitions.args, (arg) => ({...arg, ignoreStdin: true}))
-  const lastIndex = Object.keys(withoutStdin).length - 1
-  const last = Object.values(withoutStdin)[lastIndex]
-  if (args.length <= maxParsedArgs || !last?.multiple || last.options)
-    return {argv: [...argv, '--', ...args], args: withoutStdin, flags}
+  return {argv, flags}
+}
+
+/** Undoes the escaping of a value. If oclif has split the value at a `delimiter`, only the first part has the prefix. */
+const removeEscapePrefix = (text: string) => (text.startsWith(escapePrefix) ? text.slice(escapePrefix.length) : text)
+
+function toArgInput(values: readonly string[], definitions: ArgInput): {argv: readonly string[]; args: ArgInput} {
+  const args = Object.fromEntries(Object.entries(definitions).map(([name, arg]) => [name, adaptArg(name, arg)]))
+  const lastIndex = Object.keys(args).length - 1
+  const last = Object.values(args)[lastIndex]
+  if (values.length <= maxParsedArgs || !last?.multiple || last.options) return {argv: values, args}
   const {parse: parseOne} = last
   last.multiple = false
-  last.parse = (_, ...rest) => Promise.all(args.slice(lastIndex).map((text) => parseOne(text, ...rest)))
-  return {argv: [...argv, '--', ...args.slice(0, lastIndex + 1)], args: withoutStdin, flags}
+  last.parse = (_, ...rest) => Promise.all(values.slice(lastIndex).map((text) => parseOne(text, ...rest)))
+  return {argv: values.slice(0, lastIndex + 1), args}
 }
+
+const adaptArg = (name: string, arg: ArgInput[string]): ArgInput[string] => ({
+  ...arg,
+  // oclif would read an omitted argument from standard input, which may belong to the calling script.
+  ignoreStdin: true,
+  // oclif passes on the error of an argument's `parse` unchanged, so that it would be reported as a bug.
+  async parse(...parameters) {
+    try {
+      return await arg.parse(...parameters)
+    } catch (error) {
+      const reason = 'secret' in arg ? '' : formatParseReason(name, (error as Error).message)
+      throw new UsageError(`invalid value for <${name}>${reason}`)
+    }
+  },
+})
 
 /**
  * oclif omits a boolean flag that is absent, although its type is `boolean`. It stays omitted where that differs from

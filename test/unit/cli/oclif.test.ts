@@ -130,7 +130,7 @@ describe('the command of an ESM plugin', () => {
     [['--name=a', 's3cret'], 'too many arguments.'],
     [['--name=a', '--pasword=s3cret'], 'unknown option --pasword'],
     [['--name=a', '-s3cret'], 'an unknown option is not shown, because it may be a secret'],
-    [['--name=a', '--count=s3cret'], 'invalid value for --count'],
+    [['--name=a', '--count=s3cret'], 'invalid value for --count (expected an integer)'],
   ])('rejects %j with exit code 64 and one sentence', (argv, message) => {
     expect(spawnRmqctl(['acme', 'greet', ...argv])).toEqual({exitCode: 64, stdout: '', stderr: `Error: ${message}\n`})
   })
@@ -205,6 +205,12 @@ describe('oclif.manifest.json', () => {
   it.each([
     ['has no effect', 'work() {}', {}, 'needs a base class'],
     ['has no work', "static effect = 'read'", {}, 'must implement work()'],
+    [
+      'has a greedy flag',
+      "static effect = 'read'; static flags = {tag: {multiple: true}}; work() {}",
+      {},
+      '--tag of a needs',
+    ],
     ['lacks its hook', "static effect = 'read'; work() {}", {init: './dist/hooks/audit'}, 'hook ./dist/hooks/audit'],
   ])('is not generated for a command that %s', async (name, members, hooks, message) => {
     write(`${name}/package.json`, {name: 'cli', version: '1.0.0', oclif: {commands: './commands', hooks}})

@@ -136,7 +136,7 @@ describe('a list', () => {
     [['--sort', 'name,type'], '--sort accepts one column'],
     [['--sort'], '--sort needs a value'],
     [['--all-vhosts', '-p', 'orders'], '--vhost and --all-vhosts are mutually exclusive'],
-    [['--limit', '-1'], 'invalid value for --limit: -1'],
+    [['--limit', '-1'], 'invalid value for --limit: -1 (expected an integer greater than or equal to 0)'],
   ] as const) {
     it(`refuses ${argv.join(' ')}`, async () => {
       const {exitCode, stderr} = await run('list_queues', ...argv)

@@ -99,7 +99,7 @@ describe('an invalid option', () => {
     ['add_user app s3cret --admin', 'unknown option --admin\n'],
     ['add_user app --tags=hunter2', 'unknown option --tags (use set_user_tags afterwards)\n'],
     ['add_user app --if-not-exist', '(did you mean --if-not-exists?)'],
-    ['add_user app s3cret --timeout soon', 'invalid value for --timeout: soon'],
+    ['add_user app s3cret --timeout soon', 'invalid value for --timeout: soon (expected an integer)'],
   ])('is named in %s', async (line, text) => {
     expect(await stderrOf(line)).toContain(text)
   })

@@ -221,7 +221,7 @@ describe('a command line', () => {
     const {exitCode, stdout, stderr} = await run('list_queues', '-t', 'abc', '--bogus=1', '-qx', 'v', '--vhost')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
     expect(stderr).toMatch(
-      /^Error: invalid value for -t: abc; unknown option --bogus; unknown option -x; --vhost needs a value\nUsage: rmqctl list_queues /,
+      /^Error: invalid value for -t: abc \(expected an integer\); unknown option --bogus; unknown option -x; --vhost needs a value\nUsage: rmqctl list_queues /,
     )
   })
 })
