@@ -33,7 +33,7 @@ import {Shutdown} from './output/signals.js'
 interface MainOptions {
   /** How the program was called. A link named after one of RabbitMQ's CLI tools makes it that tool. */
   program: string
-  /** By default, that of the build. */
+  /** oclif's configuration. By default, it is loaded from the build. */
   config?: Config | undefined
   /** Provides the streams and the environment. Default: this process. */
   runtime?: ProcessLike
@@ -71,12 +71,11 @@ export async function run(config?: Config): Promise<void> {
  */
 export async function main(argv: readonly string[], mainOptions: MainOptions): Promise<number> {
   const {program, config, runtime = process, shutdown = new Shutdown()} = mainOptions
-  const loadProgram = async (tool: Tool) => ({tool, manifest: readManifest(config ?? (await loadBuildConfig()), tool)})
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
   if (argv[0] === '__complete') {
     const {printCompletions} = await import('./cli/completion/complete.js')
     const context = createContext({isQuiet: true, runtime, shutdown})
-    return printCompletions(context, await loadProgram(identifyTool(program)), argv.slice(1))
+    return printCompletions(context, await loadProgram(identifyTool(program), config), argv.slice(1))
   }
   const rawArgv = expandLeadingFlag(argv)
   const commandLine = await parseCommandLine(rawArgv)
@@ -89,14 +88,10 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   let invocation: Invocation | undefined
   try {
     if (process.platform === 'win32') checkCmdQuotes(context.io, argv)
-    if (tool.name === 'rabbitmqadmin') {
-      const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.js')
-      const event = {id: tool.name, argv: [...argv], Command: undefined}
-      return await withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
-    }
-    if (tool.isCompatibilityMode && (await passOnIfDelegated(context, tool, argv))) return exitCodes.success
-    const loaded = await loadProgram(tool)
-    if (!tool.isCompatibilityMode && argv.length === 1 && /^(--version|-v)$/.test(`${argv[0]}`)) {
+    if (tool.name === 'rabbitmqadmin') return await emulateRabbitmqadmin(context, argv, config)
+    if (await passOnIfDelegated(context, tool, argv)) return exitCodes.success
+    const loaded = await loadProgram(tool, config)
+    if (asksForOwnVersion(tool, argv)) {
       context.io.print(`rmqctl ${loaded.manifest.config.version}\n`)
       return exitCodes.success
     }
@@ -113,8 +108,28 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   }
 }
 
+const loadProgram = async (tool: Tool, config: Config | undefined) => ({
+  tool,
+  manifest: readManifest(config ?? (await loadBuildConfig()), tool),
+})
+
+const asksForOwnVersion = (tool: Tool, argv: readonly string[]) =>
+  !tool.isCompatibilityMode && argv.length === 1 && /^(--version|-v)$/.test(`${argv[0]}`)
+
+/** Runs a command line of rabbitmqadmin, between the `init` and `finally` hooks. @returns the exit code */
+async function emulateRabbitmqadmin(
+  context: Context,
+  argv: readonly string[],
+  config: Config | undefined,
+): Promise<number> {
+  const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.js')
+  const event = {id: 'rabbitmqadmin', argv: [...argv], Command: undefined}
+  return withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
+}
+
 /** Runs the node's real CLI tool if `via` has started rmqctl in its place. @returns whether it has done so */
 async function passOnIfDelegated(context: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
+  if (!tool.isCompatibilityMode) return false
   const linkCount = countDelegations(context.env) || Number(hasMarkerFlags(tool.name, argv))
   if (linkCount > 0) await (await import('./cli/via/run.js')).runHiddenTool(context, tool.name, argv, linkCount)
   return linkCount > 0
@@ -169,13 +184,7 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   const {manifest, tool, topic, name, rawArgv} = invocation
   const redactedName = redactCommandName(name, rawArgv)
   if (!tool.isCompatibilityMode) await assertLeadingFlags(invocation)
-  if (name !== '' && !tool.isCompatibilityMode) {
-    if (isPluginTopic(manifest.config, name)) {
-      if (invocation.options.has('help')) return printPluginHelp(manifest.config, name)
-      throw new ToolError(`start the command line with one of the commands in 'rmqctl help ${name}'.`, 'usage')
-    }
-    throw ToolError.bare(describeUnknownCommand(invocation, name, redactedName), 'usage')
-  }
+  if (name !== '' && !tool.isCompatibilityMode) return handleUnknownName(invocation, redactedName)
   if (isNagiosMode(invocation.tokens)) throw new ToolError('the command line does not specify a health check', 'usage')
   const pages = (await import('./cli/help/index.js')).getHelpPages(tool)
   if (name !== '') {
@@ -189,6 +198,16 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   if (isHelpRequest) return io.print(`${pages.formatIndex(invocation, io.stdout)}\n`)
   io.errorVerbatim('', await pages.formatOverview(context, invocation))
   throw new AlreadyReported(exitCodes.usage)
+}
+
+/** Prints the help of a plugin's topic for `rmqctl TOPIC --help`. @throws ToolError (64) for any other name that is no command */
+async function handleUnknownName(invocation: Invocation, redactedName: string): Promise<void> {
+  const {manifest, name, options} = invocation
+  if (!isPluginTopic(manifest.config, name))
+    throw ToolError.bare(describeUnknownCommand(invocation, name, redactedName), 'usage')
+  if (!options.has('help'))
+    throw new ToolError(`start the command line with one of the commands in 'rmqctl help ${name}'.`, 'usage')
+  await printPluginHelp(manifest.config, name)
 }
 
 /** Replaces a leading `--version` or `--auto-complete` with the command that it stands for. */

@@ -111,16 +111,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     })
     if (ignored > 0 && this.printer.formatterName !== 'string') this.io.warn(describeIgnored(ignored))
     if (hidden.length > 0) this.io.warn(`Not checked (insufficient permissions): ${hidden.join(', ')}.`)
-    const errorCount = findings.filter(isError).length
-    if (failures.length > 0) {
-      const errors = errorCount > 0 ? `, ${pluralize(errorCount, 'error')} found` : ''
-      const isRefused = failures.every(({isAccessDenied}) => isAccessDenied)
-      throw new ToolError(
-        `${pluralize(failures.length, 'check')} failed${errors}.`,
-        isRefused ? 'noPermission' : 'unavailable',
-      )
-    }
-    if (errorCount > 0) throw new ToolError(`${pluralize(errorCount, 'error')} found.`, 'unavailable')
+    assertHealthy(failures, findings)
   }
 
   async #checkConnectivity(settings: Settings): Promise<Check[]> {
@@ -187,6 +178,20 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       'To leave out an expected finding, add --ignore RULE[:REGEXP].',
     ]
   }
+}
+
+/** @throws ToolError (69) for a failed check or a finding that is an error; (77) if all failed checks were denied access */
+function assertHealthy(failures: readonly Check[], findings: readonly Finding[]): void {
+  const errorCount = findings.filter(isError).length
+  if (failures.length > 0) {
+    const errors = errorCount > 0 ? `, ${pluralize(errorCount, 'error')} found` : ''
+    const isRefused = failures.every(({isAccessDenied}) => isAccessDenied)
+    throw new ToolError(
+      `${pluralize(failures.length, 'check')} failed${errors}.`,
+      isRefused ? 'noPermission' : 'unavailable',
+    )
+  }
+  if (errorCount > 0) throw new ToolError(`${pluralize(errorCount, 'error')} found.`, 'unavailable')
 }
 
 /** Runs the rules on a snapshot. The result does not refer to it, so that its memory can be freed. */

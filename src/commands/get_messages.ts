@@ -118,20 +118,13 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   async #getMessages(): Promise<void> {
-    const {vhost, count, remove, reject, 'allow-data-loss': isLossAllowed} = this.flags
-    const name = this.args.queue
+    const {count, reject, 'allow-data-loss': isLossAllowed} = this.flags
     if (reject) await assertSupported(this.client, ['messageRejection'])
-    await queues.assertNodeRunning(this.client, vhost, name)
-    const found = await queues.get(this.client, vhost, name, ['type', 'arguments']).catch(async (error) => {
-      throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error
-    })
-    const queue = {...found, vhost, name}
-    if (queue.type === 'stream')
-      throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
+    const queue = await this.#getQueue()
     const needsRoute = reject && !isLossAllowed
     const guard = needsRoute && (await runCheck(this.client, () => assertDeadLettersArrive(this.client, queue)))
     const client = guard ? this.client.withGuard(guard) : this.client
-    const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
+    const ackMode = this.#ackMode
     const peekCount = ackMode !== 'keep' && this.#isChunked ? 1 : count
     const requiredCount = isLossAllowed ? 0 : peekCount
     const plan = await planPeek(this.client, queue, requiredCount)
@@ -139,7 +132,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     // A generous --count is harmless for a short queue. The count may be stale, so the request is capped too.
     if (isCapped && (plan.maxCount === 0 || (await this.#isLongerThan(plan.maxCount))))
       throw new ToolError(`nothing was fetched: ${describeCap(plan)}`, 'differs')
-    if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(name, plan.deadLetterQueues)}.`)
+    if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(queue.name, plan.deadLetterQueues)}.`)
     const remainingCount = await withPeeks(this.client, this.context, plan, (peek) => {
       const reading = {plan, peek, count: isCapped ? plan.maxCount : count}
       return ackMode === 'keep' ? this.#inspect(queue, reading) : this.#drain(client, ackMode, reading)
@@ -149,6 +142,25 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
         `${pluralize(remainingCount, 'more message was', 'more messages were')} not fetched: ${describeCap(plan)}`,
         'partial',
       )
+  }
+
+  get #ackMode() {
+    if (this.flags.remove) return 'remove'
+    return this.flags.reject ? 'reject' : 'keep'
+  }
+
+  /** Reads the definition of the queue. @throws ToolError if the queue is missing, is down or is a stream */
+  async #getQueue() {
+    const {vhost} = this.flags
+    const name = this.args.queue
+    await queues.assertNodeRunning(this.client, vhost, name)
+    const found = await queues.get(this.client, vhost, name, ['type', 'arguments']).catch(async (error) => {
+      throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error
+    })
+    const queue = {...found, vhost, name}
+    if (queue.type === 'stream')
+      throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
+    return queue
   }
 
   /** Whether the last known count shows more ready messages than this. */

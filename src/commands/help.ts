@@ -43,27 +43,39 @@ export default class Help extends BaseCommand<typeof Help> {
   }
 
   protected override async work() {
-    const {manifest, tool} = this.invocation
-    const {topic, name, command, rest} = this.#lookup
-    const pages = getHelpPages(tool)
-    if (command) return printPaged(this.context, pages.formatCommand(tool, command, this.io.stdout))
+    const {tool} = this.invocation
+    const {name, command} = this.#lookup
+    if (command) return printPaged(this.context, getHelpPages(tool).formatCommand(tool, command, this.io.stdout))
     if (this.#pluginCommand) return printPluginHelp(this.config, this.#pluginCommand.id)
-    if (name === '' && this.args.command?.[0] !== '') {
-      const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex
-      await printPaged(this.context, page({...this.invocation, topic}, this.io.stdout))
-      const advice = suggestOptionsPage(this.invocation)
-      if (advice && this.io.stdout.isInteractive) this.io.hint(advice)
-      return
-    }
-    if (!tool.isCompatibilityMode) {
-      if (isPluginTopic(this.config, name)) return printPluginHelp(this.config, name)
-      const page = topic === '' ? await formatPage(this.invocation, name, this.io.stdout) : undefined
-      if (page !== undefined) return printPaged(this.context, page)
-      const text = describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
-      throw ToolError.bare(topic === '' ? `${text}\n${this.#suggestPages(name)}` : text, 'usage')
-    }
-    const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
+    if (name === '' && this.args.command?.[0] !== '') return this.#printIndex()
+    if (tool.isCompatibilityMode) throw this.#createRabbitmqctlError()
+    if (isPluginTopic(this.config, name)) return printPluginHelp(this.config, name)
+    await this.#printPage()
+  }
+
+  async #printIndex() {
+    const pages = getHelpPages(this.invocation.tool)
+    const format = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex
+    await printPaged(this.context, format({...this.invocation, topic: this.#lookup.topic}, this.io.stdout))
+    const advice = suggestOptionsPage(this.invocation)
+    if (advice && this.io.stdout.isInteractive) this.io.hint(advice)
+  }
+
+  /** Prints a group of commands, a guide or a reference page. @throws ToolError (64) if none has the name */
+  async #printPage() {
+    const {manifest, tool} = this.invocation
+    const {topic, name, rest} = this.#lookup
+    const page = topic === '' ? await formatPage(this.invocation, name, this.io.stdout) : undefined
+    if (page !== undefined) return printPaged(this.context, page)
+    const text = describeUnknownCommand({manifest, tool, topic, args: rest, rawArgv: []}, name, name)
+    throw ToolError.bare(topic === '' ? `${text}\n${this.#suggestPages(name)}` : text, 'usage')
+  }
+
+  /** Creates the error for an unknown command, in the words of rabbitmqctl. */
+  #createRabbitmqctlError(): ToolError {
+    const {topic, name} = this.#lookup
+    const suggestion = findClosestMatch(name, listCommands(this.invocation.manifest, topic).keys())
     const advice = suggestion ? ` \nDid you mean '${suggestion}'? \n` : ''
-    throw ToolError.block(`\nCommand '${name}' not found.${advice}`, 'usage')
+    return ToolError.block(`\nCommand '${name}' not found.${advice}`, 'usage')
   }
 }

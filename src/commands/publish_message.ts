@@ -34,6 +34,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   #publications: Publications | undefined
   /** The number of messages in the file of --from, unless it is a pipe. */
   #total: number | undefined
+  #unroutableCount = 0
 
   protected override validate() {
     const {args, flags} = this
@@ -67,33 +68,12 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
     const publications = new Publications(concurrency)
     this.#publications = publications
-    const {errors} = publications
-    const interrupt = async () => {
-      const isSending = () => this.client.changes.inFlight.size > 0
-      await publications.interrupt(isSending)
-      const next = isSending() ? ' The next one may have been published too.' : ''
-      this.io.alert(`Interrupted: ${publications.summary}.${concurrency > 1 ? publications.caveat : next}`)
-      restorer.stop()
-    }
     let interruption: Promise<void> | undefined
     const removeHook = this.context.shutdown.addHook(() => {
-      interruption = interrupt()
+      interruption = this.#interrupt(publications, restorer)
       return interruption
     })
-    let unroutableCount = 0
-    try {
-      for await (const {queue, line, total, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
-        this.#total = total
-        if (line !== undefined) await restorer.assertKept(queue, message)
-        if (this.isDryRun && queue === undefined) await this.#assertReceiversRun(message)
-        await publications.add(line, async () => {
-          if (!(await restorer.publish(queue, message))) unroutableCount++
-        })
-        if (publications.hasStopped) break
-      }
-    } catch (error) {
-      errors.push(error)
-    }
+    await this.#publishAll(publications, restorer).catch((error) => publications.errors.push(error))
     await publications.settle()
     // The signal may have arrived just now. Its hook reports the result, and then ends the process.
     if (interruption) {
@@ -102,20 +82,56 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     }
     removeHook()
     this.printer.printNotes(describeLastingExchanges(restorer.lastingExchanges))
-    const {count: publishedCount, summary} = publications
-    if (errors.length > 0) {
-      const [error] = errors
-      const caveat = concurrency > 1 ? publications.caveat : ''
-      if ((publishedCount === 0 && caveat === '') || !(error instanceof ToolError)) throw error
-      const exit = publishedCount === 0 ? error.exit : 'partial'
-      throw new ToolError(`${summary}, then: ${error.message}${caveat}`, exit, {cause: error})
+    this.#assertAllPublished(publications)
+    this.#assertAllRouted(publications)
+    return publications.count === 1 ? 'Message published' : `${publications.count} messages published`
+  }
+
+  get #isConcurrent(): boolean {
+    return (this.flags.concurrency ?? 1) > 1
+  }
+
+  /** Starts to publish each message of the input, until one fails or the command is interrupted. */
+  async #publishAll(publications: Publications, restorer: MessageRestorer): Promise<void> {
+    for await (const {queue, line, total, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
+      this.#total = total
+      if (line !== undefined) await restorer.assertKept(queue, message)
+      if (this.isDryRun && queue === undefined) await this.#assertReceiversRun(message)
+      await publications.add(line, async () => {
+        if (!(await restorer.publish(queue, message))) this.#unroutableCount++
+      })
+      if (publications.hasStopped) break
     }
-    if (unroutableCount === 0)
-      return publishedCount === 1 ? 'Message published' : `${publishedCount} messages published`
-    const subject = publishedCount === 1 ? 'the message' : `${unroutableCount} of ${publishedCount} messages`
+  }
+
+  /** Stops publishing after a signal, and reports which messages were published. */
+  async #interrupt(publications: Publications, restorer: MessageRestorer): Promise<void> {
+    const isSending = () => this.client.changes.inFlight.size > 0
+    await publications.interrupt(isSending)
+    const next = isSending() ? ' The next one may have been published too.' : ''
+    this.io.alert(`Interrupted: ${publications.summary}.${this.#isConcurrent ? publications.caveat : next}`)
+    restorer.stop()
+  }
+
+  /** @throws the first error of a publication, as a ToolError (3) if other messages were published */
+  #assertAllPublished(publications: Publications): void {
+    const {errors, count, summary} = publications
+    if (errors.length === 0) return
+    const [error] = errors
+    const caveat = this.#isConcurrent ? publications.caveat : ''
+    if ((count === 0 && caveat === '') || !(error instanceof ToolError)) throw error
+    throw new ToolError(`${summary}, then: ${error.message}${caveat}`, count === 0 ? error.exit : 'partial', {
+      cause: error,
+    })
+  }
+
+  /** @throws ToolError (69) if all messages were unroutable, (3) if only some were */
+  #assertAllRouted({count}: Publications): void {
+    if (this.#unroutableCount === 0) return
+    const subject = count === 1 ? 'the message' : `${this.#unroutableCount} of ${count} messages`
     throw new ToolError(
       `unroutable: no queue received ${subject}. Check the bindings with describe_exchange.`,
-      unroutableCount === publishedCount ? 'unavailable' : 'partial',
+      this.#unroutableCount === count ? 'unavailable' : 'partial',
     )
   }
 }

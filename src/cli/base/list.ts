@@ -151,7 +151,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
 
   protected override async work(): Promise<void> {
     const {query, printer, statics} = this
-    const {columns, requestedColumns, isAllVhosts} = query
+    const {columns, requestedColumns} = query
     const chosen = await this.chooseColumns(requestedColumns)
     const names = this.flags['all-vhosts'] && !requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
     const hasExplicitColumns = requestedColumns !== undefined
@@ -163,36 +163,52 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const fields = query.getRequiredFields(names)
     // Load the formatter while the request is in flight.
     setImmediate(() => loadFormatter(printer.formatterName))
-    const canPrintEarly = !this.collect && query.isNaturalOrder && printer.canPrintInParts
-    const all: R[] = []
+    const {unprinted, isContinued} = await this.#fetchAndPrintEarly(names, fields)
+    if (this.collect) return this.collect(unprinted)
+    const items = query.sortAndLimit(unprinted)
+    if (items.length === 0) return this.#printEmptyList(names, fields)
+    const unavailable = query.describeUnavailable(names)
+    if (unavailable) this.warn(`the management API ${unavailable}; the values are left empty.`)
+    await this.#printItems(names, items, {isContinued})
+  }
+
+  /**
+   * Fetches and filters the items. The first parts of a long list are printed meanwhile, if its order and format allow that.
+   *
+   * @returns the items that remain to be printed, and whether any were printed before them
+   */
+  async #fetchAndPrintEarly(names: string[], fields: string[]): Promise<{unprinted: R[]; isContinued: boolean}> {
+    const {query} = this
+    const canPrintEarly = !this.collect && query.isNaturalOrder && this.printer.canPrintInParts
+    // A pager must not use up the time for the remaining requests.
+    const drainMs = this.flags.timeout === undefined ? Number.POSITIVE_INFINITY : maxDrainMs
+    const unprinted: R[] = []
     let isContinued = false
     for await (const batch of this.#fetchBatches(fields)) {
       for (const item of query.sortByKey(query.filter(batch))) {
-        if (canPrintEarly && all.length === maxHeldItems) {
-          await this.#printItems(names, all.splice(0), {isContinued, isUnfinished: true})
+        if (canPrintEarly && unprinted.length === maxHeldItems) {
+          await this.#printItems(names, unprinted.splice(0), {isContinued, isUnfinished: true})
           isContinued = true
-          // A pager must not use up the time for the remaining requests.
-          await this.io.drain(this.flags.timeout === undefined ? Number.POSITIVE_INFINITY : maxDrainMs)
+          await this.io.drain(drainMs)
         }
-        all.push(item)
+        unprinted.push(item)
       }
     }
-    if (this.collect) return this.collect(all)
+    return {unprinted, isContinued}
+  }
 
-    const items = query.sortAndLimit(all)
-    const unavailable = query.describeUnavailable(names)
-    if (items.length === 0) {
-      const isPrinted =
-        this.collected !== undefined ||
-        (await explainEmptyList(this, {
-          vhost: statics.flags?.vhost && !isAllVhosts ? this.flags.vhost : undefined,
-          explicitVhost: this.explicitVhost,
-          listIn: async (vhost) => query.filter(await this.items(fields, vhost)),
-        }))
-      if (!isPrinted) return
-      if (!statics.printsRowByRow) return printer.printValue([])
-    } else if (unavailable) this.warn(`the management API ${unavailable}; the values are left empty.`)
-    await this.#printItems(names, items, {isContinued})
+  async #printEmptyList(names: string[], fields: string[]): Promise<void> {
+    const {query, statics} = this
+    if (this.collected === undefined) {
+      const shouldPrint = await explainEmptyList(this, {
+        vhost: statics.flags?.vhost && !query.isAllVhosts ? this.flags.vhost : undefined,
+        explicitVhost: this.explicitVhost,
+        listIn: async (vhost) => query.filter(await this.items(fields, vhost)),
+      })
+      if (!shouldPrint) return
+    }
+    if (statics.printsRowByRow) await this.#printItems(names, [])
+    else await this.printer.printValue([])
   }
 
   /**

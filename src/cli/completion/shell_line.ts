@@ -20,10 +20,10 @@ export function parseShellLine(text: string): ParsedShellLine {
   let quote: OpenQuote = ''
   let isRedirected = false
   for (const {groups = {}} of text.matchAll(segmentPattern)) {
-    const {blank, sign, escaped, single, singleEnd, double, doubleEnd, plain} = groups
-    quote = singleEnd === '' ? "'" : doubleEnd === '' ? '"' : ''
+    const {blank, sign} = groups
+    quote = findOpenQuote(groups)
     if (blank === undefined && sign === undefined) {
-      token = `${token ?? ''}${plain ?? escaped ?? single ?? double?.replace(/\\(["$`\\])/g, '$1')}`
+      token = (token ?? '') + unquoteSegment(groups)
       continue
     }
     if (token !== undefined && !isRedirected) tokens.push(token)
@@ -33,6 +33,17 @@ export function parseShellLine(text: string): ParsedShellLine {
   }
   return {tokens: [...tokens, token ?? ''], quote, isRedirected}
 }
+
+/** The named groups of a match of `segmentPattern`. */
+type Segment = Record<string, string | undefined>
+
+function findOpenQuote({singleEnd, doubleEnd}: Segment): OpenQuote {
+  if (singleEnd === '') return "'"
+  return doubleEnd === '' ? '"' : ''
+}
+
+const unquoteSegment = ({plain, escaped, single, double = ''}: Segment): string =>
+  plain ?? escaped ?? single ?? double.replace(/\\(["$`\\])/g, '$1')
 
 /** Escapes text so that bash reads it literally, inside the open quote if there is one. The quote stays open. */
 export function escapeForBash(quote: OpenQuote, text: string): string {

@@ -85,17 +85,20 @@ export async function completeSettings(
     // With these placeholders, a contradiction is reported before the user types a secret, and in a dry run.
     for (const key of prompt) changes.set(key, key === 'http_header' ? 'Name: secret' : 'secret')
     await checkChangedProfile(context, changes, profile, profiles)
-  }
-  if (prompt !== undefined && !isDryRun) {
-    const prompts = prompt.map((key) => `Enter ${key} for profile ${JSON.stringify(profile)}: `)
-    const secrets = await readSecrets(context, prompts, true)
-    if (!secrets?.every(Boolean)) throw new UsageError(`standard input has no ${prompt.join(' or no ')}.`)
-    for (const [index, key] of prompt.entries()) changes.set(key, secrets[index])
+    if (!isDryRun) for (const [key, value] of await promptForSettings(context, prompt, profile)) changes.set(key, value)
   }
   const findings = await checkChangedProfile(context, changes, profile, profiles)
-  if (!printer.isQuiet && !isDryRun)
-    for (const {status, message} of findings) if (status !== 'ok') context.io.warn(`Warning: ${message}`)
+  if (printer.isQuiet || isDryRun) return changes
+  for (const {message} of findings.filter(({status}) => status !== 'ok')) context.io.warn(`Warning: ${message}`)
   return changes
+}
+
+/** Reads the values of secret settings from standard input, or prompts for them. @throws UsageError if one is empty */
+async function promptForSettings(context: Context, keys: readonly string[], profile: string): Promise<ProfileChanges> {
+  const prompts = keys.map((key) => `Enter ${key} for profile ${JSON.stringify(profile)}: `)
+  const secrets = await readSecrets(context, prompts, true)
+  if (!secrets?.every(Boolean)) throw new UsageError(`standard input has no ${keys.join(' or no ')}.`)
+  return new Map(keys.map((key, index) => [key, secrets[index]]))
 }
 
 /**
@@ -110,10 +113,7 @@ async function pinKubernetesCluster(
   const pins = new Map<string, string | undefined>()
   const changedKeys = ['kubernetes', 'kube_context'].filter((key) => changes.has(key))
   if (changedKeys.length === 0) return pins
-  if (changedKeys.some((key) => changes.get(key) === undefined)) {
-    for (const key of ['kube_context', 'kube_cluster']) if (key in saved && !changes.has(key)) pins.set(key, undefined)
-    return pins
-  }
+  if (changedKeys.some((key) => changes.get(key) === undefined)) return unpinKubernetesCluster(changes, saved)
   const {readClusterIdentity, readCurrentContext} = await import('../../config/tunnels/kubernetes.js')
   const givenName = changes.get('kube_context') ?? saved.kube_context
   const name =
@@ -125,6 +125,12 @@ async function pinKubernetesCluster(
   if (changes.has('kube_cluster') || (saved.kube_cluster && name === saved.kube_context)) return pins
   const identity = await readClusterIdentity(context, name, 'kubernetes').catch(ignoreError(ConfigError))
   return identity === undefined ? pins : pins.set('kube_cluster', identity)
+}
+
+/** Returns the changes that remove the saved context and cluster, unless the user has changed them too. */
+function unpinKubernetesCluster(changes: ProfileChanges, saved: TomlTable): ProfileChanges {
+  const keys = ['kube_context', 'kube_cluster'].filter((key) => key in saved && !changes.has(key))
+  return new Map(keys.map((key) => [key, undefined]))
 }
 
 function getSaved({tables}: Profiles, profile: string): TomlTable {

@@ -142,7 +142,7 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
 }
 
 /** Parses a message as `get_messages` prints it. @throws ToolError (65) with the line number */
-async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<BackupRecord> {
+async function parseSavedMessage(text: string, line: number): Promise<ReceivedMessage> {
   const createError = (reason: string) => createLineError(line, reason)
   const value = await parseUserJson(text).catch(() => undefined)
   if (Array.isArray(value) && value.some(isObject))
@@ -157,11 +157,18 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
   const {payload, payload_encoding: encoding = 'string', payload_bytes: size} = message
   if (size !== undefined && Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8').length !== Number(size))
     throw createError('has a truncated payload: get it again without --truncate')
+  return {...message, payload_encoding: encoding}
+}
+
+/** Converts a line of a backup to the message to publish, with the flags applied. @throws ToolError (65) with the line number */
+async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<BackupRecord> {
+  const message = await parseSavedMessage(text, line)
   const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
   const originalHeaders = omitDeliveryCounts(headers)
   const binaryHeader = findBinaryHeader(originalHeaders)
   if (binaryHeader !== undefined && !flags['allow-data-loss'])
-    throw createError(
+    throw createLineError(
+      line,
       `has a header '${binaryHeader}' that contains binary data, which the management API cannot publish: --allow-data-loss omits such headers, but also skips the check that the queue keeps the messages`,
     )
   const overrides = await parseProperties({...flags, transient: true})
@@ -171,8 +178,8 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
   return {
     exchange: exchange ?? (key === undefined ? (message.exchange ?? '') : ''),
     routing_key: key ?? message.routing_key ?? '',
-    payload,
-    payload_encoding: encoding,
+    payload: message.payload,
+    payload_encoding: message.payload_encoding,
     properties: {...properties, ...overrides, ...((headers ?? overrides.headers) && {headers: mergedHeaders})},
     ...(!isRedirected && {queue: message.queue}),
     omittedHeaders: listUnpublishableHeaders(originalHeaders),

@@ -3,6 +3,7 @@ import {hasAccess, listAccessibleVhosts} from '../../client/api/session/access.j
 import * as session from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {VhostNotFound} from '../../client/broker_errors.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {isAddressable} from '../../client/http/path.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, type ToolError} from '../../lib/errors.js'
@@ -40,34 +41,57 @@ export async function* listInAllVhosts<R extends object>(
     isLarge ? undefined : list(undefined).catch(ignoreError(TooLarge)).catch(ignoreError(ResponseOverdue)),
     mayHaveHidden && !isLarge ? listAccessibleVhosts(client) : new Set(names),
   ])
-  const refusals = new Map<string, ToolError>()
-  const listIfAccessible = async (vhost: string) => {
-    try {
-      return (await list(vhost)).map((item) => Object.assign(item, {vhost}))
-    } catch (error) {
-      // The virtual host has been deleted since it was listed.
-      if (error instanceof VhostNotFound) return []
-      if (!isAccessDenied(error) || (await hasAccess(client, vhost))) throw error
-      refusals.set(vhost, error as ToolError)
-      return []
-    }
-  }
-  let hidden = names.filter((name) => !accessible.has(name))
+  const reader = new VhostReader(client, list)
+  let hidden: string[]
   if (all) {
-    // Whether a list needs permissions depends on the RabbitMQ version, so one virtual host stands for all.
-    const sample = hidden.find(isAddressable)
-    if (sample !== undefined) await listIfAccessible(sample)
-    if (sample !== undefined && refusals.size === 0) hidden = []
+    hidden = await reader.confirmHidden(names.filter((name) => !accessible.has(name)))
     const omitted = new Set<unknown>(hidden)
     yield all.filter((item) => !omitted.has((item as {vhost?: string}).vhost))
   } else {
-    yield* mapInOrder(names.toSorted(compareBytes), listIfAccessible)
-    hidden = names.filter((name) => refusals.has(name))
+    yield* mapInOrder(names.toSorted(compareBytes), (vhost) => reader.listIfAccessible(vhost))
+    hidden = names.filter((name) => reader.refusals.has(name))
   }
-  if (hidden.length === names.length && refusals.size > 0) throw [...refusals.values()][0]
+  const [firstRefusal] = reader.refusals.values()
+  if (hidden.length === names.length && firstRefusal) throw firstRefusal
   if (hidden.length === 0) return
   const quoted = hidden.map((name) => `'${name}'`)
   io.warn(
     `Note: the list omits the virtual hosts in which user '${user.name}' has no permissions: ${formatList(quoted, 10)}.`,
   )
+}
+
+/** Lists single virtual hosts, and records those to which the broker denies access. */
+class VhostReader<R extends object> {
+  /** The error of each denied request, by virtual host. */
+  readonly refusals = new Map<string, ToolError>()
+  readonly #client: HttpClient
+  readonly #list: VhostList<R>['list']
+
+  constructor(client: HttpClient, list: VhostList<R>['list']) {
+    this.#client = client
+    this.#list = list
+  }
+
+  async listIfAccessible(vhost: string): Promise<R[]> {
+    try {
+      return (await this.#list(vhost)).map((item) => Object.assign(item, {vhost}))
+    } catch (error) {
+      // The virtual host has been deleted since it was listed.
+      if (error instanceof VhostNotFound) return []
+      if (!isAccessDenied(error) || (await hasAccess(this.#client, vhost))) throw error
+      this.refusals.set(vhost, error as ToolError)
+      return []
+    }
+  }
+
+  /**
+   * Returns the virtual hosts that the list must omit: all those without permissions, or none. Whether a list needs
+   * permissions depends on the RabbitMQ version, so one request finds out.
+   */
+  async confirmHidden(withoutPermissions: string[]): Promise<string[]> {
+    const sample = withoutPermissions.find(isAddressable)
+    if (sample === undefined) return withoutPermissions
+    await this.listIfAccessible(sample)
+    return this.refusals.has(sample) ? withoutPermissions : []
+  }
 }

@@ -74,12 +74,11 @@ export function splitAlias(text: string): string[] | undefined {
   let arg = ''
   let quote = ''
   for (let rest = text.replace(/^ +/, ''); rest !== ''; ) {
-    const escaped = /^\\(["' ])/.exec(rest)?.[1]
-    const [character = ''] = rest
-    rest = rest.slice(escaped !== undefined && (quote === '' || escaped === quote) ? 2 : character.length)
-    if (escaped !== undefined && (quote === '' || escaped === quote)) arg += escaped
+    const {character, isEscaped, length} = readCharacter(rest, quote)
+    rest = rest.slice(length)
+    if (isEscaped) arg += character
     else if (character === quote) quote = ''
-    else if (quote === '' && (character === '"' || character === "'")) quote = character
+    else if (quote === '' && /["']/.test(character)) quote = character
     else if (quote === '' && character === ' ') {
       argv.push(arg)
       arg = ''
@@ -88,4 +87,13 @@ export function splitAlias(text: string): string[] | undefined {
   }
   if (quote !== '') return undefined
   return arg === '' ? argv : [...argv, arg]
+}
+
+/** Reads the first character of a text, with the backslash that escapes it. @param quote the open quote, or '' */
+function readCharacter(text: string, quote: string): {character: string; isEscaped: boolean; length: number} {
+  const escaped = /^\\(["' ])/.exec(text)?.[1]
+  if (escaped !== undefined && (quote === '' || escaped === quote))
+    return {character: escaped, isEscaped: true, length: 2}
+  const [character = ''] = text
+  return {character, isEscaped: false, length: character.length}
 }

@@ -28,15 +28,7 @@ export async function parseCommandFlags(
   if (isNagios) assertRunsCheck(invocation, Class)
   if (Class.wrapsCommand && invocation.args.length > 0) return {...invocation, options: new Map()}
   const {isCompatibilityMode} = invocation.tool
-  const tokens = isCompatibilityMode
-    ? invocation.tokens
-    : expandFlagAliases(invocation.tokens, getFlagDefinitions(Class))
-  const {options: globalOptions} = tokens === invocation.tokens ? invocation : await parseTokens(tokens, globalFlags)
-  const formatter = lastValue(globalOptions, 'formatter')?.toLowerCase()
-  const isTable = (formatter ?? Class.defaultFormatter) === 'table'
-  const definitions = isCompatibilityMode
-    ? getCompatibleFlagDefinitions(Class, isTable)
-    : getFlagDefinitions(Class, isTable)
+  const {tokens, formatter, definitions} = await resolveSyntax(invocation)
   const parsed = await parseTokens(tokens, definitions)
   const {args, options: all, invalid} = parsed
   if (invalid.length > 0) throw createInvalidFlagsError(invocation, parsed, definitions)
@@ -44,8 +36,7 @@ export async function parseCommandFlags(
   const options = new Map([...all].filter(([name, value]) => value !== false || mayBeNegated(definitions[name])))
   const commandArgs = args.slice(invocation.nameIndexes.length)
   if (options.get('help') !== true) {
-    if (formatter !== undefined && !isNagios && !formatterNames.includes(formatter as FormatterName))
-      throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)
+    if (!isNagios) assertKnownFormatter(formatter)
     if (!isCompatibilityMode) assertNodeIsNotCount(options, definitions)
     assertSingleMatch(tokens, options)
     assertArgCount(Class, commandArgs, options)
@@ -58,6 +49,27 @@ export async function parseCommandFlags(
     args: Class.strict ? commandArgs : commandArgs.slice(0, Object.keys(Class.args).length),
     options,
   }
+}
+
+/** Expands flag aliases, and selects the flags that the command accepts with this tool and this formatter. */
+async function resolveSyntax(invocation: CommandInvocation) {
+  const {Class} = invocation.command
+  const {isCompatibilityMode} = invocation.tool
+  const tokens = isCompatibilityMode
+    ? invocation.tokens
+    : expandFlagAliases(invocation.tokens, getFlagDefinitions(Class))
+  const {options: globalOptions} = tokens === invocation.tokens ? invocation : await parseTokens(tokens, globalFlags)
+  const formatter = lastValue(globalOptions, 'formatter')?.toLowerCase()
+  const isTable = (formatter ?? Class.defaultFormatter) === 'table'
+  const definitions = isCompatibilityMode
+    ? getCompatibleFlagDefinitions(Class, isTable)
+    : getFlagDefinitions(Class, isTable)
+  return {tokens, formatter, definitions}
+}
+
+function assertKnownFormatter(formatter: string | undefined): void {
+  if (formatter !== undefined && !formatterNames.includes(formatter as FormatterName))
+    throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)
 }
 
 const mayBeNegated = (definition?: FlagDefinitions[string]) => definition?.type === 'boolean' && definition.allowNo

@@ -39,16 +39,20 @@ export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArg
     const previous = argv[index - 1] ?? ''
     const previousFlag = flags.get(previous)
     if (previousFlag?.type === 'option') return redactSecrets(arg, previousFlag.name)
-    if (isFlag(arg) && index <= end) {
-      const [flag = ''] = arg.split('=', 1)
-      if (secretIndex !== -1 && !flags.has(flag) && arg.length > 2) return '****'
-      return arg === flag ? arg : `${flag}=${redactSecrets(arg.slice(flag.length + 1), flags.get(flag)?.name ?? flag)}`
-    }
+    if (isFlag(arg) && index <= end) return redactFlag(arg, flags, secretIndex !== -1)
     const followsSecretFlag =
       !previousFlag && isFlag(previous) && index <= end && !previous.includes('=') && isSecretName(previous)
     if (position++ < firstSecretPosition && !followsSecretFlag) return redactSecrets(arg)
     return part === 'value' ? arg.replace(/(?<==).*|^[^=]*$/s, '****') : '****'
   })
+}
+
+/** Redacts a token such as `--password=…`. If the command takes a secret, an unknown flag is hidden entirely. */
+function redactFlag(arg: string, knownFlags: ReadonlyMap<string, {name: string}>, takesSecret: boolean): string {
+  const [flag = ''] = arg.split('=', 1)
+  if (takesSecret && !knownFlags.has(flag) && arg.length > 2) return '****'
+  if (arg === flag) return arg
+  return `${flag}=${redactSecrets(arg.slice(flag.length + 1), knownFlags.get(flag)?.name ?? flag)}`
 }
 
 /** Whether a redacted command line still shows a flag. */

@@ -3,12 +3,15 @@ import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {bold, type Io} from '../../output/io.js'
 import {printPluginResult} from '../../output/nagios.js'
-import type {Invocation} from './invocation.js'
+import {type CommandInvocation, hasCommand, type Invocation} from './invocation.js'
 import {isNagiosMode} from './nagios_mode.js'
 import {fromOclifError} from './oclif_errors.js'
 import {redactCommandLine} from './redact_argv.js'
 import {formatUsage} from './usage.js'
 import {describeUsageError, findConnectionAdvice, findOptionAdvice} from './usage_errors.js'
+
+/** A command line that has failed, possibly before its command was looked up. */
+type FailedInvocation = Pick<Invocation, 'tool' | 'rawArgv' | 'tokens'> | Invocation
 
 /**
  * Prints an error that ended a command.
@@ -20,49 +23,67 @@ import {describeUsageError, findConnectionAdvice, findOptionAdvice} from './usag
 export async function reportError(
   context: Context,
   thrown: unknown,
-  invocation: Pick<Invocation, 'tool' | 'rawArgv' | 'tokens'> | Invocation,
+  invocation: FailedInvocation,
   isStandalone = true,
 ): Promise<number> {
   const {io} = context
-  const {tool, rawArgv} = invocation
   const error = fromOclifError(thrown)
-  if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported)) {
-    return printPluginResult(io, {status: 'UNKNOWN', summary: error instanceof Error ? error.message : `${error}`})
+  if (isNagiosMode(invocation.tokens) && !(error instanceof AlreadyReported))
+    return printPluginResult(io, {status: 'UNKNOWN', summary: toMessage(error)})
+  if (!(error instanceof ToolError)) {
+    printBug(io, error, invocation)
+    return exitCodes.software
   }
-  if (error instanceof UsageError && 'command' in invocation && invocation.command) {
-    if (!tool.isCompatibilityMode) {
-      io.errorVerbatim(describeUsageError(io.stderr, error, invocation))
-      return error.exitCode
-    }
-    const redactedArgs = redactCommandLine(invocation, 'rawArgv').join(' ')
-    const usage = formatUsage(tool, invocation.command, bold(io.stderr))
-    io.errorVerbatim(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
+  const parsed = 'options' in invocation ? invocation : undefined
+  if (error instanceof UsageError && parsed && hasCommand(parsed)) {
+    printUsageError(io, error, parsed)
     return error.exitCode
   }
-  if (error instanceof ToolError) {
-    if (error.report !== '')
-      printToolError(io, error, 'command' in invocation && Boolean(invocation.command?.entry.isExtension))
-    if (error.suggestsGrant)
-      io.alert(
-        'To keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.',
-      )
-    if (error.deniesDefaultVhost && 'options' in invocation && omitsVhost(invocation))
-      io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
-    if (!tool.isCompatibilityMode && isStandalone) {
-      const options = 'options' in invocation ? invocation.options : undefined
-      const optionAdvice = error.exitCode === exitCodes.usage && 'options' in invocation && findOptionAdvice(invocation)
-      if (optionAdvice) io.hint(optionAdvice)
-      for (const line of await findConnectionAdvice(error, context, options)) io.errorVerbatim(line)
-    }
-    if (error instanceof UnexpectedResponse && error.cause && rawArgv.includes('--print-stacktrace'))
-      printStack(io, error.cause)
-    return error.exitCode
-  }
-  const message = redactSecrets(error instanceof Error ? error.message : `${error}`)
-  io.alert(`Error: this is a bug in ${tool.name}: ${message}`)
+  if (error.report !== '') printToolError(io, error, parsed?.command?.entry.isExtension === true)
+  printAccessAdvice(io, error, parsed)
+  if (!invocation.tool.isCompatibilityMode && isStandalone) await printOptionAdvice(context, error, parsed)
+  if (error instanceof UnexpectedResponse && error.cause && invocation.rawArgv.includes('--print-stacktrace'))
+    printStack(io, error.cause)
+  return error.exitCode
+}
+
+const toMessage = (error: unknown) => (error instanceof Error ? error.message : `${error}`)
+
+function printBug(io: Io, error: unknown, {tool, rawArgv}: FailedInvocation): void {
+  io.alert(`Error: this is a bug in ${tool.name}: ${redactSecrets(toMessage(error))}`)
   if (rawArgv.includes('--print-stacktrace')) printStack(io, error)
   else io.alert('Add --print-stacktrace to see where it happened.')
-  return exitCodes.software
+}
+
+function printUsageError(io: Io, error: UsageError, invocation: CommandInvocation): void {
+  if (!invocation.tool.isCompatibilityMode) {
+    io.errorVerbatim(describeUsageError(io.stderr, error, invocation))
+    return
+  }
+  const redactedArgs = redactCommandLine(invocation, 'rawArgv').join(' ')
+  const usage = formatUsage(invocation.tool, invocation.command, bold(io.stderr))
+  io.errorVerbatim(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
+}
+
+/** Prints the remedies for a denial of access to a virtual host. */
+function printAccessAdvice(io: Io, error: ToolError, invocation: Invocation | undefined): void {
+  if (error.suggestsGrant)
+    io.alert(
+      'To keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.',
+    )
+  if (error.deniesDefaultVhost && invocation && omitsVhost(invocation))
+    io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
+}
+
+/** Points out a misused global option, or the options that would select another broker after a failed connection. */
+async function printOptionAdvice(
+  context: Context,
+  error: ToolError,
+  invocation: Invocation | undefined,
+): Promise<void> {
+  const advice = error.exitCode === exitCodes.usage && invocation && findOptionAdvice(invocation)
+  if (advice) context.io.hint(advice)
+  for (const line of await findConnectionAdvice(error, context, invocation?.options)) context.io.errorVerbatim(line)
 }
 
 const omitsVhost = ({command, options}: Invocation) =>

@@ -30,6 +30,11 @@ export async function parseArgs(
     if (!knownNames.has(name)) throw new AdminUsageError(`Argument "${name}" is not recognised`)
     body[name] = json.includes(name) ? await parseJson(value) : value
   }
+  assertMandatoryArgs(body, syntax)
+  return mandatory.includes('vhost') ? body : {...body, vhost: vhost || declareVhost}
+}
+
+function assertMandatoryArgs(body: AdminRequestBody, {mandatory}: CommandSyntax): void {
   for (const alternatives of mandatory) {
     const names = [alternatives].flat()
     if (names.some((name) => name in body)) continue
@@ -39,7 +44,6 @@ export async function parseArgs(
         : `one of mandatory arguments "[${names.map((name) => `'${name}'`).join(', ')}]" is required`,
     )
   }
-  return mandatory.includes('vhost') ? body : {...body, vhost: vhost || declareVhost}
 }
 
 /** An argument without an equals sign may be a password, as in `password= hunter2` or `password hunter2`. */

@@ -29,44 +29,51 @@ export function isRepeatable({id, Class}: LoadedCommand): boolean {
  * @throws ToolError (75) on timeout, and any error that is not transient
  */
 export async function repeatUntilPassed(
-  {invocation, context, parent}: Scope & {parent: Connection},
+  scope: Scope & {parent: Connection},
   seconds: number,
   onRetry: (reason: string) => void,
 ): Promise<Capture> {
   const deadline = clock.now() + seconds * 1000
-  let reason = ''
   let passedAt: number | undefined
   for (;;) {
+    const {startedAt, capture, failure, stableSeconds} = await attempt(scope, deadline)
     let waitMs = retryIntervalMs
-    const remainingSeconds = Math.max(1, Math.ceil((deadline - clock.now()) / 1000))
-    const options = new Map([...invocation.options, ['timeout', [`${remainingSeconds}`]]])
-    const capture = new Capture(context)
-    const scope = {invocation: {...invocation, options}, context: capture.context, connection: parent.share(options)}
-    const command = createCommand(scope)
-    const start = clock.now()
-    const error = await command.start().catch((thrown: unknown) => thrown)
-    if (error === undefined) {
-      passedAt ??= start
-      const stableSeconds = command instanceof CheckCommand ? command.stableSeconds : 0
-      if (start - passedAt >= stableSeconds * 1000) return capture
-      waitMs = Math.min(retryIntervalMs, passedAt + stableSeconds * 1000 - clock.now())
-      onRetry(`it passes now, and must still pass after ${pluralize(stableSeconds, 'second')}`)
-    } else {
-      // A missing object may yet appear, but repeating a wrong password could lock the account.
-      const isMissing = isDataError(error) && invocation.command.id !== 'authenticate_user'
-      if (!(error instanceof ToolError) || !(isTransient(error) || isMissing)) throw error
+    if (failure) {
       passedAt = undefined
-      reason = error.message
-      onRetry(reason)
+      onRetry(failure.message)
+    } else {
+      passedAt ??= startedAt
+      const stableAt = passedAt + stableSeconds * 1000
+      if (startedAt >= stableAt) return capture
+      waitMs = Math.min(retryIntervalMs, stableAt - clock.now())
+      onRetry(`it passes now, and must still pass after ${pluralize(stableSeconds, 'second')}`)
     }
     if (clock.now() + waitMs >= deadline) {
-      const cause =
-        (passedAt === undefined && reason) || 'it did not keep passing long enough to rule out stale statistics.'
+      const cause = failure?.message || 'it did not keep passing long enough to rule out stale statistics.'
       throw new ToolError(
-        `${invocation.name} did not pass within ${pluralize(seconds, 'second')}: ${cause}`,
+        `${scope.invocation.name} did not pass within ${pluralize(seconds, 'second')}: ${cause}`,
         'temporary',
       )
     }
     await clock.sleep(waitMs)
+  }
+}
+
+/** Runs the command once, with its output captured. @throws the command's error, unless a later attempt may succeed */
+async function attempt({invocation, context, parent}: Scope & {parent: Connection}, deadline: number) {
+  const remainingSeconds = Math.max(1, Math.ceil((deadline - clock.now()) / 1000))
+  const options = new Map([...invocation.options, ['timeout', [`${remainingSeconds}`]]])
+  const capture = new Capture(context)
+  const scope = {invocation: {...invocation, options}, context: capture.context, connection: parent.share(options)}
+  const command = createCommand(scope)
+  const startedAt = clock.now()
+  try {
+    await command.start()
+    return {startedAt, capture, stableSeconds: command instanceof CheckCommand ? command.stableSeconds : 0}
+  } catch (error) {
+    // A missing object may yet appear, but repeating a wrong password could lock the account.
+    const isMissing = isDataError(error) && invocation.command.id !== 'authenticate_user'
+    if (!(error instanceof ToolError) || !(isTransient(error) || isMissing)) throw error
+    return {startedAt, capture, stableSeconds: 0, failure: error}
   }
 }

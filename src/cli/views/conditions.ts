@@ -24,8 +24,8 @@ const conditionPattern = /^([\w.-]+)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
 
 const emptyValuePattern = '^$'
 
-/** Parses a condition on a table with these columns. @throws UsageError */
-function parseCondition(text: string, columns: Columns<never>): Condition {
+/** Splits a condition into a known column, an operator and an operand. @throws UsageError if it is malformed */
+function splitCondition(text: string, columns: Columns<never>): {column: string; operator: string; operand: string} {
   const [, column = '', spaceBefore = '', operator = '', spaceAfter = '', operand = ''] =
     conditionPattern.exec(text) ?? []
   if (column === '')
@@ -38,10 +38,17 @@ function parseCondition(text: string, columns: Columns<never>): Condition {
   // A shell variable may be empty by mistake.
   if (operand === '')
     throw new UsageError(`'${text}' has no value: to find empty ones, write '${column}~${emptyValuePattern}'`)
-  if (operator === '~') return createPatternCondition(column, spaceBefore === '' ? spaceAfter + operand : operand)
+  if (operator === '~') return {column, operator, operand: spaceBefore === '' ? spaceAfter + operand : operand}
   if (operand.startsWith('=')) throw new UsageError(`'${text}' has an extra equals sign: remove it`)
   if ((spaceBefore === '') !== (spaceAfter === '') || /\s$/.test(operand))
     throw new UsageError(`'${text}' has an extra space: remove it`)
+  return {column, operator, operand}
+}
+
+/** Parses a condition on a table with these columns. @throws UsageError */
+function parseCondition(text: string, columns: Columns<never>): Condition {
+  const {column, operator, operand} = splitCondition(text, columns)
+  if (operator === '~') return createPatternCondition(column, operand)
   const number = parseQuantity(operand)
   if (/[<>]/.test(operator) && number === undefined)
     throw new UsageError(`${text}: '${operand}' is not a number, size or date`)
@@ -83,7 +90,8 @@ export function compilePattern(pattern = '.*'): (text: string) => boolean {
   }
 }
 
-interface ColumnCondition {
+/** A condition, with the value and the text of the cell that it is tested on. */
+interface CellTest {
   column: string
   operator: string
   operand: string
@@ -93,7 +101,7 @@ interface ColumnCondition {
   text: string
 }
 
-function findEqualityViolation({column, operator, operand, number, value, text}: ColumnCondition): string | undefined {
+function findEqualityViolation({column, operator, operand, number, value, text}: CellTest): string | undefined {
   const isElement = Array.isArray(value) && value.some((each) => formatCell(each) === operand)
   const isEqual = text === operand || isElement || (isNumber(value) && Number(text) === number)
   if (operator === '=') return isEqual ? undefined : `${column} is ${text}, not ${operand}`
@@ -105,7 +113,7 @@ function findEqualityViolation({column, operator, operand, number, value, text}:
   return isTypeMismatch ? `${column} is ${text}, which cannot be compared with ${operand}` : undefined
 }
 
-function findRangeViolation({column, operator, operand, number = 0, value, text}: ColumnCondition): string | undefined {
+function findRangeViolation({column, operator, operand, number = 0, value, text}: CellTest): string | undefined {
   const actual = isNumber(value) ? Number(text) : parseDateMs(text)
   if (actual === undefined) return `${column} is ${text}, which is not a number`
   const isLess = actual < number

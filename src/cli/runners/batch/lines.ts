@@ -30,33 +30,52 @@ const lexemePattern = /[ \t]+|'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^ \t'"\\]+|./gsu
 
 /** Splits a line as a shell would. @returns the arguments, or an error message */
 function splitLine(line: string): string[] | string {
-  const argv: {text: string; bare: string}[] = []
+  const args = groupLexemes(line)
+  const problem = args.flat().map(findLexemeProblem).find(Boolean) ?? args.map(findOperatorProblem).find(Boolean)
+  return problem ?? args.map((lexemes) => lexemes.map(unquote).join(''))
+}
+
+/** Returns the lexemes of each argument of a line, up to a comment. */
+function groupLexemes(line: string): string[][] {
+  const args: string[][] = []
   let isInArg = false
-  for (const [text] of line.matchAll(lexemePattern)) {
-    const isBlank = /^[ \t]/.test(text)
-    if (!isInArg && text.startsWith('#')) break
-    if (!isInArg && !isBlank) argv.push({text: '', bare: ''})
-    isInArg = !isBlank
-    const arg = argv.at(-1)
-    if (isBlank || !arg) continue
-    if (text === "'" || text === '"') return 'unterminated quote'
-    if (text === '\\') return describeShellSyntax('a trailing backslash')
-    const isBare = !/^['"\\]/.test(text)
-    const expanded = isBare ? text : text.startsWith('"') ? text.replace(/\\./gs, '') : ''
-    if (/\$[\w{]/.test(expanded)) return describeShellSyntax('a variable')
-    if (/\$\(|`/.test(expanded)) return describeShellSyntax('command substitution')
-    arg.text += isBare ? text : unquote(text)
-    // Text in quotes is never an operator.
-    arg.bare += isBare ? text : 'x'
+  for (const [lexeme] of line.matchAll(lexemePattern)) {
+    if (/^[ \t]/.test(lexeme)) isInArg = false
+    else if (isInArg) args.at(-1)?.push(lexeme)
+    else if (lexeme.startsWith('#')) break
+    else {
+      args.push([lexeme])
+      isInArg = true
+    }
   }
-  const [operator] = argv.flatMap(({bare}) => operatorPattern.exec(bare) ?? [])
-  return operator ? describeShellSyntax(`the operator ${operator}`) : argv.map(({text}) => text)
+  return args
+}
+
+/** Whether a lexeme is neither quoted nor escaped. */
+const isBare = (lexeme: string) => !/^['"\\]/.test(lexeme)
+
+/** Returns an error message if a lexeme is incomplete, or if a shell would expand it. */
+function findLexemeProblem(lexeme: string): string | undefined {
+  if (lexeme === "'" || lexeme === '"') return 'unterminated quote'
+  if (lexeme === '\\') return describeShellSyntax('a trailing backslash')
+  if (lexeme.startsWith("'")) return undefined
+  const unescaped = lexeme.replace(/\\./gs, '')
+  if (/\$[\w{]/.test(unescaped)) return describeShellSyntax('a variable')
+  return /\$\(|`/.test(unescaped) ? describeShellSyntax('command substitution') : undefined
+}
+
+/** Returns an error message if an argument begins or ends with a shell operator. Quoted text is never an operator. */
+function findOperatorProblem(lexemes: readonly string[]): string | undefined {
+  const masked = lexemes.map((lexeme) => (isBare(lexeme) ? lexeme : 'x')).join('')
+  const operator = operatorPattern.exec(masked)?.[0]
+  return operator && describeShellSyntax(`the operator ${operator}`)
 }
 
 /** Shell operators. Within an argument they are ordinary characters: `^(a|b)$`, `<rabbit@one.1.2.3>`. */
 const operatorPattern = /^(?:[|&;]+>?|\d*>[>&]?|<+(?!.*>$))|[|&;]+$/
 
 function unquote(text: string): string {
+  if (isBare(text)) return text
   if (text.startsWith('\\')) return text.slice(1)
   return text.startsWith("'") ? text.slice(1, -1) : text.slice(1, -1).replace(/\\([$`"\\])/g, '$1')
 }
