@@ -126,26 +126,41 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   }
 
   async #follow(tap: TapQueue, signal: AbortSignal, timeout = Number.POSITIVE_INFINITY) {
-    const {count = Number.POSITIVE_INFINITY, exchange, formatter = 'string'} = this.flags
+    const {count = Number.POSITIVE_INFINITY, exchange} = this.flags
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
     const deadline = clock.now() + timeout * 1000
     for (let remaining = count; remaining > 0 && !signal.aborted; ) {
-      if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
-        throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
+      await this.#assertTimeToDisableTracing(tap)
+      const isLastFetch = clock.now() > deadline
       const messages = await tap.fetchMessages(Math.min(remaining, 100))
       const events = messages.map(read).filter(isApplicationEvent)
-      for (const message of events)
-        if (formatter.toLowerCase() === 'string') this.io.printLines([formatTraceEvent(message)])
-        else this.io.logVerbatim(`${await stringify(message)}`)
+      for (const event of events) await this.#printEvent(event)
       remaining -= events.length
-      if (messages.length === 0 && clock.now() > deadline) {
-        if (remaining === Number.POSITIVE_INFINITY) return
-        throw new ToolError(
-          `only ${count - remaining} of ${pluralize(count, 'message')} ${selectPlural(count - remaining, 'was', 'were')} received in ${pluralize(timeout, 'second')}.`,
-          'temporary',
-        )
-      }
+      if (isLastFetch) return this.#assertCountReached(remaining, timeout)
       if (messages.length === 0) await clock.sleep(pollMs)
     }
+  }
+
+  /** @throws ToolError (77) if the token would expire before the command could disable tracing */
+  async #assertTimeToDisableTracing(tap: TapQueue): Promise<void> {
+    if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
+      throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
+  }
+
+  async #printEvent(event: TraceEvent): Promise<void> {
+    const {formatter = 'string'} = this.flags
+    if (formatter.toLowerCase() === 'string') this.io.printLines([formatTraceEvent(event)])
+    else this.io.logVerbatim(`${await stringify(event)}`)
+  }
+
+  /** @throws ToolError (75) if fewer messages than --count have arrived within the timeout, in seconds */
+  #assertCountReached(remaining: number, timeout: number): void {
+    const {count} = this.flags
+    if (count === undefined || remaining <= 0) return
+    const received = count - remaining
+    throw new ToolError(
+      `only ${received} of ${pluralize(count, 'message')} ${selectPlural(received, 'was', 'were')} received in ${pluralize(timeout, 'second')}.`,
+      'temporary',
+    )
   }
 }

@@ -61,6 +61,23 @@ describe('trace_tail on a broker', () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it('stops at its timeout although messages keep arriving', async () => {
+    const message = {
+      exchange: 'events',
+      routing_key: 'paid',
+      properties: {},
+      payload: 'x',
+      payload_encoding: 'string',
+      payload_bytes: 1,
+    }
+    broker.on(/^POST \/queues/, () => {
+      vi.advanceTimersByTime(1500)
+      return [200, [message]]
+    })
+    const outcome = await run('trace_tail', '--exchange', 'events', '--count', '50', '--timeout', '2')
+    expect(outcome).toMatchObject({exitCode: 75, stderr: 'Error: only 3 of 50 messages were received in 2 seconds.\n'})
+  })
+
   it('declares a queue that no policy can make reject or dead-letter its copies', async () => {
     let args: unknown
     broker.on(/^PUT \/queues/, (body) => {
