@@ -69,14 +69,20 @@ export default class Apply extends ApiCommand<typeof Apply> {
     return {context: this.context, access, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
   }
 
-  /** The files are loaded once, because a recovery plans again and they may be standard input. */
+  /**
+   * Compares the files with the broker. They are loaded only once, because a recovery plans again, and standard input
+   * cannot be read twice.
+   */
   async #compare(options: AnalysisOptions) {
     const scope = toScopeOptions(this.flags)
     this.#desired ??= await loadDesiredState(this.args.file ?? [], {...this.#loadOptions, filter: scope.filter})
     return compare(this.client, this.#desired, {...scope, ...options})
   }
 
-  /** Aborts the runs that have a queue or an exchange of the files, or else those of --vhost, or else all. */
+  /**
+   * Rolls back interrupted replacements: those that involve an object in the files or, without files, all in --vhost or in
+   * the cluster.
+   */
   async #abort() {
     const {file: files} = this.args
     const options = {...this.#loadOptions, filter: new ItemFilter(['queues,exchanges'])}

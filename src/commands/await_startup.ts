@@ -20,12 +20,15 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
 
   #blocker: string | undefined
 
-  /** A script on the broker's host may enable the management plugin only after this command. */
+  /**
+   * Waits for the API, unless a local tool can take over: a script on the broker's host may enable the management plugin
+   * only after this command.
+   */
   protected override get waitsForApi() {
     return !this.hidesLocalTool
   }
 
-  /** With `--timeout 0` it checks once. */
+  /** Accepts `--timeout 0`, with which the command checks once. */
   protected override assertTimeLeft() {}
 
   /** The broker may not respond yet, so `perform` checks the node instead. */

@@ -24,7 +24,10 @@ const fail = (summary: string): CheckResult => ({
   object: {result: 'error', message: summary},
 })
 
-/** Before 3.13.1, no read reaches a single classic queue, so any of them may be the one that blocks the listing. */
+/**
+ * Whether a queue may be the one that blocks the listing. Before 3.13.1, no request queries a single classic queue, so
+ * none can be ruled out.
+ */
 const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
 
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
@@ -68,7 +71,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     this.#warning = parseLimits(warnMin, warnMax)
   }
 
-  /** A quorum queue reports its counts every five seconds. */
+  /** How long the conditions must hold for `await`, since a quorum queue reports its counts only every five seconds. */
   override get stableSeconds() {
     return this.#critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }

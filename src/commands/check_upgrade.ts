@@ -71,7 +71,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       throw new UsageError(`unknown RabbitMQ version ${version}. Known series: ${formatList(knownSeries)}.`)
   }
 
-  /** A file needs no broker. */
+  /** Runs without a broker if --file is given. */
   protected override async route() {
     return this.flags.file === undefined ? super.route() : 'local'
   }
@@ -146,7 +146,7 @@ async function readFile(context: Context, file: string, access: AccessOptions): 
   }
 }
 
-/** Such as `prod · RabbitMQ 4.0.5 → 4.3 · by way of 4.2`. */
+/** Formats the heading of the report, such as `prod · RabbitMQ 4.0.5 → 4.3 · by way of 4.2`. */
 function formatHeading(cluster: string, {from, to, path}: Upgrade): string {
   const between = path?.slice(0, -1) ?? []
   const versions = path?.length === 0 ? from : `${from} → ${to}`

@@ -11,7 +11,8 @@ import type {HttpClient} from '../client/http/client.js'
 import {ToolError} from '../lib/errors.js'
 
 /**
- * Such as `<rabbit@mq1.1700000000.812.0>`: what rabbitmqctl prints, and the name of the broker's internal connections.
+ * Matches an Erlang pid such as `<rabbit@mq1.1700000000.812.0>`, which rabbitmqctl prints, and which names the broker's
+ * internal connections.
  */
 const pidPattern = /^<.*>$/s
 
@@ -41,7 +42,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     }),
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
-  /** Without --if-exists: a connection that is not found may be too new for the statistics. */
+  /** The command has no --if-exists, because a connection that is not found may be too new for the statistics. */
   static override flags = bulkFlags
   static override errorTexts: ErrorTexts = {
     ConnectionNotFound: (name) => ({
@@ -85,7 +86,11 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     }
   }
 
-  /** @throws ToolError (65) if the client has several connections */
+  /**
+   * Returns the name of the connection whose client the argument identifies.
+   *
+   * @throws ToolError (65) if the client has several connections
+   */
   async #findByClient(): Promise<string | undefined> {
     const client = this.args.name.replace(truncationPattern, '')
     const [first, ...others] = await connections.findByClient(this.client, client)

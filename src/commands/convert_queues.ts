@@ -73,7 +73,10 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       throw new UsageError('--all-vhosts does not accept queue names: use --match')
   }
 
-  /** A replacement has further requirements, which the plan declares. Without these, there can be no plan. */
+  /**
+   * What the broker must offer before a conversion can be planned. The plan declares the further requirements of its
+   * replacements.
+   */
   protected override get requirements(): Requirements | undefined {
     const purpose = 'convert queues'
     return this.flags.abort

@@ -122,7 +122,10 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     }
   }
 
-  /** Before 3.12.5, an unmet condition is a usage error. From 4.1 on, an unknown queue has a different message. */
+  /**
+   * Converts an error to that of rabbitmqctl in the broker's version. Before 3.12.5, an unmet condition is a usage error.
+   * From 4.1 on, an unknown queue has a different message.
+   */
   async #toRabbitmqctlError(error: unknown) {
     if (error instanceof DeleteConditionFailed && !(await nodeSupports(this.client, 'cliAmqpErrors')))
       return ToolError.block(conditionTexts[error.condition].error, 'usage')

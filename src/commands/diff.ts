@@ -61,7 +61,10 @@ export default class Diff extends ApiCommand<typeof Diff> {
     return to === undefined ? super.resolveSettings() : resolveDestination(to, this.flags, this.context)
   }
 
-  /** With --from, objects that exist only on the target cluster are shown too. */
+  /**
+   * Compares the files, or the cluster of --from, with the target. With --from, objects that exist only on the target
+   * cluster are shown too.
+   */
   async #compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
     const {file: files = []} = this.args

@@ -127,7 +127,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     return checks
   }
 
-  /** Only --vhost selects a virtual host here. That of a profile is for commands that require one. */
+  /** Runs the health rules on the cluster. Only --vhost narrows them; the default virtual host of a profile does not. */
   async #checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
     const client = connect(this.io, settings)
     try {

@@ -50,7 +50,10 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
     }
   }
 
-  /** An old node does not know the flags of a new one, so it has none to enable. rabbitmqctl succeeds there too. */
+  /**
+   * Enables all stable feature flags. During an upgrade, an old node does not know the flags of a new node, so there may
+   * be none to enable. rabbitmqctl succeeds there too.
+   */
   async #enableAll() {
     const enabled = await features.enableAllFlags(this.client)
     if (enabled.length > 0) return

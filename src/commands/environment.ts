@@ -10,7 +10,7 @@ export default class Environment extends StatusCommand<typeof Environment> {
   static override guides = ['configure', 'monitoring']
   static override limitation = 'works only for the serving node, and only from 3.9.27, 3.10.13 and 3.11.5 on'
   static override access = 'the administrator tag'
-  // Its usage does not list --timeout.
+  // The usage line of rabbitmqctl does not list --timeout.
   static override flags = {}
   static override defaultFormatter = 'erlang' as const
 

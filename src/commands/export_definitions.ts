@@ -63,7 +63,10 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
     if (path !== '-' && !this.invocation.tool.isCompatibilityMode) assertWritableFile(path)
   }
 
-  /** Uses only a --vhost from the command line: a virtual host from the settings must not shrink a backup. */
+  /**
+   * Exports the definitions. Only --vhost narrows them, because a default virtual host from the settings must not shrink a
+   * backup.
+   */
   protected override async work() {
     const {file_path: path} = this.args
     const exported = await definitions.exportAll(this.client, this.explicitVhost)

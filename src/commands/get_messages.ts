@@ -67,7 +67,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     }),
     raw: Flags.boolean({summary: 'Print only the payloads, byte for byte. If --count is above 1, a newline ends each'}),
     truncate: Flags.integer({
-      // It would discard part of each removed message.
+      // Truncation would discard part of each removed message.
       exclusive: ['remove', 'reject'],
       min: 0,
       helpValue: '<bytes>',
@@ -190,7 +190,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return received.at(-1)?.message_count
   }
 
-  /** `drain` reports what was removed. */
+  /** Does nothing, because `backUpMessages` reports what an interrupted command has removed. */
   protected override reportInterruption() {}
 
   async #printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {

@@ -27,7 +27,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   static override limitation = 'a pid has only its node; a new channel appears after a few seconds'
   static override access = "the management tag; the monitoring tag to see other users' channels"
   static override args = columnArgs
-  // Its usage does not list --timeout.
+  // The usage line of rabbitmqctl does not list --timeout.
   static override flags = {}
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey

@@ -6,7 +6,7 @@ import * as consumers from '../client/api/consumers.js'
 import {amqpTable} from '../lib/erlang/term.js'
 import {type Columns, column, extension, fields, fromAtoms, paths, pidColumn} from '../output/columns.js'
 
-/** In the same order as in rabbitmqctl. */
+/** The columns, in the same order as in rabbitmqctl. */
 const consumerColumns = {
   queue_name: column<Consumer>(['queue.name'], ({queue}) => queue.name),
   channel_pid: pidColumn<Consumer>(['channel_details.node'], ({channel_details: channel}) => channel.node),

@@ -15,7 +15,7 @@ export default class Ping extends StatusCommand<typeof Ping> {
   static override defaultTimeout = 60
   static override supportsNagios = true
 
-  /** The banner comes first, so `work` checks the node instead. */
+  /** Skips the early check of -n. `work` checks the node, so that the banner precedes the error. */
   protected override async assertNode() {}
 
   protected override banner() {

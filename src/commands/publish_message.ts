@@ -57,7 +57,11 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   /** `perform` registers its own shutdown hook. */
   protected override reportInterruption() {}
 
-  /** A real run learns this from the response of the broker. */
+  /**
+   * Checks for a dry run that no receiving queue is down, which a real run learns from the broker's response.
+   *
+   * @throws QueueUnavailable
+   */
   async #assertReceiversRun(message: Message) {
     const down = await findDownReceiver(this.client, this.flags.vhost, message)
     if (down?.isCertain) throw new QueueUnavailable(down.queue)

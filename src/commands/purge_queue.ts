@@ -58,7 +58,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
     if (this.io.stdout.isInteractive && this.printer.showsBanner) await this.#noteStaleCount()
   }
 
-  /** Without this note, the next list_queues makes the purge look as if it had failed. */
+  /** Notes that the queue's message count lags, since the next list_queues would make the purge look as if it had failed. */
   async #noteStaleCount() {
     const queue = await queues
       .find(this.client, this.flags.vhost, this.args.queue, ['type'])

@@ -22,7 +22,7 @@ export default class Report extends StatusCommand<typeof Report> {
   static override limitation =
     "the report omits the node's command-line arguments and environment variables, and has the limitations of the included commands; errors in individual sections go to stderr"
   static override access = 'the monitoring tag; the administrator tag to see all parts'
-  // Its usage does not list --timeout.
+  // The usage line of rabbitmqctl does not list --timeout.
   static override flags = {}
   static override exits = {partial: 'Some parts of the report are missing'}
 
@@ -63,7 +63,10 @@ export default class Report extends StatusCommand<typeof Report> {
       throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')
   }
 
-  /** A few virtual hosts are read at once anyway, and the lists of a large cluster would not fit into memory together. */
+  /**
+   * Whether to read each list once for the whole cluster. That saves nothing for a few virtual hosts, and the lists of a
+   * large cluster would not fit into memory together.
+   */
   async #prefersClusterWideLists(names: readonly string[]): Promise<boolean> {
     if (names.length <= concurrency || (await overview.isLarge(this.client, 'queues', 'exchanges'))) return false
     return (await listVhostsIfAllReadable(this.client)) !== undefined
@@ -89,7 +92,7 @@ export default class Report extends StatusCommand<typeof Report> {
     return createCommand({invocation, context, parent: this.connection})
   }
 
-  /** The report continues when a part fails. */
+  /** Runs one command of the report. A failure is reported, and the report continues. */
   async #runPart(context: Context, part: ReportPart, vhost?: string) {
     const {quiet, silent} = this.flags
     const argv = [...(vhost === undefined ? [] : ['-p', vhost]), ...(quiet ? ['-q'] : []), ...(silent ? ['-s'] : [])]

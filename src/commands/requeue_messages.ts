@@ -78,7 +78,11 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     })
   }
 
-  /** @returns an error if messages remain for want of a confirmed origin */
+  /**
+   * Returns the messages to their queues of origin.
+   *
+   * @returns an error if messages remain because their origin is unknown or unconfirmed
+   */
   async #requeue(source: MoveSource) {
     const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
     const filter = this.#filter

@@ -33,7 +33,7 @@ export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
     )
   }
 
-  /** rabbitmqctl prints no space before `Reason`. */
+  /** Converts a failed start to rabbitmqctl's error, which has no space before `Reason`. */
   #toStartError(error: unknown): unknown {
     const isAbsent = error instanceof VhostNotFound
     if (!isAbsent && !HttpError.is(error, 400)) return error

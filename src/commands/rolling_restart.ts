@@ -97,7 +97,10 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     }
   }
 
-  /** The timeout of the settings would limit the whole run, and their node may be the one that is down. */
+  /**
+   * Connects without the timeout and the node of the settings: the timeout would limit the whole run, and the node may be
+   * down.
+   */
   protected override async prepare() {
     const {timeout: _timeout, node: _node, ...settings} = this.connection.settings
     this.connection.settings = settings
@@ -201,5 +204,5 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   }
 }
 
-/** The requests that involve all nodes wait for one that is frozen. */
+/** Explains a timeout during planning: a request that involves all nodes waits for a node that is frozen. */
 const frozenNodeError = ({message}: TimedOut) => new NothingChanged(`a node may be frozen, because ${message}`)

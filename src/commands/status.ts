@@ -34,7 +34,10 @@ export default class Status extends StatusCommand<typeof Status> {
     if (!isUnit(this.flags.unit)) throw this.#createUnitError('bytes, mb, mib, gb, gib, tb, tib')
   }
 
-  /** Up to 3.12 rabbitmqctl names fewer units in this error; without a broker the newest text is used. */
+  /**
+   * Words the error for an unknown --unit for the broker's version: up to 3.12, rabbitmqctl names fewer units. Without a
+   * broker, the newest text is used.
+   */
   override async catch(error: Error) {
     const isUnknown = error instanceof UsageError && this.flags && !isUnit(this.flags.unit)
     const hasBinaryUnits = !isUnknown || (await this.#hasBinaryUnits().catch(() => true))

@@ -61,7 +61,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
       await this.printer.printRows(this.#messages.map((text) => [['message', text]]))
   }
 
-  /** Returns the PID if the process is local. One that is absent from the start may run on another machine. */
+  /** Returns the PID if the process is local. A process that is absent from the start may run on another machine. */
   async #awaitProcess(pid: number): Promise<number | undefined> {
     const isLocal = isRunning(pid)
     await waitFor(this.io, () => {
@@ -71,7 +71,10 @@ export default class Wait extends ApiCommand<typeof Wait> {
     return isLocal ? pid : undefined
   }
 
-  /** Returns the PID if the file is readable here. Until the node has started, it may be that of an earlier run. */
+  /**
+   * Returns the PID in the file, if the file is readable here. Until the node has started, the PID may be left from an
+   * earlier run.
+   */
   async #awaitFile(path: string): Promise<number | undefined> {
     await waitFor(this.io, () => startup.findBlocker(this.client, this.flags.node))
     const text = await readTextFile(path).catch(() => '')

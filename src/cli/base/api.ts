@@ -24,21 +24,24 @@ export type ApiFlags<T extends typeof Command> = CommandFlags<T> & {vhost: strin
 /** A command that uses the management API. With --via, the node's CLI tool takes over where the API cannot serve it. */
 export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T> {
   static override singleClusterReason: string | undefined = undefined
-  /** For a command that writes: the command that shows the change, with its columns if they matter. */
+  /**
+   * The read command that shows this command's change, such as `list_users`. It is suggested if the outcome of a write is
+   * unknown.
+   */
   static verifyWith?: string
-  /** Whether it acts on one node. `flags.node` then names it for the banner, also without -n. */
+  /** Whether the command acts on one node. `flags.node` then names that node for the banner, also without -n. */
   static actsOnNode = false
-  /** Whether it acts on all virtual hosts, so that --vhost would be misleading. */
+  /** Whether the command acts on all virtual hosts, so that --vhost would be misleading. */
   static isForAllVhosts = false
-  /** In seconds, for commands that time out by default in rabbitmqctl. */
+  /** The default of --timeout in seconds, for commands that time out by default in rabbitmqctl. */
   static defaultTimeout?: number
-  /** For commands that need longer timeouts or more sockets than the defaults. */
+  /** The connection limits of a command that needs longer timeouts or more sockets than the defaults. */
   static limits: Partial<ConnectionLimits> = {}
   static errorTexts: ErrorTexts = {}
 
-  /** After `prepare`, the virtual host, node and timeout are those of the settings. */
+  /** The parsed flags. `prepare` fills in the virtual host, node and timeout from the environment and the profile. */
   declare protected flags: ApiFlags<T>
-  /** Set by `route`. */
+  /** The connection to the broker. `route` creates it, and `prepare` opens it. */
   connection!: Connection
   readonly node: CommandNode = new CommandNode(this, () => this.flags.node)
   /** The value of --vhost, without the default of the settings. */
@@ -52,7 +55,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.connection.client
   }
 
-  /** For a command whose limits depend on its options. */
+  /** The connection limits of this run. Override the getter if they depend on the options. */
   protected get limits(): Partial<ConnectionLimits> {
     return this.statics.limits
   }
@@ -73,7 +76,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.invocation.command.entry.isExtension || isNagiosMode(this.invocation.tokens)
   }
 
-  /** Whether the node's CLI tool would do something else, such as read a file on its own machine. */
+  /**
+   * Whether the command must not fall back to the node's CLI tool, for example because the tool would read a file on the
+   * wrong machine.
+   */
   protected get avoidsVia(): boolean {
     return false
   }
@@ -83,7 +89,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return false
   }
 
-  /** Whether the caller has meant the very tool that `via` runs: rmqctl has its name, and `via` is `local`. */
+  /** Whether rmqctl stands in for a CLI tool on this machine: it was called by the tool's name, and `via` is `local`. */
   protected get hidesLocalTool(): boolean {
     return this.invocation.tool.isCompatibilityMode && this.connection.settings.via?.isLocal === true
   }
@@ -181,8 +187,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * A command of rmqctl does its work until the client refuses the first write. One of RabbitMQ's CLI tools only checks its
-   * input, since their dry run needs no broker. A command that prints a plan overrides it.
+   * Performs the dry run. An extension does its work until the client refuses the first write. A command that RabbitMQ's
+   * CLI tools have only checks its input, since their dry run needs no broker. Commands that print a plan override this
+   * method.
    */
   protected override async preview(): Promise<void> {
     const {effect, isExtension} = this.statics
@@ -197,20 +204,20 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.connection.reportChangesOnShutdown(this.context, this.statics.verifyWith)
   }
 
-  /** With `--timeout 0` there is no time for any request. */
+  /** Fails with the timeout error for `--timeout 0`, which leaves no time for any request. */
   protected assertTimeLeft(): void {
     if (this.flags.timeout === 0) throw this.timeoutError()
   }
 
-  /** @throws NodeNotRunning */
+  /** Checks that the node of -n is running. @throws NodeNotRunning */
   protected assertNode(node: string): Promise<void> {
     return nodes.assertRunning(this.client, node)
   }
 
   /**
-   * On a terminal, a command that writes names the broker: `Deleting vhost "orders" on prod (https://mq.example:15671) ...`.
-   * Other commands name only a chosen profile: `Listing vhosts on prod ...`. The banner is deferred while the node's CLI
-   * tool may take over, since that prints its own.
+   * Prints the banner. On a terminal, a command that writes names the broker: `Deleting vhost "orders" on prod
+   * (https://mq.example:15671) ...`. Other commands name only a chosen profile: `Listing vhosts on prod ...`. The banner
+   * is deferred while the node's CLI tool may take over, since that prints its own.
    */
   protected override announce(banner: string): void {
     const profile = this.connection.settings.profile === 'default' ? undefined : this.connection.settings.profile

@@ -32,13 +32,19 @@ export type CommandFlags<T extends typeof Command> = InferredFlags<typeof global
  */
 export abstract class BaseCommand<T extends typeof Command> extends Command {
   static override examples: Command.Example[] = ['<%= config.bin %> <%= command.id %>']
-  /** Required. RMQCTL_DRY_RUN skips a command that writes, and it needs --yes on several clusters. */
+  /**
+   * Whether the command reads or writes; required. RMQCTL_DRY_RUN skips a write, and a write to several clusters needs
+   * --yes.
+   */
   static effect: Effect
-  /** Whether its first argument is a file that it writes. RMQCTL_DRY_RUN then skips it, and several clusters cannot share it. */
+  /**
+   * Whether the first argument is a file that the command writes. Such a command is skipped under RMQCTL_DRY_RUN, and
+   * cannot run on several clusters.
+   */
   static writesFile = false
   /** The heading below which `help` lists the command. */
   static section = 'Other'
-  /** Pages below rabbitmq.com/docs. */
+  /** The pages of RabbitMQ's documentation that the help links to, as paths below rabbitmq.com/docs. */
   static guides: string[] = []
   /** What is missing compared to rabbitmqctl, because the API lacks it: a sentence without its full stop. */
   static limitation?: string
@@ -48,15 +54,18 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static exits: Partial<Record<ExitName, string>> = {}
   /** Whether the command exists only in rmqctl, not in RabbitMQ's CLI tools. */
   static isExtension = false
-  /** Why the management API cannot do it, as a clause; `undefined` if it can. */
+  /** Why the management API cannot serve the command, as a clause; `undefined` if it can. */
   static viaReason?: string
-  /** Why it works with one cluster at a time, as a clause; `undefined` if it can run on several. */
+  /** Why the command works with one cluster at a time, as a clause; `undefined` if it can run on several. */
   static singleClusterReason: string | undefined = 'it does not contact a broker'
-  /** Whether all arguments and flags after its name belong to another command. */
+  /** Whether all arguments and flags after the command's name belong to another command, as with `await`. */
   static wrapsCommand = false
-  /** Whether it runs despite --dry-run, because its exit code is its result, and skipping it would look like success. */
+  /**
+   * Whether the command runs despite --dry-run, because its exit code is its result, and skipping it would look like
+   * success.
+   */
   static ignoresDryRun = false
-  /** Whether it is a health check that implements `--formatter nagios`, with `printer.printCheck`. */
+  /** Whether the command is a health check that implements `--formatter nagios`, with `printer.printCheck`. */
   static supportsNagios = false
   static defaultFormatter: FormatterName = 'string'
 
@@ -69,7 +78,10 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   printer!: Printer
   protected via!: NodeTool
 
-  /** Use it instead of oclif's `log`, which would not redact secrets or keep the output of a batch in order. */
+  /**
+   * The standard streams. Use them instead of oclif's `log`, which would not redact secrets or keep the output of a batch
+   * in order.
+   */
   get io(): Io {
     return this.context.io
   }
@@ -98,7 +110,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return Object.entries(this.ctor.args).some(([name, arg]) => 'secret' in arg && this.args[name] === undefined)
   }
 
-  /** Checks the command line, as a run does too. @throws UsageError */
+  /** Parses and validates the command line without running the command. @throws UsageError */
   async checkCommandLine(): Promise<void> {
     await this.init()
     this.validate()
@@ -195,12 +207,15 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return ''
   }
 
-  /** `main` reports the error. oclif's method would set `process.exitCode`, also for a command that is retried. */
+  /**
+   * Rethrows the error for `main` to report. oclif's method would set `process.exitCode`, also for a command that is
+   * retried.
+   */
   protected override async catch(error: Error): Promise<void> {
     throw error
   }
 
-  /** Redacts secrets, and prints nothing to a script in compatibility mode. */
+  /** Prints a warning with its secrets redacted. A script in compatibility mode gets no warnings. */
   override warn(input: Error | string): Error | string {
     this.io.warn(`Warning: ${input instanceof Error ? input.message : input}`)
     return input

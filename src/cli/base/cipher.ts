@@ -36,7 +36,7 @@ const encryptionFlags = {
   }),
 }
 
-/** @param description that of the value */
+/** Defines the arguments `value` and `passphrase`. @param description the help text of `value` */
 export const cipherArgs = (description: string) => ({
   value: secret(Args.string({description})),
   passphrase: secret(Args.string({description: 'Passphrase (default: read from standard input, or prompt)'})),
@@ -48,7 +48,7 @@ interface CipherMessages {
   cipher: string
   hash: string
   iterations: string
-  /** For a value that cannot be encrypted or decrypted. */
+  /** The message for a value that cannot be encrypted or decrypted. */
   value: string
 }
 
@@ -110,7 +110,7 @@ export abstract class CipherCommand extends BaseCommand<typeof CipherCommand> {
     await printLocalResult(this, await this.convert())
   }
 
-  /** Missing arguments are read from standard input. @throws ToolError (69) */
+  /** Encrypts or decrypts the value. Missing arguments are read from standard input. @throws ToolError (69) */
   protected async convert(): Promise<Term> {
     assertUsable(this.flags)
     const provided = [this.args.value, this.args.passphrase].filter((arg) => arg !== undefined)

@@ -20,7 +20,10 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   protected file = ''
   #assertEditable: ProfileCheck = () => {}
 
-  /** A command that edits a profile would save the other flags in it. */
+  /**
+   * The flags taken from a batch. A command that edits a profile takes only --config, because it would save the other
+   * flags as settings.
+   */
   protected override get inheritedFlags() {
     const flags = super.inheritedFlags
     if (this.statics.effect === 'read') return flags
@@ -37,7 +40,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     return readProfiles(this.flags, this.context, mayBeMissing)
   }
 
-  /** Without rows, prints an empty list in machine-readable formats, and no output as a table. */
+  /** Prints objects as rows. Without rows, prints an empty list in machine-readable formats, and no output as a table. */
   protected async printTable<R extends object>(rows: readonly R[]): Promise<void> {
     if (rows.length > 0) await this.printer.printRows(rows.map((row) => Object.entries(row)))
     else if (this.printer.formatterName !== 'table' && this.printer.formatterName !== 'aligned')

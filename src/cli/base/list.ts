@@ -18,7 +18,7 @@ import type {Effect} from '../parser/command_class.js'
 import {listFlags, timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
-/** For the lists of plugins: connections, publishers and consumers of other protocols. */
+/** The -V flag of the lists that plugins add: connections, publishers and consumers of other protocols. */
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 
 /** The columns that a RabbitMQ version prints with `-V`, and by default. */
@@ -28,18 +28,18 @@ interface ColumnSet {
 }
 
 export interface PluginColumnSets {
-  /** Applies to the versions that lack the capability `without`. */
+  /** The columns on RabbitMQ versions that lack the capability `without`. */
   legacy?: ColumnSet & {without: Capability}
   current: ColumnSet
 }
 
-/** For lists whose columns can be chosen: `name messages` or `name,messages`. */
+/** The argument of lists whose columns can be chosen: `name messages` or `name,messages`. */
 export const columnArgs = {column: Args.string({multiple: true, description: 'Columns to print, any of'})}
 
 interface Listing {
-  /** What follows `Listing`, such as `queues`. */
+  /** The noun in the banner, such as `queues` in `Listing queues ...`. */
   subject: string
-  /** What follows `No`, if it differs. */
+  /** The noun in the sentence for an empty list, such as `No queues.`, if it differs from `subject`. */
   emptySubject?: string
   /** The virtual host, in quotes if rabbitmqctl prints them. */
   vhost?: string
@@ -56,10 +56,13 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
   static override flags: FlagInput = timeout
-  /** A command that prints its changes sets none: --match and --limit would narrow the table, but not the changes. */
+  /**
+   * The flags of every list. A command that prints its changes as a table removes them: --match and --limit would narrow
+   * the table, but not the changes.
+   */
   static override baseFlags: FlagInput = listFlags
   static columns: Columns<never> = {}
-  /** By default, all columns. */
+  /** The columns to print if the command line names none. By default, all are printed. */
   static defaultColumns?: string[]
   /** The field or fields to sort the rows by. */
   static key: string | string[] = 'name'
@@ -81,7 +84,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /** Receives the items instead of printing them, when the list is part of a larger one. */
   collect?: (items: R[]) => void
 
-  /** The items to print instead of fetching them: those of this virtual host that `collect` has got from --all-vhosts. */
+  /** Items to print instead of fetching any. `report` reads a list once for all virtual hosts, and passes each its share. */
   collected?: R[] | undefined
 
   declare protected flags: ApiFlags<T> & ListFlags

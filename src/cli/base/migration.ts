@@ -80,7 +80,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     this.old = await OldCluster.connect(this.context, this.flags.from, flags, this.isDryRun)
   }
 
-  /** What the command's shovels need. By default it starts none. */
+  /**
+   * What this step of the migration needs from the clusters, for `preflightMigration`. By default, the step starts no
+   * shovels.
+   */
   protected get step(): MigrationStep {
     return {destinations: []}
   }

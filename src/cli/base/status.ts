@@ -10,6 +10,6 @@ export abstract class StatusCommand<T extends typeof Command> extends ApiCommand
   static override flags: FlagInput = timeout
   static override actsOnNode = true
 
-  /** `node` is known after `prepare`. */
+  /** The parsed flags. After `prepare`, `node` is set even without -n. */
   declare protected flags: ApiFlags<T> & {node: string}
 }

@@ -10,12 +10,12 @@ export const columnNames = (...lines: string[]): Record<string, true> =>
 
 /** A command that the management API cannot serve. rmqctl checks the arguments, and the node's CLI tool runs it (--via). */
 export abstract class ViaCommand<T extends typeof Command> extends BaseCommand<T> {
-  /** It runs a program that the user has named, so rmqctl cannot promise that nothing changes. */
+  /** Counts as a write, because rmqctl cannot promise that the program in --via changes nothing. */
   static override effect: Effect = 'write'
   static override viaReason: string
   static columns: Record<string, true> = {}
 
-  /** The node's CLI tool prints the banner, so the other steps do not apply. */
+  /** Only validates and delegates, because the node's CLI tool prints the banner and does the rest. */
   override async run(): Promise<void> {
     this.validate()
     await this.work()

@@ -54,7 +54,7 @@ export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T
     return this.printer.createError(message, {message, node: `${this.flags.node}`, result: 'error'}, 'unavailable')
   }
 
-  /** For a command that waits for other nodes, in a single-node cluster. */
+  /** Prints that there are no other nodes to wait for, because the cluster has a single node. */
   protected async printDoesNotApply(): Promise<void> {
     if (this.printer.isObjectFormat)
       await this.printer.printValue(termMap({message: `${singleNodePrefix} check does not apply`, result: 'ok'}))

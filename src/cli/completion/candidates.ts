@@ -77,7 +77,7 @@ function completeFlagValue(name: string, prefix: string, scope: Scope): Promise<
   return completeValue({...scope, name, isArgument: false, prefix})
 }
 
-/** A value that begins with a dash would be parsed as a flag. */
+/** Removes the candidates that begin with a dash, which would be parsed as flags. */
 const omitFlagLikeValues = (completions: Completions): Completions => ({
   ...completions,
   candidates: completions.candidates.filter(({value}) => !isFlag(value)),

@@ -53,7 +53,10 @@ async function completeTokens(tokens: string[], findCompletions: FindCompletions
   return {lines, offer}
 }
 
-/** bash inserts candidates without quoting them, and replaces only part of the token. */
+/**
+ * Completes the command line in bash's `COMP_LINE`. bash inserts candidates without quoting them, and replaces only part
+ * of the token.
+ */
 async function completeBashLine(
   [replacedText = '']: string[],
   findCompletions: FindCompletions,

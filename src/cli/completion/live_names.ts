@@ -15,7 +15,7 @@ interface NameQuery {
   context: Context
 }
 
-/** The request of the background process ends before another may start, with time to spare for its startup. */
+/** The timeout of a background refresh. It is shorter than the backoff, so that two refreshes cannot overlap. */
 const backgroundTimeoutMs = failureBackoffMs - 2000
 
 /**
@@ -34,7 +34,10 @@ export async function fetchNames(kind: NameKind, query: NameQuery): Promise<read
 const getTimeLeftMs = (env: NodeJS.ProcessEnv) =>
   Math.max((Number(env.RMQCTL_TAB_MS) || defaultTimeoutMs) - performance.now(), minTimeoutMs)
 
-/** The flags may include a password, so they are passed in the environment, which other users cannot read. */
+/**
+ * Starts a background process that refreshes the cached names. The flags may include a password, so they are passed in the
+ * environment, which other users cannot read.
+ */
 async function startRefresh(kind: NameKind, {prefix, flags, context}: NameQuery): Promise<void> {
   const {spawnProgram} = await import('../../config/executables.js')
   const env = {...context.env, RMQCTL_TAB_REFRESH: JSON.stringify({kind, prefix, flags})}
@@ -43,7 +46,7 @@ async function startRefresh(kind: NameKind, {prefix, flags, context}: NameQuery)
   child.on('error', () => {}).unref()
 }
 
-/** The work of the background process. @param job the value of `RMQCTL_TAB_REFRESH` @throws ToolError */
+/** Fetches and caches names, in the background process. @param job the value of `RMQCTL_TAB_REFRESH` @throws ToolError */
 export async function refreshNames(context: Context, job: string): Promise<void> {
   const {kind, ...query} = JSON.parse(job) as NameQuery & {kind: NameKind}
   const source = await createSource(kind, {...query, context}, () => backgroundTimeoutMs)
@@ -64,7 +67,7 @@ async function createSource(
   return {cacheKey: await buildCacheKey(settings, kind), prefix, request}
 }
 
-/** The key includes the user, because different users see different names. */
+/** Builds the key of a cached list of names. It includes the user, because different users see different names. */
 async function buildCacheKey({targets, vhost}: Settings, kind: NameKind): Promise<string> {
   const identities = await Promise.all(
     targets.map(async ({url, login}) => {

@@ -111,7 +111,10 @@ async function writeEntry(file: string, entry: CacheEntry): Promise<void> {
   await removeExpiredFiles(dirname(file))
 }
 
-/** Uses the absolute difference, so that setting the clock back does not extend the life of an entry. */
+/**
+ * Whether a timestamp is within a duration of now, in either direction, so that setting the clock back does not extend the
+ * life of an entry.
+ */
 const isWithin = (durationMs: number, timestampMs: number) => Math.abs(Date.now() - timestampMs) < durationMs
 
 async function readEntry(file: string): Promise<CacheEntry | undefined> {

@@ -22,14 +22,14 @@ export class CommandNode {
     return (await overview.get(this.#command.client)).node
   }
 
-  /** Whether it serves the command's requests. */
+  /** Whether this node is the one that serves the command's HTTP requests. */
   async isServing(): Promise<boolean> {
     const requested = this.#command.connection.settings.node?.name
     return requested === undefined || requested === (await this.#getServingName())
   }
 
   /**
-   * For what the API does, or reports, only for the serving node.
+   * Checks that the command acts on the serving node, for actions and values that the API offers only there.
    *
    * @param subject a noun, such as `its log files`
    * @throws MissingFromApi (69) if the command acts on another node
@@ -42,12 +42,18 @@ export class CommandNode {
     )
   }
 
-  /** Requests the name for the result ahead of a change that may lock the caller out, such as a new password. */
+  /**
+   * Fetches the node name for a JSON or YAML result, ahead of a change that may lock the caller out, such as a new
+   * password.
+   */
   async prefetch(): Promise<void> {
     if (this.#command.printer.isObjectFormat) await this.getName()
   }
 
-  /** The name in a JSON or YAML result. It is empty if the request fails, because the work has succeeded. */
+  /**
+   * Returns the node name for a JSON or YAML result. A failed request yields '' and a warning, because the work has
+   * succeeded.
+   */
   getNameForResult(): Promise<string> {
     return this.getName().catch((error) => {
       if (!(error instanceof ToolError)) throw error

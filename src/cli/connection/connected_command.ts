@@ -4,7 +4,7 @@ import type {Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
 import type {Connection} from './connection.js'
 
-/** What the helpers of an `ApiCommand` use of it. Read each member when it is needed, since --watch replaces some. */
+/** The members of an `ApiCommand` that its helpers use. Read each member when it is needed, since --watch replaces some. */
 export interface ConnectedCommand {
   readonly id: string | undefined
   readonly context: Context

@@ -40,7 +40,7 @@ export class Connection {
     return this.#sharedClient !== undefined
   }
 
-  /** Such as `prod (https://mq.example:15671)` or `http://localhost:15672 through ssh mq1`. */
+  /** The broker's name in messages, such as `prod (https://mq.example:15671)` or `http://localhost:15672 through ssh mq1`. */
   get name(): string {
     const {profile} = this.settings
     const {url, tunnel} = this.client
@@ -71,7 +71,7 @@ export class Connection {
     return this.client.withOptions({...this.settings, waitsForStatistics: false, hooks: createHooks(io, this.settings)})
   }
 
-  /** With several URLs, uses only that of a node, if it responds on one. */
+  /** Sends further requests only to the URL that this node serves, if the settings have several URLs and one is the node's. */
   async preferNode(name: string): Promise<void> {
     if (this.client.hasSeveralUrls) this.client = (await this.client.forNode(name)) ?? this.client
   }

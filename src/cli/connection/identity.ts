@@ -1,4 +1,4 @@
-/** For the commands that set up a login, and so contact a broker without being an `ApiCommand`. */
+/** Helpers for the commands that set up a login, and so contact a broker without being an `ApiCommand`. */
 
 import * as session from '../../client/api/session/index.js'
 import {loginKeys} from '../../config/credentials.js'
@@ -12,7 +12,7 @@ import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import {Connection} from './connection.js'
 
-/** In seconds, unless the settings have a timeout. */
+/** The timeout in seconds, unless the settings have one. */
 const defaultTimeout = 10
 
 async function withConnection<T>(
@@ -37,7 +37,10 @@ export const describeLogin = (flags: ConnectionFlags, context: Context): Promise
     return `${connection.name} as ${JSON.stringify(name)} (${session.parseTags(tags).join(', ')})`
   })
 
-/** Creates the error for a login without an issuer. The one that the broker advertises could be an attacker's. */
+/**
+ * Creates the error for a login without an issuer. The issuer that the broker advertises is only suggested, since it could
+ * be an attacker's.
+ */
 export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise<ConfigError> =>
   // The request needs no credentials, so these avoid a prompt.
   withConnection({...flags, username: 'guest', password: ''}, context, async ({client}) => {

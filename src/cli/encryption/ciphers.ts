@@ -6,7 +6,7 @@ import {ToolError} from '../../lib/errors.js'
 import {splitNames} from '../../output/columns.js'
 import {isBase64} from '../../output/prompt.js'
 
-/** Erlang's names, in the order in which RabbitMQ lists them. */
+/** Erlang's names of the ciphers, in the order in which RabbitMQ lists them. */
 const ciphers = splitNames(
   'chacha20 aes_256_ofb aes_192_ofb aes_128_ofb sm4_ctr sm4_ofb sm4_cfb sm4_cbc blowfish_ofb64 blowfish_cfb64',
   'blowfish_cbc des_cfb des_cbc rc4 rc2_cbc aes_192_cbc aes_256_cbc aes_128_cfb128 aes_192_cfb128 aes_256_cfb128',
@@ -83,6 +83,8 @@ export async function encrypt(plaintext: Buffer, passphrase: string, method: Enc
 }
 
 /**
+ * Reverses `encrypt`.
+ *
  * @throws Error if the input is invalid or the passphrase is wrong; a wrong passphrase may also yield garbage instead
  */
 export async function decrypt(base64: string, passphrase: string, method: EncryptionMethod): Promise<Buffer> {
@@ -105,13 +107,13 @@ function getCipherParameters({cipher}: EncryptionMethod) {
   return {name, keyLength, ivLength, blockSize}
 }
 
-/** Erlang cannot derive a key with a variable-length hash. */
+/** Derives a key of `length` bytes with PBKDF2. Like Erlang, it rejects a variable-length hash. */
 function deriveKey(passphrase: string, salt: Buffer, length: number, {hash, iterations}: EncryptionMethod) {
   if (hash.startsWith('shake')) throw new RangeError('a hash of variable length')
   return promisify(pbkdf2)(passphrase, salt, iterations, length, toOpensslName(hash))
 }
 
-/** Like Erlang, ignores whitespace and rejects all other invalid characters. */
+/** Decodes Base64 as Erlang does: whitespace is ignored, and all other invalid characters are rejected. */
 function decodeBase64(text: string): Buffer {
   const compact = text.replace(/[ \t\r\n]/g, '')
   if (!isBase64(compact)) throw new RangeError('not valid Base64')

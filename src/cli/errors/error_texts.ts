@@ -10,7 +10,7 @@ interface ErrorText {
 /** The messages and exit codes that are specific to a command, by error name. */
 export type ErrorTexts = Partial<Record<string, (subject: string) => ErrorText>>
 
-/** For the commands on users and their tags. */
+/** rabbitmqctl's error messages for the commands on users and their tags. */
 export const userErrorTexts: ErrorTexts = {
   UserNotFound: (username) => ({
     text: `User "${username}" does not exist`,
@@ -19,7 +19,7 @@ export const userErrorTexts: ErrorTexts = {
   }),
 }
 
-/** For the commands on permissions. */
+/** rabbitmqctl's error messages for the commands on permissions. */
 export const permissionErrorTexts: ErrorTexts = {
   UserNotFound: (username) => withJsonText(`User ${username} does not exist`, 'noUser'),
   VhostNotFound: (vhost) => withJsonText(`Virtual host ${vhost} does not exist`, 'unavailable'),
@@ -28,6 +28,6 @@ export const permissionErrorTexts: ErrorTexts = {
 
 const withJsonText = (text: string, exit: ExitName): ErrorText => ({text, exit, json: text})
 
-/** The exit code differs from command to command. */
+/** Creates rabbitmqctl's error for a missing password. The exit code differs from command to command. */
 export const missingPasswordError = (exit: ExitName) =>
   ToolError.block('Password is not provided via argument or stdin', exit)

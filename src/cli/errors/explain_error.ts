@@ -79,7 +79,7 @@ function withRetryAdvice(error: ToolError, unknownOutcome: UnknownOutcome, {veri
   return new ToolError(`${message} ${formatRetryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
 }
 
-/** For a runtime error while processing a response, which is more likely caused by the response than by a bug. */
+/** Blames a runtime error, such as a TypeError, on the recent responses, which are a more likely cause than a bug. */
 function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
   const message = `the response from ${url} to ${recentRequests.join(', ')} is invalid (${error.message}): is it RabbitMQ's management API?`
   return new UnexpectedResponse(message, {cause: error})

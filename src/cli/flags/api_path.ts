@@ -1,6 +1,9 @@
 import {UsageError} from '../../lib/errors.js'
 
-/** Also matches in a name such as `a/../b` or `%2e%2e`, because a reverse proxy may decode it once more. */
+/**
+ * Matches a path segment `.` or `..`, also within a name such as `a/../b` or `%2e%2e`, because a reverse proxy may decode
+ * the name once more.
+ */
 const dotSegmentPattern = /(^|[/\\])(\.|%2e){1,2}($|[/\\])/i
 
 /**

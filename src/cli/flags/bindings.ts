@@ -33,6 +33,6 @@ export const parseBinding = async (args: BindingArgs, flags: BindingFlags): Prom
   arguments: await parsePairs('argument', flags.argument),
 })
 
-/** Such as `'events' to queue 'invoices'`. */
+/** Describes a binding for a banner, such as `'events' to queue 'invoices' in vhost '/'`. */
 export const describeBinding = ({source, destination}: BindingArgs, flags: BindingFlags) =>
   `'${source}' to ${flags['to-exchange'] ? 'exchange' : 'queue'} '${destination}' in vhost '${flags.vhost}'`

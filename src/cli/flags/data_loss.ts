@@ -18,7 +18,10 @@ export interface DataLossFlags {
   'allow-data-loss-for'?: readonly string[] | undefined
 }
 
-/** Such as `queue:orders/invoices`. The virtual host is percent-encoded, as in a URL. */
+/**
+ * Returns the unambiguous name of an object, such as `queue:orders/invoices`. The virtual host is percent-encoded, as in a
+ * URL.
+ */
 const toQualifiedName = ({kind, vhost, name}: RiskObject) => `${kind}:${encodeURIComponent(vhost)}/${name}`
 
 export const hasName = (object: RiskObject, name: string) => object.name === name || toQualifiedName(object) === name
@@ -26,7 +29,7 @@ export const hasName = (object: RiskObject, name: string) => object.name === nam
 /**
  * Returns a test for the objects that may lose messages. A name accepts only an object that has one of `risks`.
  *
- * @throws NothingChanged (2) if it stands for several
+ * @throws NothingChanged (2) if a name in --allow-data-loss-for matches several objects
  */
 export function resolveConsent(flags: DataLossFlags, risks: readonly Risk[]): (object: RiskObject) => boolean {
   const accepted = flags['allow-data-loss-for']?.flatMap((name) => {

@@ -18,7 +18,8 @@ export const formatFlag = {
 }
 
 /**
- * The Erlang format preserves types that JSON lacks, so it cannot be converted without loss.
+ * Checks that --format is `json`. The Erlang format preserves types that JSON lacks, so it cannot be converted without
+ * loss.
  *
  * @throws UsageError for an unknown format; ToolError (69) for `erlang`
  */
@@ -33,7 +34,7 @@ export function assertPathExists(path: string, kind: 'File' | 'Directory'): void
   if (!existsSync(path)) throw UsageError.badArgument(`${kind} ${path} does not exist`)
 }
 
-/** @throws ToolError (65) */
+/** Writes definitions to a file, replacing it. @throws ToolError (65) if the file cannot be written */
 export async function writeDefinitionsText({shutdown}: Context, path: string, text: string): Promise<void> {
   await replaceFile(shutdown, path, text).catch((error: unknown) => {
     throw toFileError(error, path, 'write to')

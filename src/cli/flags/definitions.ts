@@ -38,7 +38,11 @@ export const accessFlags = {
   }),
 }
 
-/** @param settings absent for a command that uses no broker */
+/**
+ * Converts --allow-env and --allow-dir to the limits on what definitions files may read.
+ *
+ * @param settings absent for a command that uses no broker
+ */
 export const toAccessOptions = (
   flags: Pick<InferredFlags<typeof accessFlags>, keyof typeof accessFlags> & ConnectionFlags,
   context: Context,

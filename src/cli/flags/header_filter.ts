@@ -5,7 +5,7 @@ import type {HeaderFilter} from '../../operations/messages/move/header_filter.js
 import {repeatable} from '../parser/flags.js'
 import {parsePairs} from './pairs.js'
 
-/** For the commands that move messages. */
+/** The --header flag of the commands that move messages. */
 export const headerFilterFlag = {
   header: repeatable({
     helpValue: '<name=value>',

@@ -6,7 +6,10 @@ import {readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {describeSyntaxError} from './json_syntax.js'
 
-/** By the `Io` of the process and the path. A path may be a pipe, and a batch must send what it has checked. */
+/**
+ * The texts of JSON files, by the `Io` of the process and the path. Each file is read once, because it may be a pipe, and
+ * a batch must send what it has checked.
+ */
 const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
 
 /**

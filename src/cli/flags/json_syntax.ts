@@ -1,7 +1,8 @@
 import {isTooDeep} from '../../lib/json.js'
 
 /**
- * Quotes at most a few characters, since the value may be secret. `JSON.parse` would quote more, and omit the position.
+ * Describes why a text is not JSON. It quotes at most a few characters, since the value may be secret. `JSON.parse` would
+ * quote more, and omit the position.
  */
 export async function describeSyntaxError(text: string): Promise<string> {
   if (isTooDeep(text)) return 'it is nested too deeply'

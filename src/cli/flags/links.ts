@@ -38,7 +38,7 @@ const sharedSettings = {
   'reconnect-delay': Flags.integer({min: 0, helpValue: '<seconds>', summary: 'Time to wait before reconnecting'}),
 }
 
-/** For the commands that declare a shovel or an upstream. */
+/** The flags that the commands for declaring a shovel and an upstream share. */
 export const declareLinkFlags = {
   replace: Flags.boolean({summary: 'Overwrite the entire definition if it exists with different settings'}),
   'allow-data-loss': Flags.boolean({summary: 'Declare it even if messages may be lost'}),
@@ -47,7 +47,7 @@ export const declareLinkFlags = {
 
 export const declareLinkExits = {differs: 'Messages may be lost, so it needs --allow-data-loss'}
 
-/** Each flag is named after the key that it sets. */
+/** The flags that set keys of the link's runtime parameter. Each is named after its key. */
 export const shovelSettings = {
   'src-uri': repeatable(uriHelp('AMQP URI of the source (default: this virtual host)')),
   'src-queue': textFlag('queue', 'Queue to consume from', oneSource),
@@ -70,7 +70,7 @@ export const shovelSettings = {
   ...sharedSettings,
 }
 
-/** Each flag is named after the key that it sets. */
+/** The flags that set keys of the link's runtime parameter. Each is named after its key. */
 export const upstreamSettings = {
   uri: Flags.string({required: true, multiple: true, multipleNonGreedy: true, ...uriHelp('AMQP URI of the upstream')}),
   exchange: textFlag('exchange', 'Upstream exchange (default: the name of the federated exchange)'),

@@ -15,7 +15,7 @@ export function assertSingleMode({online: isOnline, offline: isOffline}: PluginM
 }
 
 /**
- * For a query that the management API answers.
+ * Checks --online and --offline for a query that the management API answers, which needs a running node.
  *
  * @param subject what --offline reads, such as `the enabled plugins file`
  * @throws MissingFromApi (69) for --offline
@@ -52,7 +52,7 @@ export const streamReferenceFlags = {
   reference: Flags.string({helpValue: '<reference>', summary: 'Name of the consumer or consumer group'}),
 }
 
-/** RabbitMQ's CLI tools require both flags. */
+/** Requires both --stream and --reference, as RabbitMQ's CLI tools do. @throws UsageError (64) */
 export function assertStreamReference({stream, reference}: Record<'stream' | 'reference', string | undefined>) {
   if (stream === undefined || reference === undefined) throw UsageError.notEnoughArguments()
 }

@@ -33,7 +33,10 @@ export const policyFlags = {
   }),
 }
 
-/** The API returns 500 if the definition is not an object, so this is validated first. */
+/**
+ * Builds a policy from the command line. It rejects a definition that is not an object, for which the API would return
+ * 500.
+ */
 export async function parsePolicy(
   client: HttpClient,
   io: Io,
@@ -68,13 +71,13 @@ function findMistakes({pattern, definition}: Policy): string[] {
   return [...(pattern.startsWith('*') ? [hint] : []), ...findTypos({name: 'policy'}, {definition})]
 }
 
-/** The definition is printed as a JSON string. */
+/** A policy as lists print it, with its definition as a JSON string. */
 export type ListedPolicy = Stringified<NamedPolicy, 'definition'>
 
 const policyFields = ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'] as const
 export const policyColumns = displayAs('exact', fields<ListedPolicy>()(...policyFields))
 
-/** For lists that print the definition as an Erlang term instead of a JSON string. */
+/** The columns of the policy lists that print the definition as an Erlang term instead of a JSON string. */
 export const mirroringPolicyColumns = {
   ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
   ...fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition'),

@@ -53,7 +53,10 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
   if (repeatedKey !== undefined) throw new UsageError(`the key ${repeatedKey} is specified twice`)
 }
 
-/** A value is JSON if it parses, except for keys that take a string, as in `dead-letter-routing-key=404`. */
+/**
+ * Plans the policy update that the command line describes. A value is JSON if it parses, except for keys that take a
+ * string, as in `dead-letter-routing-key=404`.
+ */
 export async function planUpdate(
   client: HttpClient,
   kind: Kind,

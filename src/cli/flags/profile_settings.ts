@@ -47,6 +47,8 @@ export const settingFlags = {
 type SettingFlags = ConnectionFlags & {prompt?: string[] | undefined}
 
 /**
+ * Parses the settings of `config add` and `config edit`, and checks the keys of --prompt.
+ *
  * @param assignments such as `username=alice`
  * @param unsetKeys keys to remove
  * @throws UsageError for an unknown or duplicate setting

@@ -11,7 +11,12 @@ export const defaultQueueTypeFlag = {
   }),
 }
 
-/** RabbitMQ 3.10.8 would store an unknown type and then refuse to declare any queue. @throws UsageError (65) */
+/**
+ * Checks the value of --default-queue-type. RabbitMQ 3.10.8 would store an unknown type and then refuse to declare any
+ * queue.
+ *
+ * @throws UsageError (65)
+ */
 export function assertQueueType(type: string | undefined): void {
   if (type === undefined || queueTypes.includes(type)) return
   if (type === '') throw UsageError.badArgument('Default queue type must not be an empty string')

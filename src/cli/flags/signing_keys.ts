@@ -10,7 +10,7 @@ export const signingKeyFlags = {
   'pem-file': Flags.string({helpValue: '<file>', summary: "File with the public key, on the node's machine"}),
 }
 
-/** By key type (`kty`). */
+/** The fields that a JSON Web Key must have, by key type (`kty`). */
 const requiredJwkFields: Record<string, string[]> = {oct: ['k'], RSA: ['n', 'e'], EC: ['crv', 'x', 'y']}
 
 type SigningKeyFlags = {[F in keyof typeof signingKeyFlags]?: string | undefined}

@@ -1,6 +1,9 @@
 import {repeatable} from '../parser/flags.js'
 
-/** For the commands that resume a run. The value is a checksum, so that it confirms only what the user has seen. */
+/**
+ * The flag that confirms the journal of an interrupted run. Its value is a checksum, so that it confirms only the journal
+ * that the user has seen.
+ */
 export const trustJournalFlag = {
   'trust-journal': repeatable({
     helpValue: '<checksum>',

@@ -8,10 +8,16 @@ import {alignColumns} from '../../output/layout.js'
 import {measureWidth, wrapText} from '../../output/width.js'
 import type {DocPage} from '../parser/doc_pages.js'
 
-/** Unlike other help, a page is wrapped in a pipe too, because it usually goes to a pager. */
+/**
+ * The width of a page in a pipe, in columns. Unlike other help, a page is wrapped there too, because it usually goes to a
+ * pager.
+ */
 const pipeWidth = 80
 const maxWidth = 120
-/** In a table of values as short as `yes` and `3.13.7`, the cells of a row share lines. */
+/**
+ * If no cell of a wide table is longer than this, as with `yes` and `3.13.7`, the cells of a row are printed on shared
+ * lines.
+ */
 const maxMatrixCellLength = 12
 
 const indent = (lines: string[], margin = '  ') => lines.map((line) => line && margin + line)
@@ -24,7 +30,7 @@ export class DocFormatter {
   readonly #pages: readonly DocPage[]
   readonly #stream: Output
 
-  /** @param pages a link to one of them becomes a `help` command */
+  /** @param pages all help pages; a link to one of them is shown as a `help` command */
   constructor(file: string, pages: readonly DocPage[], stream: Output) {
     this.#file = file
     this.#pages = pages
@@ -62,7 +68,7 @@ export class DocFormatter {
     }
   }
 
-  /** The underline marks a heading in a pager too, which gets no bold text. */
+  /** Formats a heading in bold, with an underline for pagers that get no bold text. */
   #formatHeading({tokens, depth}: Tokens.Heading, width: number): string[] {
     const text = this.#formatInline(tokens)
     const underline = (depth === 1 ? '=' : '-').repeat(Math.min(measureWidth(text), width))
@@ -77,7 +83,10 @@ export class DocFormatter {
     })
   }
 
-  /** Wraps the last column if half of the width remains for it. Otherwise each row becomes a block of labelled lines. */
+  /**
+   * Formats a table. The last column is wrapped if half of the width remains for it. Otherwise each row becomes a block of
+   * labelled lines.
+   */
   #formatTable(table: Tokens.Table, width: number): string[] {
     const grid = [table.header, ...table.rows].map((cells) => cells.map(({tokens}) => this.#formatCell(tokens)))
     const starts = alignColumns(grid.map((cells) => cells.with(-1, '')))
@@ -101,7 +110,7 @@ export class DocFormatter {
     return joinBlocks(rows.map(formatRow))
   }
 
-  /** A cell that is one code span needs no backticks. */
+  /** Formats a table cell, without backticks if the whole cell is one code span. */
   #formatCell(tokens: Token[]): string {
     return this.#formatInline(tokens).replace(/^`([^`]*)`$/, '$1')
   }

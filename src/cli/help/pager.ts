@@ -26,7 +26,11 @@ function isTallerThan({rows, columns}: Output, text: string): boolean {
   return text.split('\n').reduce((sum, line) => sum + countRows(line), 0) > rows
 }
 
-/** @returns whether a pager was started. Its exit code is ignored, since some report Ctrl-C as a failure. */
+/**
+ * Shows a text in the pager, and waits for it to exit.
+ *
+ * @returns whether a pager was started. Its exit code is ignored, since some pagers report Ctrl-C as a failure.
+ */
 async function runPager(env: NodeJS.ProcessEnv, text: string): Promise<boolean> {
   const pager = await startPager(env).catch(() => undefined)
   if (!pager) return false
@@ -45,7 +49,7 @@ async function runPager(env: NodeJS.ProcessEnv, text: string): Promise<boolean> 
   return true
 }
 
-/** @returns `undefined` if `PAGER` disables paging or needs a shell */
+/** Starts `$PAGER`, or less. @returns `undefined` if `PAGER` disables paging or needs a shell */
 async function startPager(env: NodeJS.ProcessEnv) {
   const [program, ...args] = shellSplit(env.PAGER ?? 'less') ?? []
   if (!program || program === 'cat') return undefined

@@ -95,7 +95,7 @@ export const rmqctlPages: HelpPages = {
   },
 }
 
-/** Fits two screens of 80×24, including the target that `formatOverview` adds. */
+/** Formats the page of `rmqctl help`. It must fit two screens of 80×24, including the target that `formatOverview` adds. */
 function formatMainPage({manifest, tool}: HelpTopic, stream: Output): string {
   const width = getWrapWidth(stream)
   const toItem = (id: string) => [id, manifest.commands.get(id)?.summary?.split(':')[0] ?? ''] as const

@@ -26,7 +26,7 @@ export interface HelpPages {
 export const listVisibleFlags = (flags: ManifestEntry['flags']): ManifestFlag[] =>
   Object.values(flags).filter(({hidden}) => !hidden)
 
-/** Such as `-p, --vhost <vhost>`. */
+/** Formats the spellings and the value of a flag, such as `-p, --vhost <vhost>`. */
 export const formatFlagUsage = ({name, char, helpValue}: Pick<ManifestFlag, 'name' | 'char' | 'helpValue'>): string =>
   `${char ? `-${char}, ` : ''}--${name}${helpValue ? ` ${helpValue}` : ''}`
 

@@ -38,7 +38,7 @@ export async function explainEmptyList({client, io, printer}: ConnectedCommand, 
   return true
 }
 
-/** The user may lack access, or the items may be in another virtual host. */
+/** Returns a hint for an empty list if the user lacks access, or if another virtual host has matching items. */
 async function findHint(client: HttpClient, {vhost, explicitVhost, listIn}: EmptyList): Promise<string | undefined> {
   const missingAccess = await describeMissingAccess(client, vhost)
   if (missingAccess !== undefined || vhost === undefined || explicitVhost !== undefined) return missingAccess

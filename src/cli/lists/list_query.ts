@@ -124,7 +124,7 @@ export class ListQuery {
   }
 }
 
-/** Empty values come last in both directions. */
+/** Compares two cells for --sort. Empty values come last in both directions. */
 function compare(one: Term, other: Term, direction: 1 | -1): number {
   if (one === null || other === null) return Number(one === null) - Number(other === null)
   if (isNumber(one) && isNumber(other)) return direction * (one < other ? -1 : Number(one > other))

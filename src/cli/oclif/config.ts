@@ -4,7 +4,7 @@ import {settings} from '@oclif/core/settings'
 
 const discard = () => {}
 
-/** With DEBUG=*, oclif's own logger prints argv, including passwords. */
+/** A logger that prints nothing. With DEBUG=*, oclif's own logger prints argv, including passwords. */
 const logger: Logger = {
   namespace: 'oclif',
   child: () => logger,
@@ -43,7 +43,7 @@ export function withOclifVariables<T>(task: () => Promise<T>): Promise<T> {
   return task().finally(removeOclifVariables)
 }
 
-/** Keeps the defaults from a command and its child processes. */
+/** Removes the defaults that `withOclifVariables` has set, so that commands and their child processes do not see them. */
 export function removeOclifVariables(): void {
   for (const [name, value] of Object.entries(oclifVariables)) if (process.env[name] === value) delete process.env[name]
 }

@@ -24,7 +24,7 @@ export interface Scope {
   connection?: Connection
 }
 
-/** oclif passes only argv and `Config` to a command, so the array identifies its scope. */
+/** The scope of each command, keyed by its argv array, because oclif passes only argv and `Config` to a command. */
 const scopes = new WeakMap<string[], Scope>()
 
 function createArgv(scope: Scope): string[] {
@@ -39,13 +39,19 @@ export async function runCommand(scope: Scope): Promise<void> {
   await withOclifVariables(() => manifest.config.runCommand(command.id, createArgv(scope), command.loadable))
 }
 
-/** Creates one of many commands. `runCommand` would load the `Config` again for each. */
+/**
+ * Creates a command without running it, for a runner that starts many. `runCommand` would load the `Config` again for
+ * each.
+ */
 export function createCommand(scope: Scope): Runnable {
   const {manifest, command} = scope.invocation
   return new command.Class(createArgv(scope), manifest.config)
 }
 
-/** Returns the scope of a command. One that a plugin, a hook or `@oclif/test` runs gets that of the process. */
+/**
+ * Returns the scope of a command. If a plugin, a hook or `@oclif/test` has started the command, it gets a new scope with
+ * the streams and the environment of the process.
+ */
 export async function enterScope({id = '', argv, config}: Command): Promise<Scope> {
   removeOclifVariables()
   const scope = scopes.get(argv)

@@ -81,7 +81,10 @@ export function suggestCommand(guess: Guess): string | undefined {
   )
 }
 
-/** Names such as `stop` and `reset` are too short to tell a misspelling from another word, such as `stomp`. */
+/**
+ * Whether a command may be suggested as the correct spelling of a guess. A command that writes needs a similar verb. Node
+ * commands such as `stop` and `reset` are too short to tell a misspelling from another word, such as `stomp`.
+ */
 function mayBeMisspelled({name, entry}: Command, guess: string): boolean {
   if (entry.effect === 'read') return true
   const [verb = '', object] = splitWords(name)

@@ -10,9 +10,12 @@ export const docSections: readonly string[] = ['guides', 'reference']
 
 export interface DocPage {
   section: string
-  /** Such as `guides/kubernetes`. `rmqctl help` always accepts it. */
+  /** The name with its section, such as `guides/kubernetes`. `rmqctl help` always accepts it. */
   fullName: string
-  /** Such as `kubernetes`, or the full name if a command, a topic, a group or an earlier page has the short one. */
+  /**
+   * The shortest name for `rmqctl help`, such as `kubernetes`. It is `fullName` if a command, a topic, a group or an
+   * earlier page has taken the short name.
+   */
   name: string
   /** The absolute path of the Markdown file. */
   file: string

@@ -132,7 +132,7 @@ export const yesFlag = extensionFlags({
   yes: Flags.boolean({summary: 'Confirm a change to all clusters or objects that a pattern selects'}),
 })
 
-/** For every command that deletes or clears an object. `ApiCommand` implements it. */
+/** The --if-exists flag of every command that deletes or clears an object. `ApiCommand` implements it. */
 export const ifExistsFlag = extensionFlags({
   'if-exists': Flags.boolean({summary: 'Succeed if it does not exist'}),
 })
@@ -140,7 +140,10 @@ export const ifExistsFlag = extensionFlags({
 /** The global flags that the help shows, by heading. */
 export const globalFlagGroups = {'General Options': generalFlags, 'Connection Options': connectionFlags}
 
-/** These are not `baseFlags`, which oclif would repeat in its manifest for each command. */
+/**
+ * The flags that every command accepts. They are not `baseFlags`, which oclif would repeat in its manifest for each
+ * command.
+ */
 export const globalFlags = {...generalFlags, ...ignoredFlags, ...connectionFlags, ...yesFlag}
 
 /** Flags of the table formatter. */
@@ -157,13 +160,13 @@ export const integer = Flags.custom<number | bigint>({
   },
 })
 
-/** For the commands that act on one virtual host. */
+/** The --vhost flag. A command that lists it in its `flags` acts on one virtual host. */
 export const vhost = {vhost: generalFlags.vhost}
 
-/** For the commands whose usage line shows a timeout; every command takes one. */
+/** The --timeout flag, for the commands whose usage line shows it. Every command accepts it. */
 export const timeout = {timeout: generalFlags.timeout}
 
-/** Statistics refresh every five seconds. */
+/** The default of --watch in seconds, which is the interval of the broker's statistics. */
 const defaultWatchInterval = 5
 
 const watchInterval = Flags.custom<number>({
@@ -174,7 +177,7 @@ const watchInterval = Flags.custom<number>({
   },
 })
 
-/** For lists and reports, which can be repeated. */
+/** The --watch flag, which repeats a list or a report. */
 export const watchFlag = {
   watch: withOptionalValue(
     watchInterval({
@@ -184,7 +187,7 @@ export const watchFlag = {
   ),
 }
 
-/** Selects objects: in a list, or instead of a name. */
+/** The flags that filter the rows of a list, or select the objects of a removal in place of a name. */
 const selectionFlags = {
   match: Flags.string({helpValue: '<regexp>', summary: 'Filter by name with a regular expression'}),
   where: repeatable({
@@ -193,10 +196,10 @@ const selectionFlags = {
   }),
 }
 
-/** For a `RemovalCommand`. */
+/** The flags with which a `RemovalCommand` selects several objects and confirms their removal. */
 export const bulkFlags = extensionFlags({...selectionFlags, ...yesFlag})
 
-/** For every list. */
+/** The flags of every `ListCommand`. */
 export const listFlags = inHelpGroup('LIST', {
   ...selectionFlags,
   sort: Flags.string({helpValue: '<column>', summary: 'Column to sort by'}),

@@ -25,7 +25,7 @@ const firstGroups = [
 ]
 const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
 
-/** rabbitmqctl lists these commands with its health checks. */
+/** The headings in rmqctl's help for commands that rabbitmqctl lists among its health checks. */
 const groupOverrides: Record<string, string> = {
   list_queues: 'Queues',
   list_exchanges: 'Exchanges and bindings',

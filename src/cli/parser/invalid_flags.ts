@@ -153,7 +153,12 @@ function describeMissingValue(
 const isLongFlag = (arg: string) => /^-(-[a-z]+)+$/.test(arg)
 const isLetterGroup = (arg: string) => /^-[^-=]{2}/.test(arg)
 
-/** Before the name of the command, a group of letters or a flag without its value may have consumed that name. */
+/**
+ * Checks the flags that precede the command's name, because a group of letters or a flag without its value may have
+ * consumed that name.
+ *
+ * @throws ToolError (64)
+ */
 export async function assertLeadingFlags(invocation: Invocation): Promise<void> {
   const end = invocation.name === '' ? invocation.argv.length : (invocation.nameIndexes.at(-1) ?? 0)
   const leadingTokens = invocation.tokens.filter(({index}) => index < end)

@@ -29,7 +29,7 @@ export interface Invocation {
   readonly topic: string
   /** The name of the command within its topic; empty if the command line has none. */
   readonly name: string
-  /** `undefined` if no command has the name. */
+  /** The command to run; `undefined` if no command has the name. */
   readonly command?: LoadedCommand
   /** The positions in `argv` of the arguments that name the command: two for `diagnostics ping`. */
   readonly nameIndexes: readonly number[]

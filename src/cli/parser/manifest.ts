@@ -7,7 +7,7 @@ import type {Tool} from './tools.js'
 /** The built-in commands of one tool, from `oclif.manifest.json`. */
 export interface Manifest {
   readonly config: Config
-  /** By id and by alias, such as `diagnostics:list_queues`. */
+  /** The commands by id and by alias, such as `diagnostics:list_queues`. */
   readonly commands: ReadonlyMap<string, OclifCommand.Loadable>
 }
 
@@ -50,7 +50,7 @@ export function listCommands(manifest: Manifest, topic: string): Map<string, Com
   return new Map(commands.map((command) => [command.name, command]))
 }
 
-/** The lines of a batch share their entries. */
+/** Caches the result of `describeCommand`, which a batch would otherwise compute for each line. */
 const entryCache = new WeakMap<OclifCommand.Loadable, ManifestEntry>()
 
 function toCommand(loadable: OclifCommand.Loadable, topic: string, name: string): Command {

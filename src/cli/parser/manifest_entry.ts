@@ -4,7 +4,7 @@ import type {ExitName} from '../../lib/errors.js'
 import type {Effect} from './command_class.js'
 import {extensionHelpGroup} from './flags.js'
 
-/** oclif copies the static members of each command into its manifest. `BaseCommand` documents them. */
+/** The static members of a command that oclif copies into its manifest. `BaseCommand` documents them. */
 interface CommandStatics {
   id: string
   aliases: string[]
@@ -27,9 +27,9 @@ interface CommandStatics {
 export interface ManifestEntry extends CommandStatics {
   usage: string
   args: Record<string, {name: string; description: string; required?: boolean; multiple?: boolean}>
-  /** Without the global flags, unless the command lists them. */
+  /** The flags that the command declares. A global flag is included only if the command lists it. */
   flags: Record<string, ManifestFlag>
-  /** The columns that it prints, or that its conditions refer to. */
+  /** The columns that the command prints, or that its conditions refer to. */
   columns: string[] | undefined
 }
 
@@ -37,7 +37,7 @@ export interface ManifestFlag {
   name: string
   type: string
   char?: string | undefined
-  /** Such as `<vhost>`; `undefined` for a boolean flag. */
+  /** The placeholder for the value, such as `<vhost>`; `undefined` for a boolean flag. */
   helpValue?: string | undefined
   summary: string
   hidden?: boolean
@@ -76,7 +76,7 @@ function describeFlag(flag: Command.Flag.Cached): ManifestFlag {
   }
 }
 
-/** Such as `purge_queue [--vhost <vhost>] <queue>`. */
+/** Builds a usage line from the flags and arguments, such as `purge_queue [--vhost <vhost>] <queue>`. */
 function deriveUsage({id, args, flags}: Command.Cached): string {
   const bracket = (text: string, isRequired = false) => (isRequired ? text : `[${text}]`)
   const flagUsages = Object.values(flags)

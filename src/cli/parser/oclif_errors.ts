@@ -23,7 +23,7 @@ const parserMessages: [pattern: RegExp, sentence: string][] = [
   [/^At least one of the following must be provided: ([^\n]*).*/s, 'at least one of $1 is required'],
 ]
 
-/** A plugin has its own copy of oclif, so `instanceof CLIError` would miss its errors. */
+/** Whether an error comes from oclif. A plugin has its own copy of oclif, so `instanceof CLIError` would miss its errors. */
 const isOclifError = (error: unknown): error is Error & {oclif: {exit?: number}; code?: string} =>
   error instanceof Error && 'oclif' in error
 

@@ -15,13 +15,13 @@ interface ValueToken {
   text: string
   /** The position in argv. */
   index: number
-  /** Whether it follows `--`, so that it cannot be the value of a flag. */
+  /** Whether the token follows `--`, so that it cannot be the value of a flag. */
   isLiteral: boolean
 }
 
 interface FlagToken {
   type: 'flag'
-  /** As it was typed, such as `--vhost` or `-p`. */
+  /** The flag as it was typed, such as `--vhost` or `-p`. */
   name: string
   /** The text after `=`. */
   inlineValue: string | undefined
@@ -35,7 +35,7 @@ export interface ParsedTokens {
   args: string[]
   /** The position of each of `args` in argv. */
   argIndexes: number[]
-  /** The last value of a repeated flag wins, unless the flag takes multiple values. */
+  /** The valid flags. The last value of a repeated flag wins, unless the flag takes multiple values. */
   options: Options
   /** The invalid flags, in the order typed. */
   invalid: InvalidFlag[]
@@ -179,10 +179,10 @@ function splitAtEquals(text: string): [spelling: string, inlineValue: string | u
   return index === -1 ? [text, undefined] : [text.slice(0, index), text.slice(index + 1)]
 }
 
-/** In code points, not UTF-16 code units. */
+/** Returns the length of a text in code points, not UTF-16 code units. */
 const lengthOf = (text: string) => [...text].length
 
-/** `qs` is `-q -s`, `qt5` is `-q -t=5`. */
+/** Splits a group of short flags: `qs` becomes `-q -s`, and `qt5` becomes `-q -t=5`. */
 function splitGroup(group: string, inline: string | undefined): string[] {
   const digits = group.search(/\d/)
   const letters = [...(digits === -1 ? group : group.slice(0, digits))].map((letter) => `-${letter}`)

@@ -18,20 +18,23 @@ const extensionTopics: Readonly<Record<string, string>> = {
 
 /** The tool that the user called. */
 export interface Tool {
-  /** Whether it acts as one of RabbitMQ's CLI tools, without the extensions of rmqctl. */
+  /** Whether rmqctl acts as one of RabbitMQ's CLI tools, without its extensions. */
   readonly isCompatibilityMode: boolean
   /** `rmqctl`, or the name of one of the six tools. */
   readonly name: string
-  /** The topic of its commands; '' for `rmqctl` and `rabbitmqctl`. */
+  /** The topic that holds the tool's commands; '' for `rmqctl` and `rabbitmqctl`. */
   readonly topic: string
   /** The topics that may precede the name of a command; only `rmqctl` has them. */
   readonly subtopics: readonly string[]
 }
 
-/** @param path the path or name that the program was started by; a link named after one of the six tools is that tool */
+/**
+ * Identifies the tool by the path or name with which the program was started. Any name but that of a RabbitMQ CLI tool
+ * means rmqctl.
+ */
 export function identifyTool(path: string): Tool {
   const name = basename(path).replace(/\.\w+$/, '')
-  // It has a separate parser, in src/cli/rabbitmqadmin/.
+  // rabbitmqadmin has a separate parser, in src/cli/rabbitmqadmin/.
   if (name === 'rabbitmqadmin') return {isCompatibilityMode: true, name, topic: '', subtopics: []}
   if (isRabbitmqTool(name)) return {isCompatibilityMode: true, name, topic: topics[name], subtopics: []}
   const subtopics = [...Object.values(topics).slice(1), ...Object.keys(extensionTopics)]

@@ -30,7 +30,7 @@ import {formatUsageLine} from './usage.js'
 
 /** Usage errors outside compatibility mode. rabbitmqctl prints all its commands instead, or gives no advice. */
 
-/** For an unknown command, or one of another topic. */
+/** Formats the error for a command that is unknown or belongs to another topic, with a suggestion if there is one. */
 export function describeUnknownCommand(
   {manifest, tool, topic, args, rawArgv}: Pick<Invocation, 'manifest' | 'tool' | 'topic' | 'args' | 'rawArgv'>,
   name: string,
@@ -150,7 +150,7 @@ const isUnreachable = (error: ToolError) =>
   (error instanceof TimedOut && error.limit === 'connect') ||
   /^(connect|getaddrinfo)$/.test((error.cause as NodeJS.ErrnoException | undefined)?.syscall ?? '')
 
-/** Reminds a user who has not chosen a broker on the command line of the saved ones. A log does not get their names. */
+/** Points to the saved profiles, unless the command line has chosen a broker. Their names are shown only on a terminal. */
 async function describeProfiles(context: Context, options: Options): Promise<string | undefined> {
   const isChosen = [...options.keys()].some((name) => name === 'profile' || isAddressKey(name))
   if (isChosen) return undefined

@@ -9,10 +9,16 @@ import type {Options} from './tokenize.js'
 /** Precedes the values of a flag if oclif would take one of them, such as `-secret`, for another flag. */
 const escapePrefix = '\0'
 
-/** They have no defaults or rules, and parsing takes time for each definition, twice for each line of a batch. */
+/**
+ * The global flags, which are passed to oclif's parser only if they are given. They have no defaults or rules, and each
+ * definition costs time for every line of a batch.
+ */
 const omissibleFlags: ReadonlySet<object> = new Set(Object.values(globalFlags))
 
-/** oclif's parser takes quadratic time. Above this, it sees only the first value of a variadic argument. */
+/**
+ * The number of arguments above which oclif's parser, which takes quadratic time, sees only the first value of a variadic
+ * argument.
+ */
 const maxParsedArgs = 100
 
 /** Rewrites a command line for oclif's parser, as `--name value … -- args`, and adapts the definitions to it. */
@@ -72,8 +78,8 @@ const adaptArg = (name: string, arg: ArgInput[string]): ArgInput[string] => ({
 })
 
 /**
- * oclif omits a boolean flag that is absent, although its type is `boolean`. It stays omitted where that differs from
- * `--no-name`, and where a variable or a profile may set it.
+ * Sets absent boolean flags to `false`, since oclif omits them although their type is `boolean`. A flag stays omitted if
+ * that differs from `--no-name`, or if a variable or a profile may set it.
  */
 export function withAbsentBooleans(values: object, definitions: FlagInput): Record<string, unknown> {
   const absent: Record<string, unknown> = {}

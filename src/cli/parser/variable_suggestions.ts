@@ -1,6 +1,6 @@
 import {findMisspelled} from '../../lib/spelling.js'
 
-/** The ends of our variables, with those that people guess. */
+/** The names that people guess for each environment variable, all without the prefix `RMQCTL_`. */
 const guessedNames: Record<string, string> = {
   URL: 'HOST HOSTNAME PORT SERVER ADDRESS ENDPOINT BASE_URL BASE_URI API_URL MANAGEMENT_URL',
   USERNAME: 'USER LOGIN DEFAULT_USER',

@@ -35,7 +35,7 @@ export const isDryRunByVariable = (Class: CommandClass, options: Options, env: N
 
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 
-/** rabbitmqctl prints only the banner, which for a change looks like the real run. */
+/** Says that a dry run has changed nothing. rabbitmqctl prints only the banner, which for a change looks like the real run. */
 export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInvocation): void {
   const isReported = Class.effect === 'write' || Class.writesFile || entry.isExtension
   if (isReported && !tool.isCompatibilityMode) io.warn('Dry run: nothing was changed.')

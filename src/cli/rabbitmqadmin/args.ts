@@ -46,7 +46,10 @@ function assertMandatoryArgs(body: AdminRequestBody, {mandatory}: CommandSyntax)
   }
 }
 
-/** An argument without an equals sign may be a password, as in `password= hunter2` or `password hunter2`. */
+/**
+ * Redacts a malformed argument for an error. An argument without an equals sign may be a password, as in `password=
+ * hunter2` or `password hunter2`.
+ */
 const redactArg = (arg: string, previous = '') => redactSecrets(arg, previous.replace(/=.*$/s, ''))
 
 async function parseJson(text: string): Promise<Json> {

@@ -64,7 +64,7 @@ async function printObjects(
   session.context.io.print(await formatList(items.map(withNullsAsText), format, {...settings, columns, json}))
 }
 
-/** The columns that a single listing with totals has on every version. */
+/** Matches the queue columns that the API returns without statistics (`queueTotalsOnly`) on every version. */
 const columnsWithTotals =
   /^(name|vhost|node|type|state|durable|auto_delete|exclusive|arguments|policy|messages(_ready|_unacknowledged)?)$/
 
@@ -118,7 +118,10 @@ function declareBinding(client: HttpClient, path: string, body: AdminRequestBody
   return warnIfInterrupted(client, binding, (outcomeIfLost) => client.post(path, body, {outcomeIfLost}))
 }
 
-/** A PUT to an existing virtual host would erase its description and tags. */
+/**
+ * Creates a virtual host, or updates only the given fields. A PUT to an existing virtual host would erase its description
+ * and tags.
+ */
 async function declareVhost(client: HttpClient, path: string, body: AdminRequestBody): Promise<void> {
   const {name, tracing, default_queue_type: type} = body
   if (!(await vhosts.exists(client, String(name)))) {

@@ -10,7 +10,7 @@ export interface AdminConfiguration {
   file: string | undefined
   /** The name of the requested section. */
   node: string
-  /** The values in that section. */
+  /** The values in the section that `node` names. */
   fileValues: AdminSettingValues
   /** The effective values: flags take precedence over the file. */
   values: AdminSettingValues
@@ -53,7 +53,7 @@ function loadSection(file: string, node: string): AdminSettingValues {
   return Object.fromEntries(section)
 }
 
-/** Returns `undefined` if the file has no such section. */
+/** Reads a section of the configuration file. Returns `undefined` if the file has no such section. */
 function readIniSection(file: string, node: string): ReadonlyMap<string, string> | undefined {
   try {
     const ini = parseIni(readTextFileSync(file))

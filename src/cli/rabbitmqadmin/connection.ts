@@ -14,7 +14,7 @@ export interface AdminConnection {
   client: HttpClient
   /** The virtual host from rmqctl's settings, if they are in use and specify one. */
   vhost: string | undefined
-  /** In seconds. */
+  /** The value of --request-timeout, in seconds. */
   requestTimeout: number
 }
 
@@ -42,7 +42,10 @@ export async function openConnection(configuration: AdminConfiguration, context:
   }
 }
 
-/** Credentials in the file belong to the host of that file, which defaults to localhost. */
+/**
+ * Whether the flags or the file choose a broker. Credentials in the file count, because they belong to its host, which
+ * defaults to localhost.
+ */
 function specifiesBroker({fileValues, values}: AdminConfiguration): boolean {
   const hasAddress = (['hostname', 'port', 'base_uri', 'path_prefix', 'ssl'] as const).some((key) => key in values)
   return hasAddress || 'username' in fileValues || 'password' in fileValues
@@ -100,7 +103,10 @@ const inheritedVariables = [
   'NODE_EXTRA_CA_CERTS',
 ]
 
-/** Ignores rmqctl's environment variables and profiles, and also proxies, which the Python script does not support. */
+/**
+ * Resolves the settings without rmqctl's profiles and most of its variables, and without proxies, which the Python script
+ * does not support.
+ */
 function resolveIsolatedSettings(flags: ConnectionFlags, context: Context): Promise<Settings> {
   const env = Object.fromEntries(inheritedVariables.map((name) => [name, context.env[name]]))
   return resolveSettings(flags, {...context, env: {...env, RMQCTL_CONFIG: devNull}})

@@ -3,7 +3,7 @@ import {isObject, type Json, type JsonObject, stringify} from '../../lib/json.js
 import {AdminUsageError} from './errors.js'
 import {dumps, dumpsPretty, pythonStr} from './python.js'
 
-/** A cell is `null` if the broker returned `null`, and an empty string if the field is missing. */
+/** A list as rows of text. A cell is `null` if the broker returned `null`, and an empty string if the field is missing. */
 interface AdminTable {
   columns: readonly string[]
   rows: readonly (readonly (string | null)[])[]
@@ -114,7 +114,10 @@ const tableFormatters: Readonly<Record<string, TableFormatter>> = {
 
 export const formatNames = ['raw_json', 'pretty_json', ...Object.keys(tableFormatters)]
 
-/** Call it before sending a request, so that no message is removed from a queue and then cannot be printed. */
+/**
+ * Checks the value of --format. Call it before sending a request, so that no message is removed from a queue and then
+ * cannot be printed.
+ */
 export function validateFormat(format: string): string {
   if (formatNames.includes(format)) return format
   throw new AdminUsageError(`Format ${format} not recognised`)

@@ -36,7 +36,7 @@ export async function publishMessage(session: AdminSession, args: readonly strin
 
 const readBase64 = async (io: Io) => (await readBytes(io, '-')).toString('base64')
 
-/** Older versions, such as 4.0, respond to other values with a server error. */
+/** The valid values of `ackmode`. Older versions, such as 4.0, respond to other values with a server error. */
 const ackModes = ['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false']
 
 /** Prints messages, or writes the payload of one to a file. */
@@ -81,7 +81,10 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   if (droppedLines) throw new AdminCommandError(`Not all messages have returned to '${queue}'.`)
 }
 
-/** Raises the delivery limit if possible. Otherwise sends the request all the same, as rabbitmqadmin does. */
+/**
+ * Gets and requeues messages, with the queue's delivery limit raised if possible. Otherwise it sends the request all the
+ * same, as rabbitmqadmin does.
+ */
 async function peekRegardless(client: HttpClient, context: Context, queueRef: ResourceRef, request: FetchMessages) {
   let plan = plainPeek
   let isSent = false
@@ -149,8 +152,8 @@ async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promi
 }
 
 /**
- * Opens the file first, so that no message is removed from its queue and then cannot be written. After a failure, the file
- * is deleted only if it is new and empty.
+ * Fetches a message and writes its payload to a file. Opens the file first, so that no message is removed from its queue
+ * and then cannot be written. After a failure, the file is deleted only if it is new and empty.
  */
 async function writePayload(path: string, fetchMessages: FetchMessages): Promise<JsonObject[]> {
   const throwWriteError = throwFileError(path, 'written')

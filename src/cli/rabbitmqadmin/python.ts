@@ -10,7 +10,7 @@ export function pythonStr(value: Json): string {
   return dumps(value)
 }
 
-/** Python uses an exponent of at least two digits below 1e-4 and from 1e16 on. */
+/** Formats a float as Python does, with an exponent of at least two digits below 1e-4 and from 1e16 on. */
 function formatFloat(value: number): string {
   const [, digits = '', sign = '', exponent = ''] = /^(.*)e([+-])(\d+)$/.exec(value.toExponential()) ?? []
   const usesExponent = sign === '-' ? Number(exponent) > 4 : Number(exponent) >= 16

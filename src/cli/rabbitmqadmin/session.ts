@@ -18,7 +18,7 @@ export interface CommandSettings {
   /** Whether a depth was specified, in which case all columns are printed. */
   hasDepth: boolean
   isVerbose: boolean
-  /** In seconds. */
+  /** The value of --request-timeout, in seconds. */
   requestTimeout: number
 }
 

@@ -164,7 +164,7 @@ export class BulkRemoval<R> {
 const formatExclusionNote = (count: number) =>
   count > 0 ? [`Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).`] : []
 
-/** The exit code is that of the failures if all objects failed with the same one. */
+/** Creates the error for failed removals. Its exit code is 3, unless all objects have failed with the same code. */
 function createFailureError(failed: readonly RemovalOutcome[], total: number, {one, many, done}: RemovalWording) {
   const [exit, ...others] = new Set(failed.map(({error}) => error?.exit))
   const [reason, ...otherReasons] = new Set(failed.map((outcome) => outcome.reason))

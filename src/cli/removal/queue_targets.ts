@@ -51,7 +51,10 @@ function createLister(client: HttpClient, vhost: string, selection: Selection | 
   }
 }
 
-/** Waits until some columns of idle quorum queues are exact. Those from the statistics take longer than a tick. */
+/**
+ * Waits until idle quorum queues report exact values for these columns. Columns that come from the statistics need an
+ * extra collection interval.
+ */
 async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: readonly string[]): Promise<void> {
   const current: string[] = [...totalFields, ...(session.canMonitor(await session.whoami(client)) ? ['consumers'] : [])]
   await awaitExactCounts(client, periods, columns.every((column) => current.includes(column)) ? 0 : collectionDelayMs)
@@ -90,8 +93,8 @@ export async function removeQuorumQueue(
 }
 
 /**
- * Selects queues by conditions, which may refer to message and consumer counts. If those exclude used queues, a quorum
- * queue is removed only while it is idle.
+ * Creates the `RemovalTargets` for queues. If the conditions exclude queues in use, as `messages=0` does, a quorum queue
+ * is removed only while it is idle.
  */
 export function createQueueTargets(
   client: HttpClient,

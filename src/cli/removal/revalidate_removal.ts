@@ -17,7 +17,7 @@ export interface RemovalTargets<R> {
   listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
   /** Names a group of objects for which `listNamed` either works or does not. Groups are removed in the order of these names. */
   groupOf?(item: R): string
-  /** @param client checks the selection again if the request is delayed @throws RemovalSkipped */
+  /** Removes one object. @param client checks the selection again if the request is delayed @throws RemovalSkipped */
   remove(item: R, client: HttpClient): Promise<unknown>
   /** Whether the object can be removed only by name. */
   isProtected?(item: R): boolean
@@ -41,7 +41,7 @@ export interface SelectionSnapshot<R> {
   names: ReadonlySet<string>
   /** The objects to remove, by name. */
   selected: ReadonlyMap<string, R>
-  /** How many match but can be removed only by name. */
+  /** The number of objects that match, but can be removed only by name. */
   protectedCount: number
 }
 
@@ -50,7 +50,7 @@ export interface RemovalOutcome {
   result: 'done' | 'skipped' | 'failed'
   /** Why the object was not removed. */
   reason?: string
-  /** Set if it failed. */
+  /** The error, if the removal has failed. */
   error?: ToolError
 }
 
@@ -59,9 +59,9 @@ export class RemovalSkipped extends Error {}
 
 /** How the selection is read again. */
 interface SnapshotSource<R> {
-  /** @param names the objects that it must cover; by default, all */
+  /** Takes a new snapshot. @param names the objects that it must cover; by default, all */
   take(names?: readonly string[]): Promise<SelectionSnapshot<R>>
-  /** Whether only names decide, so that an object cannot stop matching. */
+  /** Whether the conditions test only the name, so that an object cannot stop matching. */
   isByName: boolean
 }
 
@@ -124,15 +124,19 @@ export async function removeWithRevalidation<R>(
 const isSlow = (ageMs: number) => ageMs + minRoundMs > maxSnapshotAgeMs
 
 /**
- * A round lasts as long as its snapshot took, or a large broker would mostly be listing. It ends earlier if that keeps the
- * snapshot within its maximum age.
+ * Returns how long to remove objects before the next snapshot. A round lasts as long as its snapshot took, or a large
+ * broker would mostly be listing. It ends earlier if that keeps the snapshot within its maximum age.
  */
 function getRoundMs(ageMs: number): number {
   if (isSlow(ageMs)) return ageMs
   return Math.min(Math.max(minRoundMs, ageMs), maxSnapshotAgeMs - ageMs)
 }
 
-/** @throws AlreadyApplied if the object no longer exists, RemovalSkipped if it must be kept */
+/**
+ * Returns an object that is still selected.
+ *
+ * @throws AlreadyApplied if the object no longer exists, RemovalSkipped if it must be kept
+ */
 function getSelected<R>(name: string, {names, selected}: SelectionSnapshot<R>, targets: RemovalTargets<R>) {
   if (!names.has(name)) throw new AlreadyApplied()
   const item = selected.get(name)
@@ -151,13 +155,13 @@ async function toOutcome(removal: Promise<void>): Promise<Omit<RemovalOutcome, '
   }
 }
 
-/** Any error other than a ToolError is a bug, and is rethrown. */
+/** Converts a ToolError to a failed outcome. Any other error is a bug, and is rethrown. */
 function toFailure(error: unknown): Omit<RemovalOutcome, 'name'> {
   if (!(error instanceof ToolError)) throw error
   return {result: 'failed', reason: describeFailure(error), error}
 }
 
-/** Omits the object's name, so that objects can be grouped by reason. */
+/** Describes why a removal has failed, without the object's name, so that objects can be grouped by reason. */
 function describeFailure(error: ToolError): string {
   if (UnknownOutcome.findInCauses(error)) return 'there was no response, so it may have taken effect'
   const httpError = [error, error.cause].find((each) => each instanceof HttpError)

@@ -86,7 +86,7 @@ export class TopApp implements ScreenListener {
     if (!this.#viewState.isPaused) this.#timer = setTimeout(() => void this.#refresh(), this.#interval * 1000)
   }
 
-  /** At most one refresh is in flight at a time. */
+  /** Fetches a snapshot and redraws the screen. At most one refresh is in flight at a time. */
   async #refresh(): Promise<void> {
     clearTimeout(this.#timer)
     this.#isStale = this.#isFetching

@@ -48,7 +48,10 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   }
 }
 
-/** The rows are more recent than the totals. Their sum is the total if they count every queue, and otherwise its minimum. */
+/**
+ * Corrects the cluster's message totals with the counts of the listed queues, which are more recent. Their sum is the
+ * total if all queues are listed, and otherwise its minimum.
+ */
 function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[]): ClusterTotals {
   const queueTotals = {...totals.queue_totals}
   for (const field of ['messages_ready', 'messages_unacknowledged'] as const) {
@@ -67,7 +70,10 @@ export function subtractLatency(tookMs: number, latencyMs: number, queues: reado
   return Math.max(0, tookMs - (2 + Math.ceil(requestCount / concurrency)) * latencyMs)
 }
 
-/** The page is sorted by older counts than those that are shown. A queue that does not report any comes first. */
+/**
+ * Sorts queues by the counts that are shown, because the broker has sorted them by older counts. Unavailable queues come
+ * first.
+ */
 function sortByCurrentCounts(queues: MonitoredQueue[], {sort, isDescending}: QueueSelection): MonitoredQueue[] {
   if (sort === 'name' || sort === 'vhost') return queues
   const rank = (queue: MonitoredQueue) =>

@@ -12,7 +12,7 @@ export interface TopSnapshot {
   queueCount: number
   /** The virtual host of the queues and connections; `undefined` for all. */
   vhost?: string | undefined
-  /** `undefined` if another view was shown. */
+  /** The busiest connections; `undefined` unless the connections view was shown. */
   connections?: MonitoredConnection[] | undefined
   vhosts: string[]
   /** Explains why the list of queues is empty. */
@@ -58,7 +58,7 @@ export const createViewState = (vhost?: string): TopViewState => ({
   seconds: 5,
 })
 
-/** By default, counts sort in descending order and names in ascending order. */
+/** Whether the queues are sorted in descending order. By default, that holds for counts, but not for names. */
 export const isDescending = ({sort, isReversed}: TopViewState): boolean => sort.startsWith('messages') !== isReversed
 
 export const isSelected = ({vhost, name}: MonitoredQueue, {selectedQueue}: TopViewState): boolean =>

@@ -12,7 +12,7 @@ export interface ScreenColumn<T> {
   expands?: boolean
   /** The column is hidden on narrower screens. */
   minScreenWidth?: number
-  /** Whether it tells rows of the same name apart. While it is hidden, its text follows such a name. */
+  /** Whether the column tells rows of the same name apart. While the column is hidden, its text is appended to such names. */
   isQualifier?: boolean
   text(item: T): string
   style?(item: T): TextStyle | undefined

@@ -22,7 +22,7 @@ export interface ViaCallOptions {
   invocation: CommandInvocation
   /** The parsed arguments, in their order. */
   argValues: readonly unknown[]
-  /** Those of the command line alone, without values of the settings or of the broker. */
+  /** The flags of the command line, without values from the settings or the broker. */
   flags: ConnectionFlags & {formatter?: string | undefined}
   readsStdin: boolean
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
@@ -33,7 +33,11 @@ export interface ViaCallOptions {
   isFallback: boolean
 }
 
-/** @throws ToolError if `--via` is not configured, or if the tool cannot run the command or may reach another broker */
+/**
+ * Builds the call of the node's CLI tool for a command line.
+ *
+ * @throws ToolError if `--via` is not configured, or if the tool cannot run the command or may reach another broker
+ */
 export async function planViaCall(context: Context, options: ViaCallOptions): Promise<ViaCall> {
   const {invocation, flags, readsStdin, reason} = options
   const tool = getToolName(invocation.topic)
@@ -111,7 +115,10 @@ async function suggestVia(context: Context, flags: ConnectionFlags, tool: string
   return `${option}. For all commands, set RMQCTL_VIA, or via in the broker's profile`
 }
 
-/** The node's tool does not know `@FILE`, so it gets the JSON. It also gets --quiet, since its banner would print that. */
+/**
+ * Replaces each `@FILE` argument with its JSON, since the node's tool does not know that syntax. It adds --quiet, because
+ * the tool's banner would print the JSON.
+ */
 function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
   if (!argValues.some(isJsonFile)) return invocation
   const args = invocation.args.map((text, index) => {
@@ -128,8 +135,9 @@ const omittedFlags = new Set([
 ])
 
 /**
- * The launcher script of rabbitmqctl (seen from 3.12.13 on) counts the arguments to guess whether a command reads stdin.
- * With any option it passes `-noinput` to Erlang, and the read never returns. A later `-noshell` overrides that.
+ * Precedes a tool that must read stdin. The launcher script of rabbitmqctl (seen from 3.12.13 on) counts the arguments to
+ * guess whether a command reads stdin. With any option it passes `-noinput` to Erlang, and the read never returns. A later
+ * `-noshell` overrides that.
  */
 const stdinPrefix = ['env', 'ERL_ZFLAGS=-noshell']
 
@@ -148,7 +156,7 @@ interface CommandLineOptions {
   secretIndex: number
   /** Whether the tool reads rmqctl's stdin. */
   readsStdin: boolean
-  /** The result of `listMarkerFlags`. */
+  /** The options by which rmqctl recognises that it has started itself; see `listMarkerFlags`. */
   markers: readonly string[]
   /** Whether the tool would have received the same arguments if no link to rmqctl hid it. */
   isScriptsOwnCall: boolean
@@ -207,7 +215,7 @@ function toFlagTokens(flagName: string, flagValue: boolean | readonly string[]):
 
 const toPlainToken = (text: string): Token => ({text, redacted: text})
 
-/** A value that looks like a flag must be written as `--flag=value`. */
+/** Converts a flag and its value to tokens. A value that looks like a flag must be written as `--flag=value`. */
 function toValueTokens(flagName: string, value: string): Token[] {
   const redacted = redactSecrets(value, flagName)
   if (isFlag(value)) return [{text: `--${flagName}=${value}`, redacted: `--${flagName}=${redacted}`, flagName}]

@@ -10,7 +10,7 @@ import {ToolError} from '../../lib/errors.js'
 import {getLocalTool, listLocalTools} from './local_tools.js'
 import {readOutput} from './run.js'
 
-/** A tool needs a few seconds to start, and 7 more to give up on a frozen node. */
+/** How long to wait for the node's listeners. A tool needs a few seconds to start, and 7 more to give up on a frozen node. */
 const queryTimeoutMs = 30_000
 const connectTimeoutMs = 1000
 
@@ -48,7 +48,10 @@ export async function assertDefaultNodeMatches(env: NodeJS.ProcessEnv, options: 
   )
 }
 
-/** Returns `undefined` if the tool reports no listeners, as it does unless RabbitMQ is running on the node. */
+/**
+ * Asks the local tool for the management ports of its default node. Returns `undefined` if the tool reports no listeners,
+ * because RabbitMQ is not running there.
+ */
 async function listManagementPorts(env: NodeJS.ProcessEnv, {toolFlags, source}: DefaultNodeOptions) {
   const [diagnostics] = listLocalTools(env, 'rabbitmq-diagnostics')
   // `status` has the same listeners, but is slow on a large node.

@@ -7,7 +7,10 @@
 import {listAncestorNames} from '../../lib/processes.js'
 
 const processTitle = 'rmqctl --via'
-/** Other programs do not receive variables that start with `RMQCTL_`. */
+/**
+ * The variable that counts nested `via` calls. Its name has a leading underscore, because `RMQCTL_…` variables are not
+ * passed to other programs.
+ */
 const depthVariable = '_RMQCTL_VIA_DEPTH'
 
 /** Options that have no effect on the real tool. The repetition tells them from those of a user or a wrapper script. */

@@ -6,7 +6,7 @@ import {ToolError} from '../../lib/errors.js'
 /** The file names of rmqctl's entry points: in the npm package, and in the packages that include Node.js. */
 const entryPoints = ['run.cjs', 'rmqctl']
 
-/** A wrapper script has a few lines. */
+/** The largest file that is examined as a possible wrapper script for rmqctl. */
 const maxWrapperBytes = 1024
 
 /**

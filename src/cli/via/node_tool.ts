@@ -34,12 +34,18 @@ export class NodeTool {
     this.#commandLine = commandLine
   }
 
-  /** Without --via, `kubectl exec` runs only what would otherwise fail, since many users may not use it. */
+  /**
+   * Whether `via` is set. With only --kubernetes, the tool runs just the commands that would otherwise fail, since many
+   * users may not use `kubectl exec`.
+   */
   get #hasVia(): boolean {
     return this.fallbackFor?.settings.via !== undefined
   }
 
-  /** A script for rabbitmqctl does not know that there is a login, so it may change its password or leave it no permissions. */
+  /**
+   * Whether the tool may take over after the API has denied access. A script for rabbitmqctl does not know that rmqctl
+   * logs in, so it may change that user's password or permissions.
+   */
   get #mayBypassLogin(): boolean {
     return (
       this.fallbackFor?.settings.via?.belongsToUrl === true && this.#commandLine.invocation.tool.isCompatibilityMode
@@ -66,7 +72,7 @@ export class NodeTool {
     return (await import('./call.js')).createViaRequiredError(this.#command.context, this.#commandLine, reason, notes)
   }
 
-  /** @throws AlreadyReported if the tool fails */
+  /** Runs the tool. @throws AlreadyReported if the tool fails */
   async run(call: ViaCall): Promise<void> {
     const {context} = this.#command
     await (await import('./run.js')).runProgram(context, call)
@@ -91,7 +97,10 @@ export class NodeTool {
     this.#command.context.io.warn(`Warning: the management API ${limitation}${outcome}.`)
   }
 
-  /** Sends one request before the command prints, reads or changes anything, after which it could not be handed over. */
+  /**
+   * Tests the API with one request while the tool can still take over: before the command prints, reads or changes
+   * anything.
+   */
   async assertApiResponds(): Promise<void> {
     if (!this.fallbackFor || !this.#hasVia) return
     const response = await overview.get(this.fallbackFor.client).catch((error) => {
@@ -103,7 +112,7 @@ export class NodeTool {
     this.#servingNode = response?.node
   }
 
-  /** Runs a command that has failed over HTTP. @throws the error, if the tool would not help */
+  /** Has the tool run a command that has failed over HTTP. @throws the error, if the tool would not help */
   async takeOverAfter(error: unknown): Promise<void> {
     const {io} = this.#command.context
     const denial = await this.#describeDenial(error)
@@ -127,7 +136,10 @@ export class NodeTool {
     return denial && denialTexts[denial]
   }
 
-  /** Returns `undefined` if the tool cannot run the command, or if the command has already made a change. */
+  /**
+   * Builds the tool's command line for a fallback. Returns `undefined` if the tool cannot run the command, or if the
+   * command has already made a change.
+   */
   async #planFallback(reason: string): Promise<ViaCall | undefined> {
     const connection = this.fallbackFor
     if (!connection || (connection.isOpen && connection.client.changes.hasStarted)) return undefined

@@ -16,7 +16,7 @@ import {printWithoutPrompt} from './password_prompt.js'
 export interface ViaCall {
   /** The tool and its arguments. */
   argv: string[]
-  /** The same, with secrets redacted. */
+  /** `argv` with secrets redacted. */
   redactedArgv: string[]
   /** A secret argument, as a line for the tool's stdin. */
   stdin?: string | undefined
@@ -32,8 +32,8 @@ const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
 
 /**
- * A program gets stdin only if its command reads it, because ssh would consume the input of the calling script. A
- * terminal is always passed on, for password prompts.
+ * Chooses the stdin of a child process. A program gets stdin only if its command reads it, because ssh would consume the
+ * input of the calling script. A terminal is always passed on, for password prompts.
  */
 const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit' : 'ignore')
 

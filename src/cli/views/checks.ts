@@ -47,7 +47,7 @@ export const formatRunningState = (node: string, isRunning: boolean) =>
     : `RabbitMQ on node ${node} is not running or has not fully booted yet (check with is_booting)`
 
 /**
- * rabbitmq-diagnostics prints this result even with `-s`.
+ * Creates the result of a port check that has passed. rabbitmq-diagnostics prints this result even with `-s`.
  *
  * @param listeners only for JSON and YAML
  * @param qualifier such as `TCP only`, appended in parentheses
@@ -68,7 +68,11 @@ export function createReachableResult(
   }
 }
 
-/** @param listeners empty if the API hides them, so that only the ports are known */
+/**
+ * Creates the result of a port check that has failed.
+ *
+ * @param listeners empty if the API hides them, so that only the ports are known
+ */
 export function createUnreachableResult(
   node: string,
   closedPorts: readonly number[],

@@ -103,7 +103,7 @@ export class ClusterReport {
     ]
   }
 
-  /** For JSON and YAML. The keys depend on the RabbitMQ version. */
+  /** The status for JSON and YAML. The keys depend on the RabbitMQ version. */
   get object(): Term {
     const {cluster_name, cluster_tags, feature_flags = [], rabbitmq_version} = this.#status
     const mapNodes = (getValue: (node: RunningNode) => Term) =>
@@ -124,7 +124,7 @@ export class ClusterReport {
     })
   }
 
-  /** For the `erlang` formatter. */
+  /** The status for the `erlang` formatter. */
   get term(): Term {
     const {cluster_name, cluster_tags, feature_flags = []} = this.#status
     const {disc, ram, running} = this.#nodeNames
@@ -149,7 +149,7 @@ export class ClusterReport {
     })
   }
 
-  /** The running nodes that report no statistics although they are enabled. */
+  /** The running nodes that report no statistics, although statistics are enabled. */
   get #nodesWithoutStatistics(): string[] {
     return this.#hasStatistics ? getNames(this.#runningNodes.filter(({processors}) => processors === undefined)) : []
   }
@@ -173,7 +173,7 @@ const toRunningNode = (node: ClusterNode, status: ClusterStatus) => ({
   listeners: sortListeners((status.listeners ?? []).filter((listener) => listener.node === node.name)),
 })
 
-/** The API reports the Erlang version only for the serving node. */
+/** Returns the RabbitMQ and Erlang versions of a node. The API reports the Erlang version only for the serving node. */
 function getVersions({name, applications = []}: ClusterNode, status: ClusterStatus) {
   const {node, erlang_version, product_name, rabbitmq_version} = status
   const version = applications.find((application) => application.name === 'rabbit')?.version ?? ''
@@ -183,8 +183,8 @@ function getVersions({name, applications = []}: ClusterNode, status: ClusterStat
 }
 
 /**
- * Up to 3.x the API does not report this. The serving node is not under maintenance, since that would close its API
- * listener.
+ * Describes whether a node is under maintenance. Up to 3.x the API does not report this. The serving node is not under
+ * maintenance, since that would close its API listener.
  */
 function getMaintenanceStatus({name, being_drained}: ClusterNode, status: ClusterStatus): string {
   if (being_drained === undefined && name !== status.node) return unknownStatus

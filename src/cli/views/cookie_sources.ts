@@ -7,7 +7,7 @@ import {atom, type Term} from '../../lib/erlang/term.js'
 /** Where RabbitMQ's CLI tools would find the Erlang cookie on this machine. The cookie itself is not read. */
 type CookieSources = ReturnType<typeof findCookieSources>
 
-/** @param cookie the value of --erlang-cookie */
+/** Finds the places in which RabbitMQ's CLI tools look for the Erlang cookie. @param cookie the value of --erlang-cookie */
 export function findCookieSources(cookie: string | undefined, env: NodeJS.ProcessEnv) {
   const home = env.HOME ?? homedir()
   const path = join(home, '.erlang.cookie')

@@ -6,12 +6,12 @@ type Death = JsonObject & {
   reason: string
   exchange: string
   count: number
-  /** In seconds since 1970. */
+  /** When the message was dead-lettered, in seconds since 1970. */
   time: number
   'routing-keys': string[]
 }
 
-/** A publisher can set the header to anything. */
+/** Whether a value is a well-formed entry of `x-death`. A publisher can set the header to anything. */
 const isDeath = (value: unknown): value is Death =>
   isObject(value) &&
   Array.isArray(value['routing-keys']) &&

@@ -30,7 +30,7 @@ export function toLinkRows(links: readonly LinkRecord[], format: FormatterName):
   return links.map((link) => names.map((name) => [name, link[name] ?? null]))
 }
 
-/** A note for users who are not administrators. @param noun such as `shovels` */
+/** Formats the note that a user without the administrator tag may not see all links. @param noun such as `shovels` */
 export const formatPermissionNote = (user: string, noun: string) =>
   `Note: the list includes only ${noun} of virtual hosts that user '${user}' has permissions on.`
 
@@ -52,7 +52,7 @@ export function toShovelRecord(shovel: Shovel): LinkRecord {
   return isRunning ? {...record, ...getEndpointFields(shovel)} : record
 }
 
-/** The broker omits the counts that it does not have. */
+/** Returns the message counts that the broker reports for a shovel. */
 const getMessageCounts = (shovel: Shovel): Record<string, Term> =>
   Object.fromEntries(
     (['remaining', 'remaining_unacked', 'pending', 'forwarded'] as const).flatMap((field) => {
@@ -96,12 +96,12 @@ export function toFederationLinkRecord(link: federation.FederationLink): LinkRec
   }
 }
 
-/** The API writes hours before 10 with one digit, rabbitmqctl with two. */
+/** Pads the hour of a timestamp. The API writes hours before 10 with one digit, rabbitmqctl with two. */
 const padHour = (timestamp: string) => timestamp.replace(/ (\d):/, ' 0$1:')
 
 /**
- * From 4.0 on, `delete_shovel` adds that it deletes the runtime parameter of a failing shovel. rmqctl has attempted
- * that too.
+ * Formats rabbitmqctl's message for an unknown shovel. From 4.0 on, `delete_shovel` adds that it deletes the runtime
+ * parameter of a failing shovel. rmqctl has attempted that too.
  */
 export const formatShovelNotFound = (node: string, vhost: string, mentionsParameterDeletion = false) =>
   mentionsParameterDeletion

@@ -40,7 +40,7 @@ export const sortListeners = (listeners: readonly Listener[]): Listener[] => {
 /** Like `formatListener`, but capitalized, for the listeners of a single node. */
 export const formatListenerLine = (listener: Listener) => capitalize(formatListener(listener))
 
-/** For JSON and YAML. */
+/** Converts a listener for JSON and YAML. */
 export const toListenerMap = (listener: Listener): Term => {
   const {node, port, protocol} = listener
   return termMap({interface: formatInterface(listener), node, port, protocol, purpose: describePurpose(listener)})

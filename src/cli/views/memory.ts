@@ -27,16 +27,16 @@ export function toMemoryReport({total, strategy: _, ...bytesByCategory}: MemoryB
     text: lines.join(''),
     object: new TermMap(usages),
     term: atomPairs(usages),
-    /** Sorted by column name, in descending order. */
+    /** The categories as one table row, sorted by column name in descending order. */
     row: cells.sort(([a], [b]) => compareBytes(b, a)),
   }
 }
 
-/** Sorted by name. */
+/** Lists the memory categories with their sizes in bytes, sorted by name. */
 const listCategories = (memory: MemoryBreakdown): [string, number][] =>
   sortEntries(memory).flatMap(([name, value]): [string, number][] => (typeof value === 'number' ? [[name, value]] : []))
 
-/** For `status`. The largest category comes first. */
+/** Formats the memory breakdown for `status`. The largest category comes first. */
 export function formatMemoryLines(memory: MemoryBreakdown, unit: string): string[] {
   const largestTotal = Math.max(...Object.values(memory.total))
   return listCategories(memory)
@@ -47,7 +47,7 @@ export function formatMemoryLines(memory: MemoryBreakdown, unit: string): string
     )
 }
 
-/** For JSON and YAML. */
+/** Converts the memory breakdown for JSON and YAML. */
 export const toMemoryMap = (memory: MemoryBreakdown): Term =>
   termMap({
     ...Object.fromEntries(listCategories(memory)),
@@ -55,7 +55,7 @@ export const toMemoryMap = (memory: MemoryBreakdown): Term =>
     total: new TermMap(Object.entries(memory.total)),
   })
 
-/** For the `erlang` formatter, in the order of the API response. */
+/** Converts the memory breakdown for the `erlang` formatter, in the order of the API response. */
 export const toMemoryProplist = (memory: MemoryBreakdown): Term =>
   atomPairs(
     Object.entries(memory).map(([name, value]): [string, Term] => {

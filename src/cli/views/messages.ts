@@ -56,7 +56,7 @@ export const truncatePayload = (message: ReceivedMessage, bytes: number): Receiv
   ...encodePayload(concatPayloads([message], '').subarray(0, bytes)),
 })
 
-/** Where a peek cannot drop a message itself, only fewer remaining requeues than this deserve a warning. */
+/** A peek that cannot drop a message still warns if a message has fewer requeues than this left before its delivery limit. */
 const fewRequeues = 6
 
 /**

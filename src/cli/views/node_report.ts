@@ -6,11 +6,11 @@ import {escapeForTerminal} from '../../output/terminal.js'
 
 /** The status of a node or a cluster, in its three output forms. */
 export interface NodeReport {
-  /** Human-readable. */
+  /** The report as human-readable text. */
   sections: Section[]
-  /** For JSON and YAML. */
+  /** The report for JSON and YAML. */
   object: Term
-  /** For the formatter `erlang`. */
+  /** The report for the `erlang` formatter. */
   term: Term
   /** What the API does not report, as clauses. */
   unreported: string[]
@@ -38,7 +38,7 @@ function printSections(io: Io, sections: readonly Section[]): void {
   io.print(`${formatSections(sections, bold(io.stdout), line)}\n`)
 }
 
-/** Omits lines without a value, such as `OS: unknown`, and lists them in one note. */
+/** Prints a report on a terminal. Lines without a value, such as `OS: unknown`, are omitted and named in one note. */
 function printInteractive(io: Io, sections: readonly Section[]): void {
   const omitEmpty = (lines: readonly Line[]) => lines.filter((line) => findMissingLabel(line) === undefined)
   const missing = sections.flatMap(({lines}) => lines).flatMap((line) => findMissingLabel(line) ?? [])

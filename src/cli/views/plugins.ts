@@ -24,7 +24,7 @@ export function formatPlugins(plugins: Plugin[], detail: PluginDetailLevel, node
   return isQuiet ? lines : [...legend, ...lines]
 }
 
-/** For the machine-readable formatters. */
+/** Converts a list of plugins for the machine-readable formatters. */
 export const toPluginsTerm = (plugins: Plugin[], detail: PluginDetailLevel): Term =>
   toSortedAtomMap({
     status: atom('running'),

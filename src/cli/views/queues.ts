@@ -13,7 +13,7 @@ import {
   unavailable,
 } from '../../output/columns.js'
 
-/** rabbitmqctl leaves these empty for quorum queues and streams, even if the API has a value. */
+/** Defines columns that rabbitmqctl leaves empty for quorum queues and streams, even if the API has a value. */
 const classicFields = fields<Queue>((value, {type}) => (type === 'classic' ? fromJson(value) : null), 'type')
 
 const mirrorPids = (field: 'slave_nodes' | 'synchronised_slave_nodes') =>

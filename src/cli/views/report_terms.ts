@@ -8,7 +8,10 @@ export const toAlarmMap = (alarm: NodeAlarm): Term => termMap({...alarm, type: '
 export const toAlarmTuple = ({node, resource}: NodeAlarm): Term =>
   new Tuple(['resource_limit', resource, node].map(atom))
 
-/** The host name and the options are empty, since the API does not report all of them. */
+/**
+ * Converts a listener to RabbitMQ's `listener` record. The host name and the options are empty, since the API does not
+ * report all of them.
+ */
 export const toListenerTuple = ({node, protocol, ip_address, port}: Listener): Term =>
   new Tuple([atom('listener'), atom(node), atom(protocol), [], parseAddress(ip_address), port, []])
 

@@ -7,7 +7,7 @@ const letters = ['k', 'm', 'g', 't', 'p']
 const toPowers = (base: number, names: readonly string[], suffixes: readonly string[]) =>
   names.flatMap((name, index) => suffixes.map((suffix): [string, number] => [name + suffix, base ** (index + 1)]))
 
-/** The keys are in lower case. */
+/** The size of each unit in bytes, by its name in lower case. */
 const bytesByUnit = new Map<string, number>([
   ['bytes', 1],
   ...toPowers(1000, letters, ['', 'b']),
@@ -26,6 +26,9 @@ export function convertBytes(bytes: number, unit: string): number | Float {
   return unitBytes === 1 ? bytes : new Float(Number((bytes / unitBytes).toFixed(4)))
 }
 
-/** Appends the unit as the user wrote it. The API returns a string instead of a number when the size is unknown. */
+/**
+ * Formats a size in the unit of --unit, spelt as the user wrote it. The API returns a string instead of a number when the
+ * size is unknown.
+ */
 export const formatBytes = (bytes: number | string | undefined, unit: string) =>
   typeof bytes === 'number' ? `${formatNumberTerm(convertBytes(bytes, unit))} ${unit}` : '(not available)'

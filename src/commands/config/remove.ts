@@ -52,7 +52,10 @@ export default class Remove extends ConfigCommand<typeof Remove> {
     await (signOn ? signOn.logOut() : tokenFile.remove())
   }
 
-  /** It fails if the profile is no longer valid, which must not prevent its removal. */
+  /**
+   * Resolves the single sign-on of a profile. That fails if the profile is no longer valid, which must not prevent its
+   * removal.
+   */
   async #resolveSignOn(profile: string) {
     const {SingleSignOn} = await import('../../config/oauth/single_sign_on.js')
     const context = omitClusterVariables(this.context)

@@ -68,12 +68,15 @@ const toCertificateMap = (expiring: ExpiringListener): Term => {
   ])
 }
 
-/** The API writes hours before 10 with one digit, rabbitmqctl with two. */
+/** Converts an expiry date to a term. The API writes hours before 10 with one digit, rabbitmqctl with two. */
 function toExpiryTerm(expiry: CertificateExpiry): Term {
   const dates = [expiry].flat() as readonly (string | {error: string})[]
   return dates.map((date) => (typeof date === 'string' ? date.replace(/ (\d):/, ' 0$1:') : toErrorTerm(date)))
 }
 
-/** For an unreadable file, the error is a POSIX code such as `enoent`, which is an atom. */
+/**
+ * Converts the error of a certificate to a term. For an unreadable file, the error is a POSIX code such as `enoent`, which
+ * is an atom.
+ */
 const toErrorTerm = ({error}: {error: string}) =>
   new Tuple([atom('error'), /^e[a-z0-9]+$/.test(error) ? atom(error) : error])

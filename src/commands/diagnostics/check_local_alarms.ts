@@ -13,7 +13,10 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag'
 
-  /** A monitoring system must not get an OK that nothing has checked. */
+  /**
+   * Whether the check passes without checking, as that of rabbitmq-diagnostics does on this version. It never does so for
+   * a monitoring system.
+   */
   async #isNoOp() {
     return !this.printer.isNagios && nodeSupports(this.client, 'cliNoLocalAlarms')
   }

@@ -29,7 +29,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
   static override defaultTimeout = 30
 
-  /** Up to 3.11 rabbitmqctl prints fewer details. */
+  /** Whether to print fewer details, as rabbitmqctl does up to 3.11. */
   #isTerse = false
 
   /** rabbitmq-diagnostics prints text before its JSON, which only a script for that tool expects. */
@@ -84,7 +84,10 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     return {...result, status: 'WARNING', summary: `${result.summary}, but ${warning}`, text: result.summary, metrics}
   }
 
-  /** The host name of a container resolves only inside it. In a cluster, the URL may lead to another node. */
+  /**
+   * Chooses the host to connect to: that of the node or, for a single node whose name does not resolve, as in a container,
+   * that of the URL. In a cluster, the URL may lead to another node.
+   */
   async #chooseHost(node: string): Promise<string> {
     const host = node.slice(node.indexOf('@') + 1)
     const hasTunnel = this.connection.settings.targets.some(({tunnel}) => tunnel)
@@ -99,7 +102,8 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
 
   /**
-   * rabbitmqctl prints these lines even with -q. They are omitted from machine-readable output, which they would break.
+   * Prints a connection attempt. rabbitmqctl prints these lines even with -q. They are omitted from machine-readable
+   * output, which they would break.
    */
   #logAttempt(line: string): void {
     if (!this.#isTerse && !machineReadableFormatters.has(this.printer.formatterName)) this.io.logVerbatim(line)

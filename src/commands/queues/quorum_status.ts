@@ -40,6 +40,6 @@ export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   }
 }
 
-/** States are atoms; an empty string means that the broker could not reach the node. */
+/** Converts a cell of the status table. States are atoms; an empty string means that the broker could not reach the node. */
 const toStatusTerm = (value: string | number | bigint | null): Term =>
   typeof value === 'string' && value !== '' ? atom(value) : value

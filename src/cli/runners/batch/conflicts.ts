@@ -6,16 +6,16 @@
 
 /** The objects that a command changes or depends on. */
 export interface LineAccess {
-  /** Names the commands that it may overlap with. A command without a group runs alone. */
+  /** Only commands of the same group may run at the same time. A command without a group runs alone. */
   group?: string
   changes: readonly string[]
   /** Objects that must exist, and that no other command may change at the same time. */
   dependencies: readonly string[]
-  /** Whether it can remove an object, a right or messages, so that it must not run if an earlier line fails. */
+  /** Whether the command can remove an object, a right or messages, so that it must not run if an earlier line fails. */
   isRemoval?: boolean
 }
 
-/** @param name the first argument of the command */
+/** Derives what a command touches from its virtual host and its first argument. */
 type Rule = (vhost: string, name: string | undefined) => LineAccess
 
 const key = (...parts: readonly (string | undefined)[]) => JSON.stringify(parts)
@@ -66,17 +66,20 @@ const rules: Readonly<Record<string, Rule>> = {
   clear_global_parameter: globalParameter,
 }
 
-/** For a command that may change anything. */
+/** The access of a command that may change anything, and therefore runs alone. */
 export const unrestrictedAccess: LineAccess = {changes: [], dependencies: []}
 
-/** @param id the command's id, with its topic */
+/** Returns the objects that a line of a batch changes or depends on. @param id the command's id, with its topic */
 export function getLineAccess(id: string, vhost: string, [name, ...values]: readonly string[]): LineAccess {
   const rule = Object.hasOwn(rules, id) ? rules[id] : undefined
   if (rule) return {...rule(vhost, name), isRemoval: mayRemove(id, values)}
   return /^(diagnostics:)?(list|check)_/.test(id) ? {...unrestrictedAccess, group: 'reads'} : unrestrictedAccess
 }
 
-/** Every change but a creation or a grant counts: a policy can drop messages, and tags replace the old ones. */
+/**
+ * Whether a command can take something away. Every change but a creation or a grant counts: a policy can drop messages,
+ * and tags replace the old ones.
+ */
 function mayRemove(id: string, values: readonly string[]): boolean {
   if (id === 'set_permissions') return values.every((pattern) => pattern === '' || pattern === '^$')
   return !id.startsWith('add_')

@@ -25,14 +25,14 @@ type BatchContext = Scope & Required<Pick<Scope, 'inherited'>> & {parent: Connec
 /** One command of a batch. */
 export class BatchJob {
   readonly capture: Capture
-  /** `undefined` until the command has ended. */
+  /** The exit code; `undefined` until the command has ended. */
   exitCode: number | undefined
   readonly #scope: Scope
 
   constructor(
     readonly line: number,
     public access: LineAccess,
-    /** Whether it makes a change, so that its output is only a confirmation. */
+    /** Whether the command makes a change, so that its output is only a confirmation. */
     readonly isChange: boolean,
     scope: Scope,
   ) {

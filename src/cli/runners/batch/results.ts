@@ -46,7 +46,7 @@ export class BatchPrinter {
     this.#writeOut()
   }
 
-  /** Writes earlier output first, in case both streams go to the same terminal. */
+  /** Writes to stderr after flushing stdout, in case both streams go to the same terminal. */
   #writeError(text: string): void {
     this.#writeOut()
     this.io.writeRedacted(this.io.stderr, text)
@@ -75,7 +75,7 @@ export function summarizeFailures(jobs: readonly BatchJob[], cause?: string): To
   return new ToolError(`${cause ?? 'not all commands succeeded'}; ${parts.join('; ')}.`, exit)
 }
 
-/** Such as `lines 1 to 4, 7`. */
+/** Formats the line numbers of jobs, such as `lines 1 to 4, 7`. */
 function formatLineRanges(jobs: readonly BatchJob[]): string {
   const ranges: [from: number, to: number][] = []
   for (const {line: number} of jobs) {

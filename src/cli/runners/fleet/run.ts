@@ -59,7 +59,7 @@ function shareStdin(io: Io): () => Readable {
 /** A command line as it runs on one of several clusters. */
 class ClusterRun {
   readonly command: Runnable
-  /** `undefined` until the command has ended. */
+  /** The exit code; `undefined` until the command has ended. */
   exitCode: number | undefined
   /** The items of a list command. */
   items: object[] = []
@@ -178,7 +178,8 @@ async function toResult(output: Buffer): Promise<Json> {
 }
 
 /**
- * The exit code is the common one if all clusters have the same, and otherwise 3. Differences alone are not a failure.
+ * Returns the error to end with, unless all clusters have succeeded. Its exit code is the one that all clusters share, or
+ * 2 if some merely report differences, or else 3.
  */
 function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
   const codes = new Set(runs.map(({exitCode = 0}) => exitCode))
