@@ -4,7 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {connectionFlags} from '../cli/parser/flags.js'
 import {restrictAccess} from '../cli/runners/batch/conflicts.js'
 import {type BatchJob, prepareJobs, readBatch} from '../cli/runners/batch/jobs.js'
-import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
+import {BatchPrinter, summarizeFailures, toJobRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
 import {exitCodes, LoginRefused} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
@@ -81,7 +81,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
       if (isText) printer.flushSoon()
     })
     if (isText) printer.flush()
-    else await this.printer.printRedactedRows(jobs.map(toRow))
+    else await this.printer.printRedactedRows(jobs.map(toJobRow))
     if (isBrief && !this.printer.isQuiet) this.io.log(this.progress())
     stopDeferring()
     const failure = summarizeFailures(jobs, signal.aborted ? `stopped by ${signal.reason}` : undefined)

@@ -13,7 +13,7 @@ import {warnIfInterrupted} from '../../operations/state/topic_bindings.js'
 import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
 import {AdminUsageError} from './errors.js'
-import {formatList, validateFormat} from './formats.js'
+import {formatAdminList, validateFormat} from './formats.js'
 import {getMessages, publishMessage} from './messages.js'
 import {type CommandSyntax, changesByVerb, type ListingSpec, listingsByVerb} from './resources.js'
 import type {AdminSession} from './session.js'
@@ -61,7 +61,7 @@ async function printObjects(
           ...(noun === 'queues' && (await getTotalsOnlyQuery(client, columns, settings.sort))),
         }),
   )
-  session.context.io.print(await formatList(items.map(withNullsAsText), format, {...settings, columns, json}))
+  session.context.io.print(await formatAdminList(items.map(withNullsAsText), format, {...settings, columns, json}))
 }
 
 /** Matches the queue columns that the API returns without statistics (`queueTotalsOnly`) on every version. */

@@ -82,7 +82,7 @@ const flagEntries = Object.entries(adminFlags) as [AdminSettingKey, FlagDefiniti
  *
  * @throws AdminFlagError
  */
-export function parseCommandLine(argv: readonly string[]): AdminCommandLine {
+export function parseAdminCommandLine(argv: readonly string[]): AdminCommandLine {
   const values: AdminSettingValues = {}
   const args: string[] = []
   const remaining = [...argv]

@@ -123,7 +123,7 @@ export function validateFormat(format: string): string {
   throw new AdminUsageError(`Format ${format} not recognised`)
 }
 
-export async function formatList(items: JsonObject[], format: string, options: AdminListOptions): Promise<string> {
+export async function formatAdminList(items: JsonObject[], format: string, options: AdminListOptions): Promise<string> {
   if (format === 'raw_json') return `${await stringify(items)}\n`
   if (format === 'pretty_json') return `${dumpsPretty(items)}\n`
   if (items.length === 0) return options.isVerbose ? 'No items\n' : ''

@@ -7,7 +7,7 @@ import {commands} from './commands.js'
 import {generateCompletionScript} from './completion.js'
 import {isEnabled, loadConfiguration} from './configuration.js'
 import {AdminCommandError, AdminUsageError, translateFlagNames} from './errors.js'
-import {parseCommandLine} from './flags.js'
+import {parseAdminCommandLine} from './flags.js'
 import {formatFlagHelp, formatHelp} from './help.js'
 import {AdminSession} from './session.js'
 
@@ -30,7 +30,7 @@ export async function runRabbitmqadmin(context: Context, argv: readonly string[]
 
 async function run(context: Context, argv: readonly string[]): Promise<void> {
   const {io, env} = context
-  const {values: flagValues, args} = parseCommandLine(removeScriptName(argv))
+  const {values: flagValues, args} = parseAdminCommandLine(removeScriptName(argv))
   if (flagValues.help) return io.print(formatFlagHelp())
   if (flagValues.version) return io.print(`rabbitmqadmin ${version}\n`)
   const configuration = loadConfiguration(flagValues, env)

@@ -19,7 +19,7 @@ import type {Io} from '../../output/io.js'
 import {reportPeek} from '../views/messages.js'
 import {expandPathTemplate, parseArgs} from './args.js'
 import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
-import {formatList, validateFormat} from './formats.js'
+import {formatAdminList, validateFormat} from './formats.js'
 import * as objects from './resources.js'
 import type {AdminSession} from './session.js'
 
@@ -74,7 +74,7 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   const printMessages = async (request: FetchMessages) => {
     const messages = file ? await writePayload(String(file), request) : await request()
     const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
-    context.io.print(await formatList(messages, format, {...settings, columns}))
+    context.io.print(await formatAdminList(messages, format, {...settings, columns}))
   }
   if (isRequeued) await printMessages(fetchMessages)
   else await withRecoveryFile(context, queue, fetchMessages, printMessages)

@@ -17,7 +17,7 @@ import {isNagiosMode} from '../../parser/nagios_mode.js'
 import {redactCommandLine, redactCommandName} from '../../parser/redact_argv.js'
 import {runNested} from '../../parser/report_error.js'
 import {getLineAccess, type LineAccess, unrestrictedAccess} from './conflicts.js'
-import {type BatchLine, type InvalidLine, splitLines} from './lines.js'
+import {type BatchLine, type InvalidLine, splitBatch} from './lines.js'
 
 /** What the commands of a batch inherit from the `batch` command. */
 type BatchContext = Scope & Required<Pick<Scope, 'inherited'>> & {parent: Connection}
@@ -114,7 +114,7 @@ export async function readBatch(io: Io, file: string): Promise<string> {
 
 /** Checks all commands of a batch. @throws ToolError (64) that names each invalid line */
 export async function prepareJobs(text: string, batch: BatchContext): Promise<BatchJob[]> {
-  const {lines, invalid} = splitLines(text)
+  const {lines, invalid} = splitBatch(text)
   const jobs: BatchJob[] = []
   for (const line of lines) {
     try {

@@ -11,7 +11,7 @@ export interface InvalidLine {
 }
 
 /** Splits the text of a batch into lines and arguments. Empty lines and comments are skipped. */
-export function splitLines(text: string): {lines: BatchLine[]; invalid: InvalidLine[]} {
+export function splitBatch(text: string): {lines: BatchLine[]; invalid: InvalidLine[]} {
   const lines: BatchLine[] = []
   const invalid: InvalidLine[] = []
   for (const [index, content] of text.split(/\r?\n/).entries()) {

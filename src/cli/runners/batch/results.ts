@@ -5,7 +5,7 @@ import {foldFor, type Io} from '../../../output/io.js'
 import type {BatchJob} from './jobs.js'
 
 /** The result of a command as a row. A command that did not run has no exit code. */
-export const toRow = ({line, redactedArgv: labels, exitCode, capture}: BatchJob): Row => [
+export const toJobRow = ({line, redactedArgv: labels, exitCode, capture}: BatchJob): Row => [
   ['line', line],
   ['command', posixJoin(labels)],
   ['exit_code', exitCode ?? atom('nil')],

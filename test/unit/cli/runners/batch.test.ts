@@ -3,13 +3,13 @@ import {setImmediate} from 'node:timers/promises'
 import {describe, expect, it} from 'vitest'
 
 import {getLineAccess, isConflicting, restrictAccess} from '../../../../src/cli/runners/batch/conflicts.js'
-import {splitLines} from '../../../../src/cli/runners/batch/lines.js'
+import {splitBatch} from '../../../../src/cli/runners/batch/lines.js'
 import {runAll} from '../../../../src/cli/runners/batch/schedule.js'
 
 describe('the lines of a batch', () => {
   it('are split as a shell would, and numbered', () => {
     const text = `# a comment\n\nadd_user alice 's3cret #1'  # another\r\n\tset_permissions -p "a b" alice '' '.*' x\\ y a#b 'a'#b a"\\$b"\n`
-    expect(splitLines(text)).toEqual({
+    expect(splitBatch(text)).toEqual({
       lines: [
         {number: 3, argv: ['add_user', 'alice', 's3cret #1']},
         {number: 4, argv: ['set_permissions', '-p', 'a b', 'alice', '', '.*', 'x y', 'a#b', 'a#b', 'a$b']},
@@ -26,7 +26,7 @@ describe('the lines of a batch', () => {
     ['version "\\a\\"\\\\" \\#b # c', ['version', '\\a"\\', '#b']],
   ] as const) {
     it(`are split as a shell would: ${line}`, () => {
-      expect(splitLines(line)).toEqual({lines: [{number: 1, argv}], invalid: []})
+      expect(splitBatch(line)).toEqual({lines: [{number: 1, argv}], invalid: []})
     })
   }
 
@@ -36,7 +36,7 @@ describe('the lines of a batch', () => {
     ['import_definitions', '~/{a,b}!.json', '$', 'a$', '=a', '100%'],
   ]) {
     it(`are taken literally, since there is no shell: ${argv.join(' ')}`, () => {
-      expect(splitLines(argv.join(' '))).toEqual({lines: [{number: 1, argv}], invalid: []})
+      expect(splitBatch(argv.join(' '))).toEqual({lines: [{number: 1, argv}], invalid: []})
     })
   }
 
@@ -59,7 +59,7 @@ describe('the lines of a batch', () => {
     ['add_user x \\', /trailing backslash/],
   ] as const) {
     it(`are refused if only a shell understands them: ${line}`, () => {
-      const {lines, invalid} = splitLines(`version\n${line}\n`)
+      const {lines, invalid} = splitBatch(`version\n${line}\n`)
       expect(lines).toEqual([{number: 1, argv: ['version']}])
       expect(invalid).toEqual([{number: 2, message: expect.stringMatching(message)}])
       expect(JSON.stringify(invalid)).not.toContain('s3cret')
