@@ -6,11 +6,11 @@
  *
  * With `--local`, it packages the running binary instead, for this architecture only.
  */
-import {execFileSync} from 'node:child_process'
+import {spawnSync} from 'node:child_process'
 import {createHash, randomUUID} from 'node:crypto'
 import * as fs from 'node:fs'
 import {tmpdir} from 'node:os'
-import {dirname, join, resolve} from 'node:path'
+import {basename, dirname, join, resolve} from 'node:path'
 import {parseArgs} from 'node:util'
 
 import {completionScripts} from '../src/cli/completion/scripts.js'
@@ -24,14 +24,50 @@ const completionFiles = {
   powershell: 'rmqctl/completion.ps1',
 } satisfies Record<keyof typeof completionScripts, string>
 
-const {values: options} = parseArgs({options: {local: {type: 'boolean'}, output: {type: 'string'}}})
+/** Ends the script with one sentence. */
+function fail(sentence: string): never {
+  console.error(`Error: ${sentence}`)
+  process.exit(1)
+}
+
+function parseOptions() {
+  try {
+    return parseArgs({options: {local: {type: 'boolean'}, output: {type: 'string'}}}).values
+  } catch {
+    fail('the only options are --local and --output DIRECTORY.')
+  }
+}
+
+const options = parseOptions()
 const output = resolve(options.output ?? inRoot('release'))
 const architectures = options.local ? [process.arch] : Object.keys(debianArchitectures)
 const {devDependencies: _, ...pjson} = JSON.parse(fs.readFileSync(inRoot('package.json'), 'utf8'))
 const {version} = pjson
 
-const run = (cwd: string, program: string, ...args: string[]) =>
-  execFileSync(program, args, {cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit']})
+/** The codes with which npm and oclif report a failed download. */
+const networkErrorPattern =
+  /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|EHOSTUNREACH|ETIMEDOUT|ENOTCACHED|HTTPError|RequestError)\b/
+
+/** Runs a program and returns its stdout. A failure ends the script. */
+function run(cwd: string, program: string, ...args: string[]): string {
+  const {status, stdout, stderr, error} = spawnSync(program, args, {
+    cwd,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  if (status === 0) return stdout
+  const name = basename(program)
+  if (error) fail(`${name} cannot be run (${(error as NodeJS.ErrnoException).code}): is it installed?`)
+  const code = networkErrorPattern.exec(stderr)?.[0]
+  if (code && name === 'oclif')
+    fail(
+      `Node.js cannot be downloaded (${code}): connect to the network, or add --local to package the running binary.`,
+    )
+  if (code) fail(`the packaging tools cannot be downloaded (${code}): connect to the npm registry, and try again.`)
+  console.error(stderr.trimEnd())
+  fail(`${name} ${args[0]} failed, for the reason above.`)
+}
+
 const hash = (file: string) => createHash('sha256').update(fs.readFileSync(file)).digest('hex')
 const toJson = (value: object) => `${JSON.stringify(value, undefined, 2)}\n`
 
@@ -44,7 +80,8 @@ function write(file: string, content: string | Buffer) {
 function findNodejsLicense(): string {
   const candidates = ['LICENSE', 'share/doc/nodejs/LICENSE'].map((file) => join(process.execPath, '../..', file))
   const license = candidates.find((file) => fs.existsSync(file))
-  if (!license) throw new Error(`${candidates[0]} is missing. Run this script with a build from nodejs.org.`)
+  if (!license)
+    fail(`this Node.js has no licence file (${candidates[0]}): run the script with a build from nodejs.org.`)
   return license
 }
 
@@ -78,7 +115,7 @@ function addNodejs(sbom: ReturnType<typeof createSbom>, binary: string) {
 function stageProject(project: string) {
   for (const file of ['launcher.sh', 'launch.cjs'])
     fs.copyFileSync(inRoot('packaging', file), join(project, 'bin', file))
-  fs.copyFileSync(findNodejsLicense(), join(project, 'LICENSE.nodejs'))
+  fs.copyFileSync(nodejsLicense, join(project, 'LICENSE.nodejs'))
   for (const [shell, file] of Object.entries(completionFiles))
     write(join(project, 'share', file), completionScripts[shell as keyof typeof completionFiles]('rmqctl'))
   for (const page of fs.readdirSync(join(project, 'dist/man')))
@@ -110,12 +147,16 @@ function buildDeb(tarball: string, architecture: string, tree: string, deb: stri
   run(tree, 'mv', `${lib}/share`, 'usr')
   run(tree, 'gzip', '-9nr', 'usr/share/man')
   run(tree, 'ln', '-s', '../lib/rmqctl/bin/rmqctl', 'usr/bin')
+  // The launcher loads this file with the included Node.js. As a script, it would depend on the Node.js of the system.
+  run(tree, 'sed', '-i', '1{/^#!/d}', `${lib}/bin/run.cjs`)
+  run(tree, 'chmod', '-x', `${lib}/bin/run.cjs`)
   const licenses = ['LICENSE', 'dist/THIRD_PARTY_LICENSES.txt', 'LICENSE.nodejs'].map((file) => `${lib}/${file}`)
   write(join(tree, doc, 'copyright'), licenses.map((file) => fs.readFileSync(join(tree, file), 'utf8')).join('\n\n'))
   const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'LICENSE', 'docs']
   run(tree, 'ln', '-sr', ...pages.map((page) => `${lib}/${page}`), doc)
   write(join(tree, doc, 'changelog'), fs.readFileSync(inRoot('CHANGELOG.md')))
   run(tree, 'gzip', '-9n', `${doc}/changelog`)
+  write(join(tree, 'usr/share/lintian/overrides/rmqctl'), fs.readFileSync(inRoot('packaging/lintian-overrides')))
   write(join(tree, 'DEBIAN/md5sums'), run(tree, 'find', 'usr', '-type', 'f', '-exec', 'md5sum', '{}', '+'))
   const fields = [
     // A tilde sorts a release candidate before the release.
@@ -127,12 +168,17 @@ function buildDeb(tarball: string, architecture: string, tree: string, deb: stri
   run(tree, 'dpkg-deb', '--root-owner-group', '-Zgzip', '--build', '.', deb)
 }
 
-if (process.platform !== 'linux') throw new Error('The packages can be built only on Linux.')
+if (process.platform !== 'linux') fail('the packages can be built only on Linux.')
+const nodejsLicense = findNodejsLicense()
 process.umask(0o022)
 const work = fs.mkdtempSync(join(tmpdir(), 'rmqctl-package-'))
 process.on('exit', () => fs.rmSync(work, {recursive: true}))
 process.on('SIGINT', () => process.exit(130))
 const [assets, tools, project] = [join(work, 'assets'), join(work, 'tools'), join(work, 'package')]
+
+console.error('Installing the packaging tools …')
+fs.cpSync(inRoot('packaging'), tools, {recursive: true})
+run(tools, 'npm', 'ci', '--ignore-scripts', '--no-audit', '--loglevel=error')
 
 console.error('Packing the npm tarball …')
 fs.mkdirSync(assets)
@@ -145,8 +191,6 @@ run(work, 'tar', '-xzf', join(assets, `rmqctl-${version}.tgz`))
 stageProject(project)
 const cachedNodejs = (arch: string) => join(project, `tmp/cache/node-${process.version}-linux-${arch}/node`)
 if (options.local) fs.cpSync(process.execPath, cachedNodejs(process.arch))
-fs.cpSync(inRoot('packaging'), tools, {recursive: true})
-run(tools, 'npm', 'ci', '--ignore-scripts', '--no-audit')
 const targets = architectures.map((arch) => `linux-${arch}`).join(',')
 const oclif = join(tools, 'node_modules/.bin/oclif')
 // Otherwise oclif asks the registry for its latest version, in a process that outlives this script.

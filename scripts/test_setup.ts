@@ -33,6 +33,7 @@ const programs = [
   'hyperfine',
   'icinga2-bin',
   'less',
+  'lintian',
   'openssl',
   'python3',
   'sudo',

@@ -1,7 +1,7 @@
 import {spawn} from 'node:child_process'
 import {createHash, randomUUID} from 'node:crypto'
 import {once} from 'node:events'
-import {chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync} from 'node:fs'
+import {chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {createServer, type RequestListener} from 'node:http'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
@@ -118,6 +118,33 @@ describe('npm run package', () => {
     expect(readdirSync(assets).sort()).toEqual([...files, 'SHA256SUMS'].sort())
     const checked = await onHost('sha256sum --check SHA256SUMS')
     expect(checked.match(/^.*(?=: OK$)/gm)?.sort()).toEqual(files.sort())
+  })
+
+  it('builds a Debian package without lintian errors', async () => {
+    expect(await onHost(`lintian --fail-on error ${deb}`)).not.toMatch(/^E:/m)
+  })
+
+  it.each([
+    [
+      'the packaging tools are not cached',
+      `npm_config_cache=${directory}/cache`,
+      'the packaging tools cannot be downloaded',
+    ],
+    ['only Node.js is missing', '', 'Node.js cannot be downloaded'],
+  ])('ends with one sentence if it is offline and %s', async (_, variable, sentence) => {
+    const script = `${variable} npm_config_offline=true unshare --net npm run --silent package -- --output ${directory}/none`
+    const {exitCode, stderr} = await start(['sh', '-c', script], process.env, root).outcome
+    expect(exitCode).toBe(1)
+    expect(stderr).toMatch(new RegExp(`^(.* …\\n)+Error: ${sentence} .*\\n$`))
+  })
+
+  it('ends with one sentence if Node.js has no licence file', async () => {
+    const node = join(directory, 'bare/bin/node')
+    cpSync(process.execPath, node)
+    expect(await start([node, '--import', 'tsx', 'scripts/package.ts'], process.env, root).outcome).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/^Error: this Node.js has no licence file .*\n$/),
+    })
   })
 
   it('lists the bundled packages in the SBOMs, and Node.js where it is included', () => {
@@ -283,6 +310,7 @@ it('the npm tarball installs and runs the main job', async () => {
   const prefix = join(directory, 'npm')
   mkdirSync(prefix)
   await onHost(`npm install --global --engine-strict --no-audit --prefix ${prefix} ./${npmTarball}`)
+  expect(readdirSync(join(prefix, 'share/man/man1'))).toContain('rmqctl-list_queues.1')
   const env = {PATH: process.env.PATH, HOME: prefix, RMQCTL_URL: broker.url}
   await runMainJob((script) => succeed(start(['bash', '-ec', script], env, prefix)), 'bin/rmqctl')
 })
