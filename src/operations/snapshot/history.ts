@@ -38,7 +38,7 @@ export type QueueSnapshot = Queue & {
   lacksHistory?: true
 }
 
-/** Each history costs one request. */
+/** The number of objects whose history is fetched at most, with one request each. */
 const maxHistoryRequests = 50
 
 /** Requests average rates over the last 20 seconds, because the latest rate can briefly be zero. */
@@ -54,7 +54,10 @@ const tenMinutesQuery = {
   columns: 'message_stats.ack_details.samples,message_stats.deliver_get_details.samples',
 }
 
-/** The object may no longer exist, or its name may not be a valid path segment. */
+/**
+ * Fetches the history of an object. Returns `undefined` if the object no longer exists, or if its name is not a valid path
+ * segment.
+ */
 const findHistory = <T>(fetchHistory: () => Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(Promise.resolve().then(fetchHistory)).catch(ignoreError(InvalidName))
 

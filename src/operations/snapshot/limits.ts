@@ -19,7 +19,7 @@ export function createLimitLoader(client: HttpClient) {
   let userUsages: Promise<LimitUsage[]> | undefined
   return async (snapshot: Snapshot, vhost: string | undefined): Promise<Snapshot> => {
     const hidden = [...snapshot.hidden]
-    // They are the same for all snapshots.
+    // The limits of users are the same for all snapshots.
     userUsages ??= fetchUserUsages(client, snapshot, vhost)
     const usages = await Promise.all([
       listIfVisible('virtual host limits', fetchVhostUsages(client, snapshot, vhost), hidden),
@@ -62,7 +62,7 @@ async function listLimitsOfConnectedUsers(client: HttpClient, {connections}: Sna
   return listed.filter((each) => users.has(each.user) && Object.keys(each.limits).length > 0)
 }
 
-/** A negative value means unlimited. */
+/** Pairs the limits of a virtual host or a user with their usage. A negative limit means unlimited. */
 const toUsages = (
   owner: LimitUsage['owner'],
   values: limits.Limits,

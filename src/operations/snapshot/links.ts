@@ -42,7 +42,10 @@ export const withLinks = (
   hidden: [...new Set([...snapshot.hidden, ...hidden])].sort(),
 })
 
-/** Includes the shovels that are only defined, with the state `not started`, or `unknown` if the listing fails. */
+/**
+ * Lists shovels. A shovel that is only defined gets the state `not started`, or `unknown` if the listing of running
+ * shovels fails.
+ */
 async function listAllShovels(
   client: HttpClient,
   vhost: string | undefined,

@@ -19,7 +19,7 @@ import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
 export type QueueDetails = Omit<QueueSnapshot, 'message_stats' | 'longHistory'> & {
   consumer_details?: Consumer[]
   message_stats?: RateStats<'publish' | 'deliver_get' | 'ack'>
-  /** Excludes the implicit binding from the default exchange. */
+  /** The bindings to the queue, without the implicit binding from the default exchange. */
   bindings: Binding[]
 }
 
@@ -55,7 +55,7 @@ export async function findDetails(client: HttpClient, vhost: string, name: strin
   return queue && ignoreNotFound(addDetails(client, {...queue, vhost, name}, parts))
 }
 
-/** Only administrators are certain to see all policies. */
+/** Whether the user is certain to see all policies, as only an administrator is. */
 const seesAllPolicies = async (client: HttpClient) => session.isAdministrator(await session.whoami(client))
 
 /** Fetches the statistics, the bindings and the replicas of a queue. */

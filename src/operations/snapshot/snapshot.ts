@@ -48,11 +48,11 @@ export interface Snapshot {
   channels: ChannelSnapshot[]
   connections: Connection[]
   exchanges: ExchangeSnapshot[]
-  /** Explicit bindings. See `listDeadLetterBindings` for which. */
+  /** The explicit bindings that decide where dead letters go; see `listDeadLetterBindings`. */
   bindings: BindingSnapshot[]
   policies: NamedPolicy[]
   operatorPolicies: NamedPolicy[]
-  /** Filled in by `withLinks`, like `links`. */
+  /** The shovels and their states. `withLinks` fills in this field and `links`. */
   shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
   links: federation.FederationLink[]
   /** The limits of virtual hosts and users. Filled in by `createLimitLoader`. */
@@ -65,9 +65,9 @@ export interface Snapshot {
   lacksStatistics?: boolean
   /** Whether `management.rates_mode` is `none`. */
   lacksRates?: boolean
-  /** Whether it has only what concerns one queue, and so may lack the queues that dead-letter to that one. */
+  /** Whether the snapshot covers only one queue, and so may lack the queues that dead-letter to that queue. */
   isPartial?: boolean
-  /** Whether it is one of several that `mapSnapshots` takes of a large cluster. */
+  /** Whether the snapshot is one of several that `mapSnapshots` takes of a large cluster. */
   isSplit?: boolean
 }
 
@@ -86,7 +86,7 @@ type BindingSnapshot = Binding & {vhost: string}
 
 export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
 
-/** The channels of a large cluster have only `rate`. */
+/** The rate fields of a channel. In a split snapshot, channels have only `rate`, and no `avg_rate`. */
 const channelRates = ['publish', 'drop_unroutable'].flatMap((name) =>
   ['avg_rate', 'rate'].map((rate) => `message_stats.${name}_details.${rate}`),
 )
@@ -150,7 +150,7 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
       listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...query}),
     policies: () => listInVhost<NamedPolicy>('policies'),
     operatorPolicies: () => listInVhost<NamedPolicy>('operator-policies'),
-    /** See `listDeclaredFrom` for its requests. */
+    /** Lists the bindings from some exchanges, with the requests of `listDeclaredFrom`. */
     bindings: (sources: readonly {vhost: string; name: string}[]) =>
       listDeclaredFrom(client, sources, columns.bindings.split(','), () =>
         listInVhost<BindingSnapshot>('bindings', {columns: columns.bindings}),
@@ -217,7 +217,10 @@ export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
   }
 }
 
-/** A split snapshot has no average rates, for which the broker would go through all channels for each virtual host. */
+/**
+ * Lists channels, and waits for the counts of new ones. A split snapshot has no average rates, for which the broker would
+ * go through all channels for each virtual host.
+ */
 function listCountedChannels(
   client: HttpClient,
   {hidden, isSplit}: Pick<Snapshot, 'hidden' | 'isSplit'>,
@@ -272,7 +275,10 @@ export async function assertNotDeleted(client: HttpClient, vhost: string, hidden
   if (!(await vhostExists(client, vhost))) throw new VhostNotFound(vhost)
 }
 
-/** Reads one virtual host at a time, since the list of all bindings takes the broker longer than all of those together. */
+/**
+ * Lists the dead-letter bindings of a snapshot by virtual host, which takes the broker less time than one list of all
+ * bindings.
+ */
 async function listBindings(client: HttpClient, {queues, exchanges, policies, operatorPolicies, hidden}: Snapshot) {
   const groupByVhost = <T extends {vhost: string}>(items: T[]) => groupBy(items, ({vhost}) => vhost)
   const [queuesByVhost, policiesByVhost] = [groupByVhost(queues), groupByVhost([...policies, ...operatorPolicies])]
@@ -307,8 +313,8 @@ export const createEmptySnapshot = (version: string): Snapshot => ({
 })
 
 /**
- * Only administrators are certain to see all consumers and policies. For other users they are read with the queues,
- * which needs statistics and takes ten times as long.
+ * Lists the queues of a snapshot. Only administrators are certain to see all consumers and policies. For other users, both
+ * are read with the queues, which needs statistics and takes ten times as long.
  */
 async function fetchQueues(
   client: HttpClient,

@@ -79,7 +79,7 @@ export async function checkPreUpgradeState(
       from,
       erlangVersion: runtime.erlang_version,
       featureFlags,
-      // They reveal uses that the user cannot see. One that is only in another part would look like those.
+      // Used features reveal objects that the user cannot see. In a split check, a use in another part would look the same.
       usedDeprecatedFeatures:
         snapshot.isSplit && snapshot.hidden.length === 0 ? undefined : deprecatedFeatures?.map(({name}) => name),
       settings,
@@ -100,7 +100,7 @@ function listPermittedFeatures(environment: Term): Set<string> {
   )
 }
 
-/** Reads one virtual host at a time, and keeps only the bindings that the rule is about. */
+/** Lists the bindings whose keys have too many wildcards, reading one virtual host at a time. */
 async function listWildcardBindings(client: HttpClient, {exchanges, hidden}: Snapshot) {
   const listInVhost = async (vhost: string) => {
     const listed = await listIfVisible('bindings', bindings.list(client, vhost, ['source', 'routing_key']), hidden)
