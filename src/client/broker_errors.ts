@@ -81,13 +81,17 @@ export const ConnectionNotFound = defineError(
 
 export const QueueNotFound = defineError('QueueNotFound', 'usage', () => 'Queue not found')
 
-/** Also used for policies, which are stored as runtime parameters. */
+/** A runtime parameter does not exist (69). That includes policies, which are stored as runtime parameters. */
 export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable', () => 'Parameter does not exist')
 
 /** No plugin provides the component of a runtime parameter. The error's subject is the broker's reason. */
 export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (reason) => reason)
 
-/** Names the plugin that a rejected runtime parameter needs, as a sentence. @param reason the broker's */
+/**
+ * Names the plugin that a rejected runtime parameter needs, as a sentence.
+ *
+ * @param reason the broker's reason for the rejection
+ */
 export function suggestComponentPlugin(reason: string): string | undefined {
   const [, name] = /component (shovel|federation)[\w-]* not found/.exec(reason) ?? []
   return name && `To use this component, run rabbitmq-plugins enable rabbitmq_${name} on every node.`

@@ -8,7 +8,10 @@
 /** The default of `collect_statistics_interval`, at which queues, channels, connections and nodes emit their metrics. */
 export const emissionIntervalMs = 5000
 
-/** The statistics database collects the metrics every five seconds, whatever that setting is. This includes a margin. */
+/**
+ * How long the statistics database takes to collect emitted metrics, with a margin. It collects them every five
+ * seconds, whatever `collect_statistics_interval` is.
+ */
 export const collectionDelayMs = 5500
 
 /** How long a change can take to appear in the statistics, with the default settings. */
@@ -36,7 +39,10 @@ interface ResourceSources {
   otherFields: DataSource
 }
 
-/** The resources that have statistics. All others are current. Observed on 3.8.19 to 4.3.6. */
+/**
+ * The sources of the fields of each resource that has statistics. All other resources are always current. Observed on
+ * 3.8.19 to 4.3.6.
+ */
 export const resources = {
   queues: {
     path: /^\/queues(\/[^/]+){0,2}$/,

@@ -1,6 +1,9 @@
-/** A reason that the plugins word themselves, such as `"failed to connect to source"`. */
+/** Matches an exit reason that a plugin has written as plain text, such as `"failed to connect to source"`. */
 const plainText = /^"?[\w ]*"?$/
-/** Tuples of atoms and numbers. For an AMQP error, also its reply text, or the atom with which the channel has exited. */
+/**
+ * Matches the start of an exit reason that cannot contain message data: tuples of atoms and numbers and, for an AMQP
+ * error, its reply text or the atom with which the channel has exited.
+ */
 const safeStart =
   /^[\w,.'{}]*(?:(?<=(?:_close,\d+|internal_error,541|auth_failure),)(?:<<)?"(?:[A-Z_]+ - [^"]*|<[\d.]+>:\{*\w+))?/
 

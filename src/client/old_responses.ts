@@ -2,12 +2,19 @@ import {countsFromStatistics} from '../model/queue.js'
 
 type Fields = Record<string | symbol, unknown>
 
-/** Completes one object. @param isRequested whether the `columns` of the request include a field */
+/**
+ * Adds the fields that an old RabbitMQ version omits to one object of a response.
+ *
+ * @param isRequested whether the `columns` of the request include a field
+ */
 type Normalizer = (object: Fields, isRequested: (field: string) => boolean) => Fields
 
-/** Before 3.8, all queues are classic, whatever their arguments say. A new one has no state until it has statistics. */
+/**
+ * Adds the type and the state that old versions omit from a queue. Before 3.8, all queues are classic, whatever their
+ * arguments say. A new one has no state until it has statistics.
+ */
 const normalizeQueue: Normalizer = (queue, isRequested) => {
-  // 3.10.8 passes on the term of the metadata store.
+  // 3.10.8 reports `live`, the name that the metadata store has for `running`.
   if (queue.state === 'live') queue.state = 'running'
   if (queue.type !== undefined || !isRequested('type')) return queue
   return {
@@ -18,14 +25,14 @@ const normalizeQueue: Normalizer = (queue, isRequested) => {
   }
 }
 
-/** Before 3.8, all consumers are active. */
+/** Adds the activity fields that old versions omit from a consumer. Before 3.8, all consumers are active. */
 const normalizeConsumer: Normalizer = (consumer, isRequested) => ({
   ...(isRequested('active') && {active: true}),
   ...(isRequested('activity_status') && {activity_status: 'up'}),
   ...consumer,
 })
 
-/** 3.6 reports one total of memory and one log file. */
+/** Converts the single memory total and the single log file that 3.6 reports for a node to the present shape. */
 const normalizeNode: Normalizer = ({log_file: logFile, ...node}) => {
   const memory = node.memory as Fields | undefined
   const strategy = String(node.mem_calculation_strategy ?? 'unknown')
@@ -36,7 +43,7 @@ const normalizeNode: Normalizer = ({log_file: logFile, ...node}) => {
   }
 }
 
-/** 3.6 does not name the product. */
+/** Adds the product name and version, which 3.6 omits from the overview. */
 const normalizeOverview: Normalizer = (overview, isRequested) => ({
   ...(isRequested('product_name') && {product_name: 'RabbitMQ'}),
   ...(isRequested('product_version') && {product_version: overview.rabbitmq_version}),
@@ -69,6 +76,9 @@ export function normalizeResponse(path: string, columns: string | undefined, bod
   return isResponseObject(body) && Array.isArray(body.items) ? {...body, items: body.items.map(normalizeItem)} : body
 }
 
-/** The broker serializes an empty object, such as one without any of the requested fields, as `[]`. */
+/**
+ * Whether a value in a response is an object. The broker serializes an empty object, such as one without any of the
+ * requested fields, as `[]`.
+ */
 export const isResponseObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && (!Array.isArray(value) || value.length === 0)

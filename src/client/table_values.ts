@@ -11,7 +11,10 @@ const tableFields = ['arguments', 'client_properties']
 
 const listChildren = (value: Json) => (Array.isArray(value) || isObject(value) ? Object.values<Json>(value) : [])
 
-/** Any client can declare a table that would overflow the stack of the functions here, so they skip a deeper one. */
+/**
+ * The deepest nesting of a table that this module traverses. Any client can declare a table that would overflow the
+ * stack.
+ */
 const maxDepth = 100
 
 const isTooDeep = (value: Json = null, depth = 0): boolean =>
@@ -27,7 +30,9 @@ const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): 
         ([name, value]) => !isUndefinedType(name, value) && contains(value, isMatch),
       )?.[0]
 
-/** A queue type is always a string. */
+/**
+ * Whether an entry is the queue type `undefined`. A queue type is always a string, so that value never stands for null.
+ */
 const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
 
 /** Returns the name of an entry with the string `undefined`, which stands either for itself or for null. */
@@ -48,7 +53,11 @@ export function describeUnwritable(table: Json | undefined, noun = 'argument'): 
   return `the ${noun} '${name}' is ${name === nullName ? 'null' : 'binary'}, which only an AMQP client can set`
 }
 
-/** @throws ToolError (65) if the API cannot write a table */
+/**
+ * Checks that an AMQP table has no value that the API cannot write, such as null.
+ *
+ * @throws ToolError (65) if the API cannot write a table
+ */
 export function assertWritable(table: Json | undefined, noun?: string): void {
   const reason = describeUnwritable(table, noun)
   if (reason) throw new ToolError(`${reason}.`, 'dataError')
@@ -61,7 +70,7 @@ export function replaceValue(value: Json, from: Json, to: Json): Json {
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, replaceValue(item, from, to)]))
 }
 
-/** Returns a copy of a response in which `replace` has replaced each table. The value of a parameter has none. */
+/** Returns a copy of a response in which `replace` has replaced each AMQP table. Runtime parameters are skipped. */
 export function mapTables(value: Json, replace: (table: Json, owner: JsonObject) => Json): Json {
   if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))
   if (!isObject(value) || 'value' in value) return value
@@ -72,7 +81,7 @@ export function mapTables(value: Json, replace: (table: Json, owner: JsonObject)
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, mapField(name, field)]))
 }
 
-/** Whether a response has a table with an ambiguous entry. */
+/** Whether a response has an AMQP table with the string `undefined`, which may stand for null. */
 export const hasAmbiguousTable = (body: Json): boolean =>
   isObject(body)
     ? !('value' in body) &&
@@ -81,6 +90,6 @@ export const hasAmbiguousTable = (body: Json): boolean =>
       )
     : listChildren(body).some(hasAmbiguousTable)
 
-/** Returns an object with its tables as the API's JSON and RabbitMQ's exports have them. */
+/** Returns a copy of an object in whose AMQP tables null is the string `undefined`, as in RabbitMQ's exports. */
 export const withNullsAsText = (value: JsonObject) =>
   mapTables(value, (table) => replaceValue(table, null, 'undefined')) as JsonObject

@@ -162,7 +162,10 @@ type SettingCheck = (layer: SettingsLayer, context: Context) => unknown
 const checkCredentials: SettingCheck = (layer, context) =>
   new CredentialResolver(context).select([layer], defaultUrlSource)
 
-/** Each check throws a ToolError that describes the problem. Its result is ignored. */
+/**
+ * The checks for invalid values, by setting. Each check throws a ToolError that describes the problem. Its result is
+ * ignored.
+ */
 const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   url: (layer) => layer.values.url?.map((url) => parseUrl(url, layer)),
   kubernetes: (layer) => findKubernetesTarget([layer]),
@@ -189,7 +192,7 @@ const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   },
 }
 
-/** Each check returns a warning if the value is valid but insecure. */
+/** The checks for values that are valid but insecure, by setting. Each returns a warning, or `undefined`. */
 const warningChecks: {[K in SettingKey]?: (layer: SettingsLayer) => string | undefined} = {
   insecure: ({values}) => (values.insecure ? 'Certificate verification is disabled: use cacert instead.' : undefined),
   url: (layer) => {

@@ -63,7 +63,11 @@ export function resolveDestination(name: string, flags: ConnectionFlags, context
   return resolveCluster(name, flags, context)
 }
 
-/** @throws ConfigError (78) if a profile that stands for one of several clusters would inherit the URL of another */
+/**
+ * Checks that a profile has its own URL.
+ *
+ * @throws ConfigError (78) if a profile that stands for one of several clusters would inherit the URL of another
+ */
 export async function assertOwnUrl(profile: string, config: string | undefined, context: Context): Promise<void> {
   const layer = (await readLayers({profile: [profile], config}, context)).find(hasAddress)
   if (layer && layer.profile !== profile)

@@ -28,7 +28,10 @@ export const toConnectionArgs = (options: ReadonlyMap<string, unknown>): string[
     return [values].flat().flatMap((value) => [`--${name}`, omitSecrets(name, String(value))])
   })
 
-/** A URL or a proxy may lack its scheme. The `@` of a user name, a context or a bastion is not a sign of a secret. */
+/**
+ * Removes the credentials from the value of a connection flag. A URL or a proxy may lack its scheme. The `@` of a user
+ * name, a context or a bastion is not a sign of a secret.
+ */
 function omitSecrets(name: string, value: string): string {
   if (name === 'ssh') return value.replace(/:.*@/s, '@')
   return name === 'url' || name === 'proxy' || value.includes('://') ? stripUserinfo(value) : value

@@ -9,7 +9,7 @@ import {findKubernetesTarget, type UrlSource} from './target.js'
 type Username = {value: string; source?: string}
 
 interface Secret {
-  /** A Kubernetes Secret also has a username. */
+  /** What the secret is. A `kubernetes` Secret has a username as well as a password. */
   kind: 'password' | 'token' | 'kubernetes'
   source: string
   createLogin: (username: Username) => Login | Promise<Login>
@@ -17,9 +17,9 @@ interface Secret {
 
 /** The selected username and secret, with their sources. */
 export interface SelectedCredentials {
-  /** `guest` if no layer sets a username. */
+  /** The username, which is `guest` if no layer sets one. */
   username: Username
-  /** If absent, the user is prompted for a password. Only `guest` has a default password. */
+  /** The password or token. If absent, the user is prompted for a password. Only `guest` has a default password. */
   secret?: Secret
 }
 
@@ -147,7 +147,7 @@ export class CredentialResolver {
   }
 }
 
-/** The settings that supply a password or a token. A layer can have one of them. */
+/** The settings that supply a password. A layer can have only one setting of these and `tokenKeys`. */
 const passwordKeys: readonly SettingKey[] = ['password', 'password_file', 'password_command', 'kube_secret']
 export const tokenKeys: readonly SettingKey[] = ['token', 'token_command', 'oauth_issuer']
 export const loginKeys: readonly SettingKey[] = [...passwordKeys, ...tokenKeys]

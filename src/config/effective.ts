@@ -18,7 +18,7 @@ import {findUrls, type UrlSource} from './target.js'
 /** The effective value of a setting, and where it comes from. */
 export interface EffectiveSetting {
   setting: string
-  /** `****` for a secret. */
+  /** The value as text, or `****` for a secret. */
   value: string
   /** The flag, environment variable or profile key that sets the value. */
   origin: string

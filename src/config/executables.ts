@@ -1,4 +1,4 @@
-/** All other programs are found and started here. Import it only on paths that need one, since it slows down startup. */
+/** Finds and starts other programs. It loads cross-spawn, so import it only where a program is needed. */
 
 import type {ChildProcess, SpawnOptions} from 'node:child_process'
 import {accessSync, constants, lstatSync, statSync} from 'node:fs'
@@ -40,7 +40,7 @@ export function spawnProgram(
   return spawn(path, args, options)
 }
 
-/** Returns the environment for another program. rmqctl's variables may hold credentials. */
+/** Returns the environment for another program, without rmqctl's variables, which may hold credentials. */
 export const withoutOwnVariables = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
   Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_')))
 
@@ -63,7 +63,10 @@ function addExtensions(env: NodeJS.ProcessEnv, program: string): string[] {
   return extensions.includes(extname(program).toLowerCase()) ? [program] : extensions.map((each) => program + each)
 }
 
-/** Windows ignores the case of a name such as `Path`, but a copy of the environment does not. */
+/**
+ * Reads an environment variable by its uppercase name. Windows ignores the case of a name such as `Path`, but a copy of
+ * the environment does not.
+ */
 const readVariable = (env: NodeJS.ProcessEnv, name: string) =>
   process.platform === 'win32' ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name]
 

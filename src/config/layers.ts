@@ -133,8 +133,8 @@ export function createFlagLayer(flags: Readonly<Record<string, unknown>>): Setti
 }
 
 /**
- * An empty variable counts as unset, except for these secrets: a missing one must not fall back to the password of
- * `guest`, or to the device flow.
+ * Creates the layer of the environment variables. An empty variable counts as unset, except for the password and the
+ * OAuth client secret, which must not fall back to the password of `guest` or to the device flow.
  */
 export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   const toVariableName = (key: SettingKey) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
@@ -152,7 +152,11 @@ export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   return {kind: 'environment', values: values as SettingValues, source: toVariableName, createError: configError}
 }
 
-/** @throws ConfigError (78) if a key is unknown or a value has the wrong type */
+/**
+ * Creates the layer of a profile from its TOML table.
+ *
+ * @throws ConfigError (78) if a key is unknown or a value has the wrong type
+ */
 export function createProfileLayer(table: TomlTable, name: string, file: string): SettingsLayer {
   const location = `profile ${JSON.stringify(name)} in ${file}`
   const source = (key: string) => `${key} of ${location}`
@@ -195,7 +199,10 @@ function parseSettingText(key: SettingKey, source: string, text: string): unknow
   }
 }
 
-/** A comma is a separator only if another URL follows it. Otherwise it may be part of a password. */
+/**
+ * Splits a comma-separated list of URLs. A comma is a separator only if another URL follows it. Otherwise it may be
+ * part of a password.
+ */
 function splitUrls(text: string): string[] | undefined {
   const urls = text.split(/,(?=\s*(?:[a-z]+:\/\/|,|$))/i).flatMap((part) => part.trim() || [])
   return urls.length > 0 ? urls : undefined

@@ -12,7 +12,8 @@ export const localVia = 'local'
  * Explains why the target is not a broker on this machine, as a clause.
  *
  * @param layers only the settings that apply to the target
- * @returns `undefined` if it may be one. A loopback URL can still lead to a container or to a tunnel of another program.
+ * @returns `undefined` if the target may be a local broker. A loopback URL can still lead to a container or to a tunnel
+ *   of another program.
  */
 export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | undefined {
   const proxy = findSetting(layers, 'proxy')
@@ -32,7 +33,12 @@ export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | 
   return isOwnHost ? undefined : `${node.source} names another host`
 }
 
-/** @throws UsageError (64) or ConfigError (78) if `via` is `local`, and its tools would act on another broker than the API */
+/**
+ * Checks that `via = "local"` is used only for a broker on this machine.
+ *
+ * @throws UsageError (64) or ConfigError (78) if `via` is `local`, and its tools would act on another broker than the
+ *   API
+ */
 export function assertLocalViaMatchesTarget(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')
   if (via?.value !== localVia) return

@@ -22,7 +22,11 @@ export interface OwnCredentials {
 export const isOwnVariable = (name: string): boolean =>
   /^(?:RMQCTL_|RABBITMQADMIN_|RABBITMQ_ERLANG_COOKIE$|(?:HTTPS?|ALL)_PROXY$)/i.test(name)
 
-/** @param settings absent for a command that uses no broker. Otherwise, this may run `password_command` or prompt. */
+/**
+ * Lists the credentials that rmqctl itself uses, and the files that hold them.
+ *
+ * @param settings absent for a command that uses no broker. Otherwise, this may run `password_command` or prompt.
+ */
 export async function listOwnCredentials(
   flags: ConnectionFlags,
   context: Context,

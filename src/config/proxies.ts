@@ -29,7 +29,7 @@ export function findProxy(
   return parseProxy(text, source, (problem) => createError(`The proxy ${stripUserinfo(text)} of ${source} ${problem}.`))
 }
 
-/** Returns how a forward proxy, if one applies to a URL, carries its requests. */
+/** Returns the HTTP proxy or the SOCKS5 tunnel for a URL, or an empty object for a direct connection. */
 export async function resolveProxy(
   url: URL,
   layers: readonly SettingsLayer[],
@@ -42,7 +42,7 @@ export async function resolveProxy(
     : {proxy}
 }
 
-/** The scheme defaults to http, as in other tools. */
+/** Parses the URL of a proxy. The scheme defaults to http, as in other tools. */
 function parseProxy(text: string, source: string, createError: (problem: string) => Error): ForwardProxy {
   const urlText = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : `http://${text}`
   if (!/^https?:/i.test(urlText) && !isSocksProxy(urlText))

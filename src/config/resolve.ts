@@ -38,15 +38,17 @@ export interface Settings extends ClientOptions {
   isViaAlways?: true
   /** Present if RabbitMQ's CLI tools are available for what the API does not support (--via). */
   via?: {
-    /** Whether they run on this machine, and so see the same files as rmqctl. */
+    /** Whether the CLI tools run on this machine, and so see the same files as rmqctl. */
     isLocal: boolean
-    /** Whether it was configured for this URL: on the command line, or with no other source that supplies the URL. */
+    /**
+     * Whether `via` was configured for this URL: on the command line, or with no other source that supplies the URL.
+     */
     belongsToUrl: boolean
   }
 }
 
 export interface TargetNode {
-  /** Such as `rabbit@mq1`. Until it is verified, it may lack the host, or name a pod. */
+  /** The node name, such as `rabbit@mq1`. Until it is verified, it may lack the host, or name a pod. */
   name: string
   /** The flag, environment variable or profile key that supplied the name. */
   source: string
@@ -179,7 +181,9 @@ async function resolveTargets(
   return targets
 }
 
-/** A certificate may name a Service with or without the default domain of a Kubernetes cluster. */
+/**
+ * Makes the TLS options accept a certificate that names a Kubernetes Service with the default domain, `cluster.local`.
+ */
 function acceptClusterDomain(tls: TlsOptions, {hostname}: URL, tunnel: Tunnel | undefined): TlsOptions {
   const isService = tunnel?.isKubernetes && hostname.endsWith('.svc') && tls.servername === undefined
   return isService ? {...tls, alternativeName: `${hostname}.cluster.local`} : tls

@@ -9,7 +9,7 @@ import {decodeText} from '../output/input.js'
 import {isProgramPath, spawnProgram} from './executables.js'
 import type {SettingsLayer} from './layers.js'
 
-/** In seconds. Long enough for a user to touch a security key. */
+/** The longest that a secret command may run, in seconds. That is enough for a user to touch a security key. */
 const maxTimeout = 60
 const maxOutputBytes = 100_000
 
@@ -48,7 +48,11 @@ export async function prepareSecretCommand(
 export const resolveProgram = (program: string, file: string) =>
   isProgramPath(program) ? resolve(dirname(file), program) : program
 
-/** @throws ConfigError (78) if the command is empty or uses shell syntax */
+/**
+ * Splits a secret command into its program and arguments.
+ *
+ * @throws ConfigError (78) if the command is empty or uses shell syntax
+ */
 export function splitCommand(command: string | readonly string[], source: string): readonly string[] {
   const argv = typeof command === 'string' ? shellSplit(command) : command
   if (!argv)
@@ -60,7 +64,10 @@ export function splitCommand(command: string | readonly string[], source: string
   return argv
 }
 
-/** The command does not inherit stdin, which may carry data for rmqctl. Its stderr is shown only on a terminal. */
+/**
+ * Runs a secret command, and returns the first line of its output. The command does not inherit stdin, which may carry
+ * data for rmqctl. Its stderr is shown only on a terminal.
+ */
 async function runSecretCommand(
   {io, env}: Context,
   program: string,

@@ -15,8 +15,8 @@ import {restrictToTarget} from './target.js'
  * Returns the layers in order of precedence: flags, the profile named by --profile, environment variables, the default
  * profile. They contain only the settings that apply to the target.
  *
- * @throws UsageError (64) if several profiles are named. For commands that support this, `fleet/run.ts` splits them
- *   beforehand.
+ * @throws UsageError (64) if several profiles are named. For commands that support this, a runner in `cli/runners/`
+ *   splits them beforehand.
  */
 export async function readLayers(flags: ConnectionFlags, context: Context): Promise<SettingsLayer[]> {
   if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')

@@ -53,7 +53,7 @@ function readFirstBundle(files: readonly (string | undefined)[]): string[] {
   return []
 }
 
-/** OpenSSL trusts only the files of a directory that `openssl rehash` has named. */
+/** Lists the files of a directory that `openssl rehash` has named. OpenSSL trusts no others. */
 function listHashedFiles(directory: string): string[] {
   try {
     const names = readdirSync(directory).filter((name) => /^[\da-f]{8}\.\d+$/.test(name))

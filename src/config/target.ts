@@ -36,7 +36,7 @@ const namesCluster = (layer: SettingsLayer): boolean =>
  * Removes the settings that belong to another cluster than the target.
  *
  * @param layers in order of precedence
- * @throws UsageError (64) or ConfigError (78) if the remaining ones do not describe one way to one broker
+ * @throws UsageError (64) or ConfigError (78) if the remaining settings do not describe one way to one broker
  */
 export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLayer[] {
   const addressLayer = findAddressLayer(layers)
@@ -66,14 +66,20 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
   return restricted
 }
 
-/** Without an address, `ssh` selects another broker than the local one, so the settings of a profile do not apply. */
+/**
+ * Returns the layer that says where the broker is, if any. Without an address, `ssh` selects another broker than the
+ * local one, so the settings of a profile do not apply.
+ */
 function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | undefined {
   const targetLayer = layers.find(namesCluster)
   if (targetLayer && hasAddress(targetLayer)) return targetLayer
   return layers.find((layer) => !hasAddress(layer) && layer.values.ssh !== undefined)
 }
 
-/** Rejects the settings that would have no effect. Variables may be meant for other profiles. */
+/**
+ * Rejects more than one tunnel or proxy, and `kube_*` settings without `kubernetes`. Such settings are tolerated in
+ * environment variables, which may be meant for other profiles.
+ */
 function assertOneRoute(layers: readonly SettingsLayer[]): void {
   const [kubernetes, ssh, proxy] = (['kubernetes', 'ssh', 'proxy'] as const).map((key) => findSetting(layers, key))
   const [first, second] = [kubernetes, ssh, proxy?.value ? proxy : undefined].filter((each) => each !== undefined)
@@ -87,8 +93,9 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * A loopback URL and a Kubernetes Service are relative to the far end of the tunnel. Through another tunnel, the
- * credentials and commands of their source would reach another broker. Variables may leave the tunnel to an option.
+ * Rejects a tunnel that would send the credentials and commands of a profile, or of the environment, to another broker.
+ * That can happen with a loopback URL or a Kubernetes Service, which are relative to the far end of the tunnel. If the
+ * environment sets an address but no tunnel, an option may add one.
  */
 function assertSameBroker(layers: readonly SettingsLayer[]): void {
   const owner = layers.find(hasAddress)
@@ -107,8 +114,8 @@ function assertSameBroker(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * `via` does not use the tunnel, so it would still reach the broker that it was set for. An option is meant for the
- * effective tunnel, and a variable also for that of the default profile.
+ * Rejects a tunnel that leads to another broker than `via`, which does not use the tunnel. --via is taken to match the
+ * effective tunnel, and RMQCTL_VIA the tunnel of the environment or of the default profile.
  */
 function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')
@@ -129,7 +136,10 @@ function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
   return layers.some(({values}) => isSocksProxy(values.proxy)) ? [...keys, 'proxy'] : keys
 }
 
-/** The unspecified addresses, which `docker ps` prints, and IPv4-mapped loopback addresses reach the local host too. */
+/**
+ * Matches the addresses besides loopback that reach the local host: the unspecified addresses, which `docker ps`
+ * prints, and IPv4-mapped loopback addresses.
+ */
 const ownHostPattern = /^(0\.0\.0\.0|\[::\]|\[::ffff:7f\w\w:\w+\])$/
 
 /** Whether the address means a different broker behind each tunnel, as a loopback URL and a Kubernetes Service do. */
@@ -198,7 +208,10 @@ export interface KubernetesTarget extends SourcedValue<string> {
   passwordKey: string
 }
 
-/** An RFC 1123 subdomain, as Kubernetes requires. It cannot be taken for an option of kubectl. */
+/**
+ * Matches the name of a Kubernetes object, which is an RFC 1123 subdomain and so cannot be taken for an option of
+ * kubectl.
+ */
 const objectName = String.raw`[a-z\d](?:[a-z\d.-]*[a-z\d])?`
 
 /**

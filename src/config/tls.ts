@@ -42,7 +42,10 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
   return tls
 }
 
-/** OpenSSL accepts a file without any certificates, so that case is rejected here. */
+/**
+ * Parses the certificates of a PEM file. OpenSSL accepts a file without any certificates, so that case is rejected
+ * here.
+ */
 function parseCertificates({value, source}: TlsFile, pem: string): X509Certificate[] {
   const blocks = splitCertificates(pem)
   try {

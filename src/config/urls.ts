@@ -44,7 +44,10 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
   return {url, ...userinfo}
 }
 
-/** Hosted brokers hand out an AMQP URI, and serve the management API on port 443 of the same host. */
+/**
+ * Creates the error for an AMQP URI in place of a URL, which suggests the matching profile. Hosted brokers hand out an
+ * AMQP URI, and serve the management API on port 443 of the same host.
+ */
 export function amqpUriError(uri: string, source: string, createError: SettingsLayer['createError']): Error {
   const [, userinfo = '', address = ''] = /^[^/]*\/\/(?:(.*)@)?(.*)$/s.exec(uri) ?? []
   // Without an @, a password could be taken for the port or the virtual host.

@@ -16,7 +16,9 @@ import {
 } from './via_template.js'
 
 export interface ViaSettings {
-  /** Empty for `local`, which starts the tool itself. */
+  /**
+   * The command line that runs a CLI tool on the node. It is empty for `local`, where rmqctl starts the tool directly.
+   */
   template: ViaTemplate
   isLocal: boolean
   placeholders: Partial<NodePlaceholders>

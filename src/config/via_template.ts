@@ -33,8 +33,10 @@ export const findRemoteShell = (template: ViaTemplate): string | undefined =>
   template.find((token) => remoteShells.has(toProgramName(token)))
 
 /**
- * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, names the tool, or runs ssh
- *   without {command}
+ * Parses the value of `via`.
+ *
+ * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, names the
+ *   tool, or runs ssh without {command}
  */
 export function parseTemplate({value, source, layer}: SourcedValue<string>): ViaTemplate {
   const tokens = splitTemplate(value, [...nodePlaceholderNames, 'command'], (problem) =>
@@ -53,7 +55,7 @@ export function parseTemplate({value, source, layer}: SourcedValue<string>): Via
 /**
  * Splits a command line into arguments.
  *
- * @param placeholders the names of those that it may contain
+ * @param placeholders the names of the placeholders that the text may contain
  * @param createError gets the rest of a sentence about the setting, if it uses shell syntax or another placeholder
  */
 export function splitTemplate(
@@ -74,8 +76,8 @@ export function splitTemplate(
 }
 
 /**
- * Returns the values of the placeholders for a full node name. It restricts them, so that the template's program cannot
- * interpret them as a flag or as several arguments.
+ * Returns the values of the placeholders for a full node name. Their characters are restricted, so that the template's
+ * program cannot interpret them as a flag or as several arguments.
  *
  * @param createError gets the part that is unusable
  */

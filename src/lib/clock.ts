@@ -4,13 +4,17 @@ export interface Clock {
   /** Monotonic milliseconds. They may stand still while the machine is suspended: use `Date.now` where that matters. */
   now(): number
   sleep(ms: number): Promise<void>
-  /** @returns a function that cancels the timer */
+  /**
+   * Calls `onEnd` after a delay.
+   *
+   * @returns a function that cancels the timer
+   */
   setTimer(onEnd: () => void, ms: number): () => void
 }
 
 /** All waiting goes through this object. Tests replace its methods, since undici needs the real `setTimeout`. */
 export const clock: Clock = {
-  // `performance.now` would have to be loaded first.
+  // `performance.now` would load another module of Node.js at startup.
   now: () => Number(process.hrtime.bigint()) / 1e6,
   sleep: (ms) => sleep(ms),
   setTimer(onEnd, ms) {

@@ -103,7 +103,7 @@ export class ToolError extends Error implements Explanation {
   }
 }
 
-/** Problems, one per line. By default they are in the input (65). */
+/** An error that lists problems, one per line. The default exit code is that of invalid input (65). */
 export class ProblemList extends ToolError {
   constructor([first = '', ...notes]: readonly string[], exit: ExitName = 'dataError') {
     super(first, exit, {notes, layout: notes.length > 0 ? 'block' : 'inline'})
@@ -132,8 +132,8 @@ export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataErr
 export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'partial')
 
 /**
- * A command stops before its first change. If the client has sent a write nevertheless, `explainError` reports that
- * instead, so no other code may claim that nothing was changed.
+ * The error of a command that has stopped before its first change. If the client has sent a write nevertheless,
+ * `explainError` reports that instead, so no other code may claim that nothing was changed.
  */
 export class NothingChanged extends ToolError {
   /** @param reason one or more sentences, starting in lower case */
@@ -150,7 +150,7 @@ export class UsageError extends ToolError {
   static notEnoughArguments = () => new UsageError('not enough arguments.')
   static tooManyArguments = () => new UsageError('too many arguments.')
   static badArgument = (detail: string) => new UsageError(`Bad argument: ${detail}`, 'dataError')
-  /** For a node name that can be validated only against the broker. */
+  /** Creates the error for a node name that turns out not to be a cluster member. */
   static notClusterMember = (node: string) =>
     new UsageError(`node ${node} is not a member of the cluster`, 'usage', 'Error')
 
@@ -250,7 +250,10 @@ export class NoProfile extends ToolError {
   }
 }
 
-/** An object does not exist, in the words and with the exit code of one command. --if-exists turns it into success. */
+/**
+ * The error for a missing object, with the message and the exit code of a particular command. --if-exists turns it into
+ * success.
+ */
 export class NoSuchObject extends ToolError {}
 
 /** A name that cannot be used as a segment of an API path (65). Thrown before any request is sent. */
@@ -278,7 +281,8 @@ export class TooLarge extends ToolError {
 }
 
 /**
- * `deadline` is --timeout, `connect` is the connect timeout, and `idle` is the timeout between two bytes of a response.
+ * The limit that has expired. `deadline` is --timeout, `connect` is the connect timeout, and `idle` is the timeout
+ * between two bytes of a response.
  */
 export type TimeoutKind = 'deadline' | 'connect' | 'idle'
 

@@ -48,6 +48,8 @@ export async function findOwnershipProblem(file: string): Promise<OwnershipProbl
 }
 
 /**
+ * Checks that only the current user or root can have written a file; see `findOwnershipProblem`.
+ *
  * @param messagePrefix the start of the error message, which names the refused action
  * @throws ConfigError (78) if other users could have modified the file
  */
@@ -56,7 +58,7 @@ export async function assertTrusted(file: string, messagePrefix: string): Promis
   if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${problem.remedy}.`)
 }
 
-/** Only its owner can change the mode of a file. */
+/** Returns the remedy for a path that others can write to. Only its owner can change the mode of a file. */
 const suggestProtection = (path: string, stats: Stats, uid: number) =>
   stats.uid === uid ? `run chmod go-w ${shellJoin([path])}` : 'use a file in a directory that you own'
 
@@ -87,7 +89,7 @@ async function isUserPrivateGroup({uid, gid}: Stats): Promise<boolean> {
 const readAccountFile = async (file: string) =>
   (await readFile(file, 'utf8').catch(() => '')).split('\n').map((line) => line.split(':'))
 
-/** A Kubernetes ConfigMap, for example, is mounted read-only. */
+/** Whether a path is on a read-only file system, as a Kubernetes ConfigMap is. */
 const isOnReadOnlyFileSystem = (path: string) =>
   access(path, constants.W_OK).then(
     () => false,

@@ -3,7 +3,7 @@ import {Float} from './float.js'
 
 /** The JSON values that `parse` returns. */
 export type Json = string | number | bigint | boolean | null | Float | readonly Json[] | JsonObject
-/** Declare a type that is also used as JSON with `type`: an interface is not assignable to an index signature. */
+/** A JSON object. To be assignable to it, a type must be declared with `type`, not with `interface`. */
 export interface JsonObject {
   readonly [key: string]: Json
 }
@@ -66,8 +66,8 @@ export async function parse(text: string): Promise<unknown> {
 }
 
 /**
- * lossless-json builds strings from single characters, which take 30 times their size. This puts the lossy numbers in
- * quotes instead, behind a marker that no other string has.
+ * Like `parse`, for a large text. lossless-json would take 30 times the size of its strings, so this quotes the lossy
+ * numbers instead, behind a marker that no other string has, and uses JSON.parse.
  */
 function parseLargeText(text: string): unknown {
   const marker = crypto.randomUUID().slice(-12)

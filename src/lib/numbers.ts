@@ -1,7 +1,10 @@
 import type {Float} from './float.js'
 import {pluralize, selectPlural} from './text.js'
 
-/** V8 creates the formatter on first use, which takes 15 ms, and then reuses it. */
+/**
+ * Formats a number with thousands separators. V8 creates the formatter on first use, which takes 15 ms, and then reuses
+ * it.
+ */
 const formatWithSeparators = (value: number | bigint): string => value.toLocaleString('en-US')
 
 /** Formats a count such as `12,408`. Returns '' for `undefined`. */

@@ -27,12 +27,18 @@ export class MatchBudget {
 }
 
 const matchTimeoutMs = 100
-/** A timeout starts a thread, so it is omitted if even the worst case takes only a fraction of a second. */
+/**
+ * The most worst-case steps for which a match runs without a timeout. They take a fraction of a second, and a timeout
+ * starts a thread.
+ */
 const maxStepsWithoutTimeout = 2e8
-/** Below this worst case, measuring a match usually takes longer than the match. */
+/**
+ * The most worst-case steps for which a match is not charged to a budget. Measuring it would take longer than the
+ * match.
+ */
 const maxStepsWithoutBudget = 1e6
 
-/** Results are stored as indexes into this list. */
+/** The possible results of a match, with `undefined` for unknown. A result is stored as its index in this list. */
 const outcomes = [undefined, false, true] as const
 
 /** Patterns that are matched against the same names, such as the policies of a virtual host. */
@@ -97,7 +103,10 @@ export function createMatcher(pattern: RegExp, subject: string, budget?: MatchBu
   }
 }
 
-/** V8 compiles a pattern on first use, and throws if it is too large. */
+/**
+ * Tests a name, or returns `undefined` if the pattern is unusable. V8 compiles a pattern on first use, and throws if it
+ * is too large.
+ */
 function tryTest(pattern: RegExp | undefined, name: string): boolean | undefined {
   try {
     return pattern?.test(name)
@@ -106,7 +115,7 @@ function tryTest(pattern: RegExp | undefined, name: string): boolean | undefined
   }
 }
 
-/** Filled on first use, because few commands need it. */
+/** The script and the context of `runWithTimeout`. They are created on first use, because few commands need them. */
 const sandboxCache: {script?: Script; context?: {task?: () => void}} = {}
 
 function runWithTimeout(task: () => void): void {
@@ -120,13 +129,19 @@ function runWithTimeout(task: () => void): void {
   }
 }
 
-/** No timeout interrupts V8's compiler, which may follow every path of a pattern such as `(|)(|)(|)…`. */
+/**
+ * Whether V8 can compile a pattern in a short time. No timeout interrupts V8's compiler, which may follow every path of
+ * a pattern such as `(|)(|)(|)…`.
+ */
 function isSafeToCompile({source}: RegExp): boolean {
   const paths = countPaths(source, 1)
   return paths <= 1e5 && paths * source.length <= 1e8
 }
 
-/** Estimates the worst case for a name of some length. A counted group can repeat without consuming the name. */
+/**
+ * Estimates the worst-case number of steps to match a name of some length. A counted group can repeat without consuming
+ * the name.
+ */
 const countSteps = ({source}: RegExp, length: number): number =>
   source.includes('){') ? Number.POSITIVE_INFINITY : (length + 1) * countPaths(source, length + 1) * source.length
 

@@ -4,9 +4,9 @@ interface PollOptions<T> {
   until: (value: T) => boolean
   /** The pause between two attempts, or a function of the number of pauses so far. */
   intervalMs: number | ((pauseCount: number) => number)
-  /** No attempt starts after a previous one has ended this late. Unlimited by default. */
+  /** The time after which no further attempt is scheduled. Unlimited by default. */
   timeoutMs?: number
-  /** Stands in for the first attempt, if the caller has just made one. */
+  /** The result of the first attempt, if the caller has just made one. */
   initial?: T
   signal?: AbortSignal
   clock?: Clock

@@ -70,7 +70,7 @@ export function redactSecrets(text: string, name = '', replacer = defaultReplace
 /** The name that a SecretReplacer receives for the userinfo of a URL. */
 export const userinfoSecretName = 'user:password'
 
-/** Allows for a password that contains an unencoded slash. */
+/** Redacts the userinfo of a URL, even if its password contains an unencoded slash. */
 function redactUserinfo(url: string, replacer: SecretReplacer): string {
   const start = url.indexOf('://') + 3
   const [authority = ''] = url.slice(start).split(/[/?#]/, 1)
@@ -102,7 +102,10 @@ interface JsonField {
   secretName: string | undefined
 }
 
-/** Preserves whitespace and number formatting. Accepts invalid JSON, because error messages show that too. */
+/**
+ * Redacts the secrets in a JSON text, and preserves its whitespace and number formatting. Accepts invalid JSON, because
+ * error messages show that too.
+ */
 function redactJson(json: string, replacer: SecretReplacer): string {
   const isJwk = /\bkty\b/.test(json)
   const cache = new Map<string, boolean>()

@@ -18,8 +18,9 @@ export const shellJoin = (argv: readonly string[]) =>
 const expansionPattern = /\$(?![|)]|$)|[%`\r\n\u201c-\u201e]|\\("|$)/
 
 /**
- * The shell may be cmd or PowerShell, and a name from the broker must not run a command in either. Double quotes suit both.
- * Single quotes suit PowerShell; cmd passes them on, and rmqctl then refuses them. If neither is safe, this returns a placeholder.
+ * Quotes an argument on Windows. The shell may be cmd or PowerShell, and a name from the broker must not run a command
+ * in either. Double quotes suit both. Single quotes suit PowerShell; cmd passes them on, and rmqctl then refuses them.
+ * If neither is safe, this returns a placeholder.
  */
 function windowsQuote(arg: string): string {
   if (!expansionPattern.test(arg)) return `"${arg.replaceAll('"', '""')}"`

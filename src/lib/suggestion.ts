@@ -11,7 +11,11 @@ export function findClosestMatch(input: string, candidates: Iterable<string>): s
   return best.score >= threshold ? best.name : undefined
 }
 
-/** From 0 for nothing in common to 1 for equal strings. @see https://en.wikipedia.org/wiki/Jaro–Winkler_distance */
+/**
+ * Returns the Jaro similarity of two strings, from 0 for nothing in common to 1 for equal strings.
+ *
+ * @see https://en.wikipedia.org/wiki/Jaro–Winkler_distance
+ */
 function jaroSimilarity(a: string, b: string): number {
   const [shorter, longer] = a.length > b.length ? [b, a] : [a, b]
   const window = Math.max(Math.floor(longer.length / 2) - 1, 0)

@@ -3,8 +3,8 @@ import {strlen} from 'cli-table3/src/utils.js'
 import {type CellGrid, measureColumns} from './layout.js'
 
 /**
- * The run time of cli-table3 is quadratic in the number of rows, and grows even faster with the height of a row. Long
- * tables are therefore drawn in chunks, and tall rows line by line.
+ * The most rows that are drawn at once. The run time of cli-table3 is quadratic in the number of rows, and grows even
+ * faster with the height of a row. Long tables are therefore drawn in chunks, and tall rows line by line.
  */
 const maxChunkRows = 200
 const maxRowHeight = 10
@@ -49,7 +49,7 @@ function splitIntoChunks(lines: CellGrid): TableChunk[] {
   return chunks
 }
 
-/** cli-table3 colours headers and borders by default. */
+/** The style without the colours that cli-table3 gives headers and borders by default. */
 const plainStyle = {head: [], border: []}
 const noTopBorder = {top: '', 'top-left': '', 'top-mid': '', 'top-right': ''}
 const openBottomBorder = {'bottom-left': '├', 'bottom-mid': '┼', 'bottom-right': '┤'}

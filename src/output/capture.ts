@@ -69,7 +69,11 @@ export class DeferredOutput {
     this.context = {...parent, io: new Io({stdin: Readable.from([]), stdout, stderr}, io.options, io)}
   }
 
-  /** @param messages those that have been printed to stderr, which are not repeated. It adds the others. */
+  /**
+   * Prints the output that was held back.
+   *
+   * @param messages the texts already printed to stderr, which are not repeated. New texts are added to the set.
+   */
   flush(messages: Set<string>): void {
     for (const {text, isStderr} of this.#writes.splice(0)) {
       if (!isStderr) this.#io.printRedacted(text)

@@ -4,7 +4,7 @@ import type {Metric, PluginResult} from './nagios.js'
 
 /** The result of a health check. `Printer.printCheck` formats it as text, as an object, or for Nagios. */
 export interface CheckResult {
-  /** Except for Nagios, WARNING counts as success. */
+  /** The outcome of the check. Except for Nagios, WARNING counts as success. */
   status: PluginResult['status']
   /** What the check has found, in one or more lines. */
   summary: string
@@ -16,6 +16,6 @@ export interface CheckResult {
   layout?: ErrorLayout
   /** Whether the text is printed despite -s, as by some checks of rabbitmqctl. */
   ignoresSilent?: boolean
-  /** For JSON and YAML. By default, only `result`. */
+  /** The result for the JSON and YAML formatters. By default, it has only the field `result`. */
   object?: Record<string, Term>
 }

@@ -1,6 +1,6 @@
 import {Chalk} from 'chalk'
 
-/** Colour is forced on, because the caller has already decided whether to use it. */
+/** The chalk instance, with colour forced on, because callers have already decided whether to use colour. */
 const chalk = new Chalk({level: 1})
 
 export type TextStyle = 'bold' | 'dim' | 'red' | 'yellow' | 'cyan' | 'inverse'

@@ -18,7 +18,7 @@ import {measureWidth} from './width.js'
 /** A column with human-readable values. */
 export interface DisplayColumn {
   name: string
-  /** Empty if no headings are printed. A newline marks where it may break. */
+  /** The heading, or '' if no headings are printed. A newline marks where it may break. */
   heading: string
   /** The formatted cells, one per row. Some may be empty. */
   texts: string[]
@@ -104,7 +104,7 @@ const keepsKeysDistinct = ({isKey, texts}: DisplayColumn, width: number) =>
 export const fitsEntirely = (columns: readonly DisplayColumn[], maxLineWidth: number): boolean =>
   lineWidth(columns.map(({heading, texts}) => maxOf([heading, ...texts].map(measureWidth)))) <= maxLineWidth
 
-/** Includes the two spaces between columns. */
+/** Returns the width of a line, including the two spaces between columns. */
 const lineWidth = (widths: readonly number[]) => widths.reduce((sum, width) => sum + width + 2, -2)
 
 const median = (numbers: readonly number[]) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? 0

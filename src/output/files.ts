@@ -43,10 +43,16 @@ export async function replaceFile(shutdown: Shutdown, path: string, text: string
  */
 const inPlaceErrorCodes = new Set(['EACCES', 'EPERM', 'EROFS', 'EBUSY'])
 
-/** `/dev/stdout` and similar paths are links to an open file descriptor, which may be a regular file. */
+/**
+ * Whether a directory is `/dev`, `/dev/fd` or under `/proc`. `/dev/stdout` and similar paths are links to an open file
+ * descriptor, which may be a regular file.
+ */
 const isSystemDirectory = (directory: string) => /^\/(dev|dev\/fd|proc\/.*)$/.test(directory)
 
-/** In a world-writable directory such as `/tmp`, another user may have created the file. */
+/**
+ * Whether the owner and the mode of a replaced file are safe to keep. In a world-writable directory such as `/tmp`,
+ * another user may have created the file.
+ */
 const isTrustedFile = async ({uid}: Stats, directory: string) =>
   uid === process.getuid?.() || ((await stat(directory)).mode & 0o002) === 0
 

@@ -12,7 +12,7 @@ export const plainCommands =
 
 const commandName = `(?:[a-z]+_\\w+|${plainCommands})\\b`
 
-/** Each matches the start of a suggested command, given the words from there on. */
+/** The patterns for the start of a suggested command. They are tested against its first two words. */
 const commandStarts = [
   new RegExp(`^\\(?(?:rmqctl|rabbitmqctl) (?:-|${commandName})`),
   new RegExp(`^\\(?${commandName} -`),
@@ -22,7 +22,7 @@ const commandStarts = [
 /** Matches a command after the word `run`, unlike `the command again`. */
 const commandAfterRun = new RegExp(`^(?:${commandName}|(?:rabbitmqctl|chmod|docker|kubectl|sudo)\\b)`)
 
-/** Match the prose that follows a command, given the last word of the command and the next two. */
+/** The patterns for the prose that follows a command, given the last word of the command and the next two. */
 const commandEnds = [
   /^[^-].* (?:again|and|diagnoses|on|or|then|to|unless|which) [a-z]\S*$/,
   /[.?] [A-Z][a-z]* [a-z][a-z,]*$/,

@@ -27,6 +27,8 @@ const detectEncoding = ([first, second]: Buffer) =>
   first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 
 /**
+ * Decodes UTF-8 strictly.
+ *
  * @throws NotText for invalid UTF-8, and for a NUL byte, which indicates binary data, UTF-32, or UTF-16 without a byte
  *   order mark
  */

@@ -6,7 +6,7 @@ import {type Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
 import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, joinLines} from './terminal.js'
 
-/** How often a wait is checked for the log, and how soon the same line may be repeated. */
+/** How often a running wait is considered for the log. The same line is repeated only after `waitLogRepeatMs`. */
 const waitLogIntervalMs = 5000
 const waitLogRepeatMs = 29_000
 
@@ -18,7 +18,7 @@ export interface Output {
   readonly rows?: number | undefined
   /** The file descriptor, unless the stream is in memory. */
   readonly fd?: number | undefined
-  /** Whether it is a terminal outside compatibility mode. rmqctl may then print more than rabbitmqctl does. */
+  /** Whether the stream is a terminal outside compatibility mode. rmqctl may then print more than rabbitmqctl does. */
   readonly isInteractive: boolean
   /** Whether text can be redrawn in place. Editors and simple consoles set TERM=dumb. */
   readonly canRedraw: boolean
@@ -32,7 +32,10 @@ export interface Output {
 export type Input = Readable & {isTTY?: boolean}
 
 export interface Streams {
-  /** Access it only when needed: doing so makes a pipe non-blocking, also for other programs that share it. */
+  /**
+   * Standard input. Access it only when needed: doing so makes a pipe non-blocking, also for other programs that share
+   * it.
+   */
   readonly stdin: Input
   readonly stdout: Output
   readonly stderr: Output
@@ -40,7 +43,7 @@ export interface Streams {
 
 /** Output that is redrawn in place, and so depends on what else is written to the terminal. */
 export interface LiveView {
-  /** Whether it reads the keyboard, so that another program cannot prompt. */
+  /** Whether the view reads the keyboard, so that another program cannot prompt. */
   readonly readsKeys: boolean
   /** Runs a task in which another program may write to the terminal, and restores the view afterwards. */
   shareTerminal<T>(task: () => Promise<T>): Promise<T>
@@ -67,7 +70,10 @@ export class Io {
   readonly redactor: Redactor
   /** The secrets that can appear only in the broker's reasons for rejecting a request. */
   readonly requestRedactor: Redactor
-  /** Whether messages may quote a definitions file or a tenant's shovel. Each is then escaped as one line, also in a log. */
+  /**
+   * Whether messages may quote a definitions file or a tenant's shovel. Each message is then escaped as one line, also
+   * in a log.
+   */
   hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
   readonly root: Io

@@ -35,8 +35,8 @@ export const formatJsonRow = (entries: Row, options: FormatOptions) =>
   `{${entries.map(([key, value]) => `${formatString(key, options)}:${formatJson(value, options)}`).join()}}`
 
 /**
- * rabbitmqctl 3.10.8 and 4.0.5 reverse the digits when they escape a control character (`\u1000` for U+0001). rmqctl
- * does not.
+ * Formats a JSON string. rabbitmqctl 3.10.8 and 4.0.5 reverse the digits when they escape a control character (`\u1000`
+ * for U+0001). rmqctl does not.
  */
 function formatString(content: string, {terminal}: FormatOptions): string {
   const quoted = JSON.stringify(content)

@@ -10,7 +10,7 @@ import {measureWidth, splitGraphemes} from './width.js'
 export type CellGrid = readonly (readonly string[])[]
 
 interface LayoutOptions {
-  /** By default those of the widest cells. */
+  /** The width of each column. By default, that of its widest cell. */
   widths?: readonly number[]
   isRightAligned?: (column: number) => boolean
   /** Adds colours, after the cell was measured. */
@@ -58,7 +58,9 @@ export function truncateCells(texts: readonly string[], width: number, ellipsis:
   return texts.map((text) => truncated.get(text) ?? text)
 }
 
-/** Pairs each of some distinct texts with the indexes at which it first differs from each of the others. */
+/**
+ * For each text, finds the indexes at which it first differs from each of the other texts. The texts must be distinct.
+ */
 function findDifferences(texts: [string[], ...string[][]], found: number[] = []): [string[], number[]][] {
   const [first] = texts
   if (texts.length === 1) return [[first, found]]
@@ -79,7 +81,10 @@ function truncateAround(characters: readonly string[], anchors: number[], width:
   return ellipsis.slice(0, width)
 }
 
-/** Lists indexes by their distance from an anchor. To its left, only its own word counts, unless it ends the text. */
+/**
+ * Lists the `count` indexes that are nearest to an anchor, nearest first. To the left of an anchor, only the characters
+ * of the same word are included, unless the anchor is the last character.
+ */
 function listNearestIndexes(characters: readonly string[], anchors: number[], count: number): number[] {
   const last = characters.length - 1
   const findWordStart = (anchor: number) => characters.slice(0, anchor).findLastIndex((each) => /\W/.test(each)) + 1

@@ -3,7 +3,7 @@ import {redactSecrets} from '../lib/redact.js'
 import type {Io} from './io.js'
 import {escapeLineForTerminal} from './terminal.js'
 
-/** Inclusive bounds. A value outside them raises an alert. */
+/** The inclusive bounds of a Nagios threshold. A value outside them raises an alert. */
 export interface Range {
   min: number
   max: number
@@ -21,12 +21,15 @@ export interface Metric {
 
 export interface PluginResult {
   status: keyof typeof nagiosExitCodes
-  /** May have several lines. */
+  /** What the check has found, in one or more lines. */
   summary: string
   metrics?: readonly Metric[]
 }
 
-/** In bytes. NRPE 2 passes on only 1,024 bytes, and the performance data comes last. */
+/**
+ * The size in bytes at which the summary is truncated. NRPE 2 passes on only 1,024 bytes, and the performance data
+ * comes last.
+ */
 const maxMessageSize = 700
 
 /**
@@ -50,7 +53,7 @@ export function finishCheck(io: Io, {metrics = [], ...result}: PluginResult): vo
   if (result.status !== 'OK') throw new AlreadyReported(exitCode)
 }
 
-/** A `|`, for example in the name of a queue, would start the performance data. */
+/** Joins the lines of a summary, and escapes `|`, which would start the performance data. */
 const toSingleLine = (summary: string) =>
   summary
     .trim()
@@ -68,7 +71,7 @@ function formatMetric({label, value, unit, warning, critical}: Metric): string {
   return `${label}=${quantity};${formatRange(warning, value)};${formatRange(critical, value)}`.replace(/;+$/, '')
 }
 
-/** `10` is from 0 to 10, `~:10` at most 10, and `2:` at least 2. */
+/** Formats a threshold in the range syntax of Nagios. `10` is from 0 to 10, `~:10` at most 10, and `2:` at least 2. */
 function formatRange(range: Range | undefined, value: Metric['value']): string {
   if (!range) return ''
   const max = Number.isFinite(range.max) ? `${range.max}` : ''

@@ -19,7 +19,7 @@ interface OutputFlags {
 interface Result {
   /** The human-readable text. A newline within a line is escaped. */
   lines: readonly string[]
-  /** By default a table of the rows. */
+  /** The text for the Markdown formatter. By default, a table of the rows. */
   markdown?: string
   object: Term
   rows: Row[]
@@ -111,7 +111,11 @@ export class Printer {
     this.#io.printRedacted(await this.format(isText ? this.#escapeProse(term) : term))
   }
 
-  /** Prints one fact. @param object replaces it in JSON and YAML */
+  /**
+   * Prints a result that is a single value.
+   *
+   * @param object replaces the message in JSON and YAML
+   */
   printMessage(message: Term, object: Record<string, Term> = {result: 'ok', value: message}): Promise<void> {
     return this.printValue(this.isObjectFormat ? termMap(object) : message)
   }

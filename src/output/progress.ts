@@ -55,7 +55,7 @@ export class ProgressLine {
     this.#clear()
   }
 
-  /** Must be called before any other output, which then overwrites the progress line. */
+  /** Clears the progress line. Call it before any other output is written. */
   clearBefore(isTerminal: boolean, output: string | Uint8Array): void {
     this.#clear()
     this.#isPiped ||= !isTerminal && isStdoutPiped()
@@ -86,7 +86,10 @@ export class ProgressLine {
     this.#stream.write('\r\u001b[K')
   }
 
-  /** Only the oldest is shown, because the commands of a batch are activities too. */
+  /**
+   * Describes the oldest activity of a kind that has run long enough to be shown. Only the oldest is shown, because the
+   * commands of a batch are activities too.
+   */
   #describeOldest(activityKind: Activity['kind']): string | undefined {
     for (const [{kind, describe}, startedAt] of this.#activities) {
       const elapsedMs = clock.now() - startedAt

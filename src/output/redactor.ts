@@ -1,7 +1,10 @@
 import {type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 import {escapePattern} from '../lib/text.js'
 
-/** Shorter strings occur inside many others, and are too weak to count as secrets. */
+/**
+ * The length of the shortest secret that is redacted. Shorter strings occur inside many others, and are too weak to
+ * count as secrets.
+ */
 export const minSecretLength = 4
 
 /**
@@ -12,7 +15,7 @@ const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 're
 
 /** Redacts from a command's output the secrets that it has read from definitions files. */
 export class Redactor {
-  /** Indexed by the first `minSecretLength` characters of each secret. */
+  /** The secrets, indexed by their first `minSecretLength` characters. */
   readonly #secrets = new Map<string, {text: string; placeholder: string}[]>()
   readonly #parent: Redactor | undefined
 
@@ -93,8 +96,8 @@ export class Redactor {
 }
 
 /**
- * The secret unchanged, JSON-escaped, escaped twice (RabbitMQ 4.0 quotes an Erlang term again), URL-encoded, as in the
- * name filter of a listing, and shell-quoted.
+ * Lists the forms in which a secret may appear: unchanged, JSON-escaped, escaped twice (RabbitMQ 4.0 quotes an Erlang
+ * term again), URL-encoded, as in the name filter of a listing, and shell-quoted.
  */
 export const listEncodings = (text: string): Set<string> =>
   new Set([

@@ -132,7 +132,8 @@ export class Shutdown {
   }
 
   /**
-   * Node.js reports success after a partial write to disk. After an error, the stream blocks until the process exits.
+   * Writes a whole chunk to a stdout that is a file. Node.js itself would report success after a partial write. After
+   * an error, the stream blocks until the process exits.
    */
   readonly #writeFully: NodeJS.WriteStream['_write'] = (chunk, _encoding, done) => {
     try {

@@ -4,7 +4,7 @@ import {path} from '../http/path.js'
 import {listFromStatistics} from './connections/statistics.js'
 
 export interface Channel {
-  /** Such as `10.0.0.5:50123 -> 10.0.0.1:5672 (1)`. */
+  /** The name of the connection and the channel number, such as `10.0.0.5:50123 -> 10.0.0.1:5672 (1)`. */
   name: string
   number: number
   node: string
@@ -19,12 +19,12 @@ export interface Channel {
   messages_uncommitted?: number
   acks_uncommitted?: number
   prefetch_count?: number
-  /** Only up to 3.x. */
+  /** The prefetch limit that all consumers of the channel share. Only up to 3.x. */
   global_prefetch_count?: number
   idle_since?: string
   message_stats?: PollCounters & {publish?: number}
   connection_details?: {name: string}
-  /** Added by `connections.withClientNames`. */
+  /** The client-provided name of the connection. Added by `connections.withClientNames`. */
   user_provided_name?: string
   /** Whether another node has a connection of the same name. Added by `connections.listWithSharedNames`. */
   isShared?: boolean

@@ -19,9 +19,9 @@ export interface ClusterStatus {
   erlang_version: string
   product_name: string
   cluster_name: string
-  /** Only on 4.x. */
+  /** The tags of the cluster. Only on 4.x. */
   cluster_tags?: Record<string, string>
-  /** Absent if statistics are disabled. */
+  /** The listeners of all nodes. Absent if statistics are disabled. */
   listeners?: Listener[]
   nodes: nodes.ClusterNode[]
   /** Absent if the user may not list feature flags. */
@@ -80,7 +80,9 @@ export async function getBootState(client: HttpClient, name: string): Promise<'b
 }
 
 interface FoundListeners<K extends 'port' | 'protocol'> {
-  /** The ports or protocols of the node. If it has the requested one, the others may be missing. */
+  /**
+   * The ports or protocols on which the node listens. If they include the requested value, the list may be incomplete.
+   */
   values: Listener[K][]
   listeners?: Listener[]
 }

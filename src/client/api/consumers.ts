@@ -19,7 +19,7 @@ export interface Consumer {
   /** `up`, `waiting`, `suspected_down` … */
   activity_status: string
   arguments: JsonObject
-  /** Added by `connections.withClientNames`. */
+  /** The client-provided name of the connection. Added by `connections.withClientNames`. */
   user_provided_name?: string
   channel_details: {name: string; node?: string; connection_name?: string; user?: string}
 }
@@ -101,7 +101,10 @@ export async function listQueuesWithCounts(client: HttpClient, vhost: string, fi
   return (await readWithCounts(client, vhost, fields, (queueFields) => queues.list(client, vhost, queueFields))) ?? []
 }
 
-/** Like `listQueuesWithCounts`, with the `GET /api/queues/{vhost}/{name}` and the result of `listNamed`. */
+/**
+ * Like `listQueuesWithCounts`, for a few named queues: `GET /api/queues/{vhost}/{name}` for each. Returns `undefined`
+ * if only a listing has their counts; see `listNamed`.
+ */
 export const listNamedQueuesWithCounts = (
   client: HttpClient,
   vhost: string,

@@ -25,8 +25,8 @@ export const listFlags = (client: HttpClient) =>
   emptyIfUnsupported(client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'}))
 
 /**
- * 3.13 also has a flag of this name, so 4.2.5 enables it in a mixed-version cluster. Some nodes then reject every
- * login.
+ * The feature flag that makes Khepri the metadata store. 3.13 has a flag of the same name, so 4.2.5 enables it even in
+ * a mixed-version cluster. Some nodes then reject every login.
  */
 const khepriFlag = 'khepri_db'
 

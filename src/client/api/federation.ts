@@ -23,7 +23,7 @@ export interface FederationLink {
   upstream_queue?: string
   consumer_tag?: string
   local_connection?: string
-  /** An Erlang term as text. */
+  /** Why the link has failed, as a printed Erlang term. */
   error?: string
 }
 
@@ -43,8 +43,8 @@ export async function list(client: HttpClient, scope: 'all' | 'down', vhost?: st
 }
 
 /**
- * Up to 4.0 the API responds with 500 while a link is down and two channels have no statistics yet, which usually lasts
- * less than 5 seconds.
+ * Retries a request for federation links after a 500. Up to 4.0 the API responds with 500 while a link is down and two
+ * channels have no statistics yet, which usually lasts less than 5 seconds.
  */
 const retryOn500 = <T>(request: () => Promise<T>): Promise<T> =>
   pRetry(request, {retries: 5, minTimeout: 250, shouldRetry: ({error}) => HttpError.is(error, 500)})

@@ -27,7 +27,7 @@ export type CertificateExpiry = readonly (string | {error: string})[] | {error: 
 export interface ExpiringListener {
   node: string
   protocol: string
-  /** An IPv6 address is written without brackets. */
+  /** The address on which the node listens. An IPv6 address is written without brackets. */
   interface: string
   port: number
   certfile: string

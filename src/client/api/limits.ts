@@ -22,7 +22,10 @@ export interface UserLimits {
   limits: Limits
 }
 
-/** 3.10.8 returns an empty list instead of an empty object. */
+/**
+ * The limits of one virtual host or user, as the API returns them. 3.10.8 returns an empty list instead of an empty
+ * object.
+ */
 type LimitsResponse<T extends string> = Record<T, string> & {value: Limits | []}
 
 /**
@@ -174,7 +177,10 @@ function toUserLimitError(error: unknown, username: string): unknown {
 const findUnknownTerm = (error: unknown) =>
   HttpError.is(error, 400) ? /^Unrecognised terms \[(.*)\] in user-limits$/s.exec(error.reason)?.[1] : undefined
 
-/** rabbitmqctl reports all unknown limits in one error. To match it, each is sent in turn, which changes nothing. */
+/**
+ * Returns the error for rejected user limits. rabbitmqctl reports all unknown limits in one error, so each unknown
+ * limit is sent in turn to collect the broker's reasons. That changes nothing.
+ */
 async function combineUnknownLimitErrors(
   client: HttpClient,
   username: string,

@@ -16,15 +16,15 @@ import {noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
-/** After these, a listing may still tell whether the object exists. If it cannot, it fails with the reason. */
+/** The errors of a request for one object after which a listing may still tell whether the object exists. */
 const inconclusiveErrors = [HttpError, InvalidName, MissingFromApi, UnsupportedFeature, BrokerError, QueueUnavailable]
 
 /**
- * Fetches a few objects one by one. Lists them if there are many, or if a request cannot tell whether one exists, as for
- * the name `..` or for a queue whose node is down.
+ * Fetches a few objects one by one. Lists them if there are many, or if a request cannot tell whether one exists, as
+ * for the name `..` or for a queue whose node is down.
  *
  * @param find returns `undefined` only for an object that is known not to exist
- * @returns those that exist, and all others too if they were listed
+ * @returns the requested objects that exist, or the whole listing
  */
 export async function findOrList<Key, T>(
   keys: readonly Key[],
@@ -41,8 +41,8 @@ export async function findOrList<Key, T>(
 }
 
 /**
- * Like `vhosts.list`, for those of some virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are few and the
- * user may read them.
+ * Like `vhosts.list`, for the named virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are few and
+ * the user may read them.
  */
 export async function listNamedVhosts(
   client: HttpClient,
@@ -66,8 +66,8 @@ export async function listNamedVhosts(
 }
 
 /**
- * Lists one virtual host, or all of them if the broker refuses that. Only the list of all tells an unknown virtual host from
- * a disabled plugin, and it needs no permissions in the virtual host.
+ * Lists the objects of one virtual host, or of all if the broker refuses that. Only the cluster-wide list tells an
+ * unknown virtual host from a disabled plugin, and it needs no permissions in the virtual host.
  *
  * @param list gets `undefined` for all virtual hosts
  * @returns may include the items of other virtual hosts

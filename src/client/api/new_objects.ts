@@ -13,10 +13,10 @@ interface NewObjects<List, Item> {
   timeoutMs: number
 }
 
-/** A node collects the statistics of all its objects at once, so a few stand for the others. */
+/** The most objects that are polled. A node collects the statistics of all its objects at once, so a few are enough. */
 const maxPolledObjects = 8
 
-/** After these errors, only the list tells what has become of an object. */
+/** The errors of a request for one object after which only the list tells what has become of the object. */
 const inconclusiveErrors = [HttpError, InvalidName, UnexpectedResponse]
 
 /**

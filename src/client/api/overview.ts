@@ -6,7 +6,7 @@ export const get = (client: HttpClient): Promise<ServingNode> => client.getServi
 
 interface ErlangRuntime {
   erlang_version: string
-  /** Such as `Erlang/OTP 27 [erts-15.2] [64-bit]`. */
+  /** The banner of the runtime, such as `Erlang/OTP 27 [erts-15.2] [64-bit]`. */
   erlang_full_version: string
 }
 
@@ -65,7 +65,10 @@ export interface ClusterTotals {
   message_stats?: MessageStats
 }
 
-/** The overview reports its latest sample as the total, so the samples of `trendQuery` would make it up to 20 s old. */
+/**
+ * The seconds between the samples of the message totals. The overview reports its latest sample as the total, so the
+ * samples of `trendQuery` would make it up to 20 s old.
+ */
 const totalsSampleInterval = 5
 
 /** Fetches cluster-wide totals, rates and the samples of `trendQuery`: `GET /api/overview`. */

@@ -26,7 +26,8 @@ export type GlobalParameter = {
  * policymaker can make that response too large or too deep to read; they then come from
  * `GET /api/parameters/{component}/{vhost}/{name}`.
  *
- * @param requiredVhosts those whose parameters must be readable; `undefined` for all. Other unreadable ones are omitted.
+ * @param requiredVhosts the virtual hosts whose parameters must be readable; `undefined` for all. Other unreadable ones
+ *   are omitted.
  * @param component default: all
  * @throws ToolError (69) with the path of a required parameter that is unreadable
  */
@@ -166,6 +167,7 @@ export async function clearGlobal(client: HttpClient, name: string): Promise<voi
 }
 
 /**
- * No endpoint returns the parameters of a single virtual host, but listing its policies requires the same permission.
+ * Checks that a virtual host exists and is accessible. No endpoint returns the parameters of a single virtual host, but
+ * listing its policies requires the same permission.
  */
 const assertVhostExists = (client: HttpClient, vhost: string) => policies.listInVhost(client, 'policies', vhost)

@@ -11,7 +11,10 @@ import * as permissions from './permissions/index.js'
 import * as session from './session/index.js'
 import * as vhosts from './vhosts.js'
 
-/** A static shovel has no virtual host. Source and destination are known only while the shovel is running. */
+/**
+ * An item of `GET /api/shovels`. A static shovel has no virtual host. Source and destination are known only while the
+ * shovel is running.
+ */
 export interface Shovel {
   name: string
   vhost?: string
@@ -56,7 +59,10 @@ export function parseTermination(reason: string): Termination {
   return {cause: reason.includes('noproc') ? 'channelClosed' : 'other'}
 }
 
-/** The broker cannot encode a `reason` that is not UTF-8, and then fails the whole listing (seen on 4.2.5). */
+/**
+ * The broker has failed to list the shovels (69). The broker cannot encode a `reason` that is not UTF-8, and then fails
+ * the whole listing (seen on 4.2.5).
+ */
 export class ShovelStatesUnavailable extends ToolError {
   constructor() {
     const detail = 'one has probably crashed on a message with binary properties. The log of the broker names it.'
@@ -67,7 +73,8 @@ export class ShovelStatesUnavailable extends ToolError {
 /**
  * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. A `reason` can quote a message.
  *
- * @param vhost must exist and be accessible; by default, those of all virtual hosts and the static ones are listed
+ * @param vhost must exist and be accessible; by default, the shovels of all virtual hosts and the static ones are
+ *   listed
  * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
  * @throws ShovelStatesUnavailable (69)
  */
@@ -141,7 +148,7 @@ export type ShovelDefinition = JsonObject
 export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost)}`
 
 /**
- * `URL` cannot be used, because it rejects a user without a host.
+ * Matches an AMQP URI. `URL` cannot be used, because it rejects a user without a host.
  *
  * @see https://www.rabbitmq.com/docs/uri-spec
  */
@@ -191,11 +198,17 @@ export async function start(client: HttpClient, vhost: string, name: string, val
   }
 }
 
-/** 4.3 responds with 404 for the virtual host of the path. The shovel plugin checks those of the URIs. */
+/**
+ * Whether a shovel was refused because the user has no access to a virtual host. 4.3 responds with 404 for the virtual
+ * host in the path, and the shovel plugin with 400 for one in a URI.
+ */
 const lacksVhostAccess = (error: unknown) =>
   HttpError.is(error, 401, 403, 404) || (HttpError.is(error, 400) && error.reason.includes('may not connect to vhost'))
 
-/** A long outage of one node can crash the supervisors of the others too, and they are not restarted (seen on 4.2.5). */
+/**
+ * The advice for a crashed shovel supervisor. A long outage of one node can crash the supervisors of the others too,
+ * and they are not restarted (seen on 4.2.5).
+ */
 const crashedSupervisorAdvice =
   'a shovel supervisor has crashed: restart the nodes one at a time, or disable and enable the shovel plugins on each.'
 

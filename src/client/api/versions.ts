@@ -16,7 +16,7 @@ interface ClusterNode {
 
 interface ClusterInfo {
   versions: string[]
-  /** 0 if it is unknown. */
+  /** The number of cluster members, or 0 if it is unknown. */
   nodeCount: number
   /** The names of the Erlang applications of all running nodes. Empty if they are unknown. */
   applications: Set<string>
@@ -25,8 +25,9 @@ interface ClusterInfo {
 const cache = new WeakMap<HttpClient, Promise<ClusterInfo>>()
 
 /**
- * Lists the distinct RabbitMQ versions of the running nodes, the oldest first: `GET /api/overview` and `GET /api/nodes`.
- * Without statistics or the monitoring tag, only that of the serving node is known. Cached per client.
+ * Lists the distinct RabbitMQ versions of the running nodes, the oldest first: `GET /api/overview` and
+ * `GET /api/nodes`. Without statistics or the monitoring tag, only the version of the serving node is known. Cached per
+ * client.
  */
 export const list = async (client: HttpClient): Promise<string[]> => (await getClusterInfo(client)).versions
 
@@ -34,7 +35,7 @@ export const list = async (client: HttpClient): Promise<string[]> => (await getC
 export const countNodes = async (client: HttpClient): Promise<number | undefined> =>
   (await getClusterInfo(client)).nodeCount || undefined
 
-/** Whether a node runs a plugin, or that is unknown: `GET /api/nodes` (cached). */
+/** Whether any node runs a plugin: `GET /api/nodes` (cached). Also true if the plugins are unknown. */
 export async function mayRunPlugin(client: HttpClient, name: string): Promise<boolean> {
   const {applications} = await getClusterInfo(client)
   return applications.size === 0 || applications.has(name)
@@ -68,8 +69,8 @@ export const clusterSupports = async (client: HttpClient, capability: Capability
   supports(await list(client), capability)
 
 /**
- * Whether the serving node has a capability: `GET /api/overview` (cached). For what that node alone decides, such as
- * how it reads a request or what its CLI tools print.
+ * Whether the serving node has a capability: `GET /api/overview` (cached). Use it for what that node alone decides,
+ * such as how it reads a request or what its CLI tools print.
  */
 export const nodeSupports = async (client: HttpClient, capability: Capability): Promise<boolean> =>
   supports((await overview.get(client)).rabbitmq_version, capability)

@@ -27,7 +27,7 @@ export type Vhost = {
   description?: string
   /** An array, or an empty string if the virtual host was created without tags. */
   tags?: string[] | string
-  /** 3.10 returns the string `undefined` if there is none. */
+  /** The type of queues that are declared without one. 3.10 returns the string `undefined` if there is none. */
   default_queue_type?: string
   protected_from_deletion?: boolean
   tracing: boolean
@@ -35,11 +35,14 @@ export type Vhost = {
   metadata?: VhostMetadata
 }
 
-/** Contains only the fields that have been set. Further fields depend on the RabbitMQ version. */
+/**
+ * The metadata of a virtual host. It has only the fields that have been set, and further ones in some RabbitMQ
+ * versions.
+ */
 type VhostMetadata = {
   description?: string
   tags?: string[]
-  /** 4.0 returns the string `undefined` if there is none. */
+  /** The type of queues that are declared without one. 4.0 returns the string `undefined` if there is none. */
   default_queue_type?: string
 }
 
@@ -57,8 +60,8 @@ export function list(client: HttpClient, fields: string[]): Promise<Vhost[]> {
 export const listNames = async (client: HttpClient) => (await list(client, ['name'])).map(({name}) => name)
 
 /**
- * A virtual host that is deleted during the request is still listed, but without any fields (3.10.8) or with only the
- * node's default queue type (4.2.5).
+ * Whether an item of `GET /api/vhosts` was deleted during the request. Such a virtual host is still listed, but without
+ * any fields (3.10.8) or with only the node's default queue type (4.2.5).
  */
 function isDeleted(item: unknown): boolean {
   if (Array.isArray(item)) return item.length === 0
@@ -124,7 +127,6 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   await assertSupported(client, listVhostFeatures(metadata, 'create'))
   // 4.2.5 stores tags inside `metadata` unparsed, and all versions read the queue type only from there.
   const definition = {name, description, tags, metadata: {default_queue_type: type}}
-  // Most commands load this module, and few need the parser for Erlang terms.
   const {withoutCreatorPermissions} = await import('./permissions/creators.js')
   const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
   // An import into 3.8.19 would set the description to `undefined`.
@@ -158,7 +160,7 @@ function explainVhostLimit(error: unknown): never {
 }
 
 export interface VhostChange extends VhostMetadata {
-  /** Applies only to the serving node, until it stops. */
+  /** Whether messages are traced. The setting applies only to the serving node, until it stops. */
   tracing?: boolean
 }
 
@@ -190,7 +192,7 @@ export async function update(client: HttpClient, name: string, change: VhostChan
   }
 }
 
-/** Reads what a PUT has to send back. Before 3.8, virtual hosts have no metadata. */
+/** Reads the metadata of a virtual host, which a PUT has to send back. Before 3.8, virtual hosts have no metadata. */
 async function getMetadata(client: HttpClient, name: string) {
   const {metadata, ...topLevelFields} = await get(client, name, ['metadata', 'description', 'tags'])
   const isIncomplete = topLevelFields.description === undefined || topLevelFields.tags === undefined

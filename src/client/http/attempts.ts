@@ -4,22 +4,22 @@ import type {HttpRequest} from './endpoint.js'
 import type {Guard} from './guards.js'
 import {isFailedLogin, type RequestAttempt} from './response.js'
 
-/** A guard of a client. */
+/** A guard that `HttpClient.withGuard` has added to a client, and the state of that guard. */
 export interface GuardState {
   guard: Guard
-  /** The first write that it has let through and that may have taken effect. */
+  /** The first write that the guard has let through and that may have taken effect. */
   firstWrite?: HttpRequest
 }
 
 interface AttemptOptions {
   delays: RetryDelays
-  /** In the order in which they are called. */
+  /** The guards of the write, in the order in which they are called. */
   guards?: readonly GuardState[] | undefined
-  /** Has the request as long as it may be taking effect. */
+  /** The set that contains the write for as long as the write may be taking effect. */
   inFlight?: Set<HttpRequest>
 }
 
-/** The responses after which a request may be sent again, since it has not been processed. */
+/** The statuses which show that a request has not been processed, so that it may be sent again. */
 const refusalStatuses = [401, 403, 404, 429]
 
 const mayHaveTakenEffect = (attempt: RequestAttempt) =>

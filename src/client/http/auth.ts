@@ -22,7 +22,7 @@ export function authorizationHeader(credentials: Credentials): string {
 }
 
 /**
- * Returns the token unchanged.
+ * Validates an OAuth 2 token, and returns it unchanged.
  *
  * @throws ConfigError (78) if it cannot be sent in an HTTP header
  */
@@ -51,11 +51,11 @@ export function readExpiry(credentials: Credentials): number {
 /** Describes the user of a request in error messages. Contains no secrets. */
 export interface CredentialsDescription {
   name: string
-  /** What a 401 response refuses, as a noun phrase. */
+  /** The credentials that a 401 response refuses, as a noun phrase such as `the token`. */
   secret: string
   /** What to check after a 401 response. */
   advice: string | undefined
-  /** Whether the tags come from the scopes of a token. */
+  /** Whether the credentials are a token, whose scopes determine the tags of the user. */
   isToken?: true
 }
 

@@ -6,9 +6,11 @@ export class ChangeTracker {
   completedCount = 0
   /** The total number of changes, if the command knows it in advance. */
   expectedCount: number | undefined
-  /** The writes that have succeeded or whose outcome is unknown, less those that an operation has rolled back. */
+  /**
+   * The number of writes that have succeeded or whose outcome is unknown, less those that an operation has rolled back.
+   */
   effectiveCount = 0
-  /** The writes that may be taking effect. One that waits for its turn or after a 429 is not among them. */
+  /** The writes that may be taking effect. A write that waits for its turn or after a 429 is not among them. */
   readonly inFlight = new Set<HttpRequest>()
   /** Called once, before the first change is sent. */
   beforeFirstChange = () => {}

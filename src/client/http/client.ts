@@ -64,9 +64,9 @@ interface ChangeOptions {
 }
 
 /**
- * Called before `put`, `post` and `delete`. If it throws, the request is not sent.
+ * A check that the client runs before `put`, `post` and `delete`. If the check throws, the request is not sent.
  *
- * @returns a warning, which is due if the change succeeds
+ * @returns a warning to show if the change succeeds
  */
 export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promise<string | undefined>
 
@@ -74,13 +74,15 @@ export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promis
 interface ClientOverrides {
   /** Overrides the credentials of all endpoints. */
   credentials?: Credentials
-  /** See `withGuard`. */
+  /** The guards that are called before each attempt of a write. See `withGuard`. */
   guards?: readonly GuardState[]
   checkChange?: ChangeCheck | undefined
-  /** Set with `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
+  /**
+   * The wait of the setting `wait_for_statistics`. The clients of one command share it, so that the command waits once.
+   */
   statisticsWait?: StatisticsWait | undefined
   responseTimeoutMs?: HttpRequest['responseTimeoutMs']
-  /** See `withCache`. */
+  /** The pattern of the paths to cache, and their responses. See `withCache`. */
   cache?: {paths: RegExp; responses: Map<string, Promise<HttpResponse>>}
 }
 
@@ -125,17 +127,21 @@ export class HttpClient {
     return this.#failover.recentRequests
   }
 
-  /** The time left of the timeout, or infinity. @throws TimedOut (75) if there is none */
+  /**
+   * The time left of the timeout, or infinity.
+   *
+   * @throws TimedOut (75) if the timeout has expired
+   */
   get remainingMs(): number {
     return this.#failover.checkDeadline()
   }
 
-  /** The waits for retries, of all clients that share the connections. */
+  /** The record of the waits for retries, shared by all clients that use the same connections. */
   get delays(): RetryDelays {
     return this.#failover.delays
   }
 
-  /** An estimate of the round-trip time: that of the fastest response of the current endpoint, or infinity. */
+  /** The estimated round-trip time: the fastest response time of the current endpoint, or infinity. */
   get latencyMs(): number {
     return this.#failover.current.latencyMs
   }
@@ -159,7 +165,7 @@ export class HttpClient {
     return this.#failover.current.target
   }
 
-  /** Formats a command that a message suggests, with the options that it needs to reach this cluster, such as `--profile`. */
+  /** Formats a command for a message to suggest, adding the options that select this cluster, such as `--profile`. */
   formatCommand([name = '', ...args]: readonly string[]): string {
     return shellJoin([name, ...(this.#failover.current.target.connectionArgs ?? []), ...args])
   }
@@ -420,8 +426,8 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client that uses only the URL of a node, which it finds with `GET /api/overview` on each URL in turn. It
-   * does not fail over, so that the result of another node cannot be taken for that of this one.
+   * Returns a client that uses only the URL of one node, found with `GET /api/overview` on each URL in turn. That
+   * client does not fail over, so that every result comes from the named node.
    *
    * @returns `undefined` if the node responds on none of the URLs, or the user may not see node names
    */

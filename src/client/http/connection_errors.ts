@@ -11,9 +11,9 @@ export interface ConnectionErrorContext {
   label: string
   proxy?: ForwardProxy
   tunnel?: Tunnel
-  /** What the tunnel has reported during the request. */
+  /** The failure that the tunnel has reported during the request. */
   tunnelFailure?: string | undefined
-  /** Such as `GET /api/queues`. */
+  /** The method and path of the request, such as `GET /api/queues`. */
   requestLine?: string
   /** Whether the endpoint has responded to an earlier request. */
   hasRespondedBefore: boolean
@@ -84,7 +84,10 @@ export const proxyAuthError = (proxy: ForwardProxy, options?: ErrorOptions): Con
     options,
   )
 
-/** Returns `undefined` if the failure is in the broker behind the proxy rather than in the proxy. */
+/**
+ * Translates the failure of a forward proxy into a ToolError. Returns `undefined` if the failure is in the broker
+ * behind the proxy rather than in the proxy.
+ */
 function translateProxyError(
   cause: Error,
   code: string,
@@ -107,7 +110,10 @@ function translateProxyError(
   return unavailableError(cause, summary, 'check --proxy, HTTP_PROXY and HTTPS_PROXY.')
 }
 
-/** Docker accepts connections to a published port at once, and closes them until the broker listens. */
+/**
+ * The advice for a connection that is refused or closed. Docker accepts connections to a published port at once, and
+ * closes them until the broker listens.
+ */
 const bootingHint = 'if the broker is still booting, wait for it with await_startup.'
 
 const stoppedHint =
@@ -157,7 +163,10 @@ function notHttpError(cause: SocketError, {url, label}: ConnectionErrorContext):
 const clientCertificateCodes =
   /ALERT_(CERTIFICATE_REQUIRED|BAD_CERTIFICATE|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|CERTIFICATE_REVOKED|UNKNOWN_CA|UNSUPPORTED_CERTIFICATE|ACCESS_DENIED|HANDSHAKE_FAILURE)/
 
-/** The first match wins: the last pattern also matches most of the other codes. */
+/**
+ * Translates a TLS or certificate error into a ToolError, or returns `undefined`. The order of the tests matters: the
+ * last pattern also matches most of the other codes.
+ */
 function translateTlsError(cause: SocketError, code: string, {url, label}: ConnectionErrorContext) {
   const certificate = `The certificate of ${label}`
   if (/^(ERR_SSL_WRONG_VERSION_NUMBER|ERR_SSL_PACKET_LENGTH_TOO_LONG|ERR_SSL_HTTP_REQUEST|EPROTO)$/.test(code)) {

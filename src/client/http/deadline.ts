@@ -2,7 +2,7 @@ import {clock} from '../../lib/clock.js'
 
 /** The time available to one request. */
 export interface TimeBudget {
-  /** The share of the current endpoint. */
+  /** The share of `remainingMs` that the current endpoint may use. */
   endpointMs: number
   /** The time for this endpoint and all that have not been tried yet. */
   remainingMs: number
@@ -24,7 +24,7 @@ export class Deadline {
   isExpired = false
   /** The limit to report in a timeout error, or 0 if there is no budget. */
   limitMs: number
-  /** Whether it has expired because of `limitResponse`. */
+  /** Whether the deadline has expired because of `limitResponse`. */
   isResponseOverdue = false
   onExpire = () => {}
   readonly #budget: TimeBudget | undefined
@@ -46,7 +46,10 @@ export class Deadline {
     this.#schedule(this.#budget.remainingMs)
   }
 
-  /** Also expires unless `endResponseLimit` is called within a time, which counts from when it is known. */
+  /**
+   * Sets a second limit, for the start of the response. The deadline expires unless `endResponseLimit` is called within
+   * `timeoutMs`, counted from when that promise resolves.
+   */
   async limitResponse(timeoutMs: number | Promise<number>): Promise<void> {
     const ms = await timeoutMs
     if (this.#hasResponse) return

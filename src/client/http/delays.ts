@@ -3,9 +3,9 @@ import {Mutex} from '../../lib/parallel.js'
 
 /** The times at which requests to one cluster have waited to be sent again: after a 429, a failure or a lost response. */
 export class RetryDelays {
-  /** By `clock.now`, in the order of their ends. They overlap if several requests have waited at the same time. */
+  /** The waits, timed by `clock.now` and sorted by their ends. They overlap if several requests have waited at once. */
   readonly #intervals: {startMs: number; endMs: number}[] = []
-  /** Held by the write that is repeating its checks behind a rate limiter. */
+  /** The lock that a write holds while it repeats its checks behind a rate limiter. */
   readonly checkLock = new Mutex()
 
   /** Records a delay that ends now. @param startMs by `clock.now` */
@@ -13,7 +13,10 @@ export class RetryDelays {
     this.#intervals.push({startMs, endMs: clock.now()})
   }
 
-  /** Returns a function to call before each attempt of a request. It records the time since the previous one. */
+  /**
+   * Returns a function to call before each attempt of a request. That function records the time since the previous
+   * attempt.
+   */
   trackAttempts(): () => void {
     let previousMs: number | undefined
     return () => {

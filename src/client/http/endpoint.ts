@@ -31,7 +31,10 @@ import {
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 
-/** Responses are limited to 100 MB because parsed JSON takes several times the memory of its text. */
+/**
+ * The default limits of the connections to an endpoint. Responses are limited to 100 MB because parsed JSON takes
+ * several times the memory of its text.
+ */
 export const defaultLimits: ConnectionLimits = {
   maxSockets: 8,
   connectMs: 10_000,
@@ -40,8 +43,9 @@ export const defaultLimits: ConnectionLimits = {
 }
 
 /**
- * RabbitMQ closes a connection 60 seconds after a request that it has not answered, and keeps working on it. Many reverse
- * proxies have the same limit. The margin allows for imprecise timers.
+ * The time after which a request without a response counts as overdue. RabbitMQ closes a connection 60 seconds after a
+ * request that it has not answered, and keeps working on it. Many reverse proxies have the same limit. The margin
+ * allows for imprecise timers.
  */
 const overdueMs = 58_000
 
@@ -54,15 +58,18 @@ export interface HttpRequest {
   headers?: Record<string, string>
   /** The serialized JSON body. */
   body?: string | undefined
-  /** Set by `HttpClient.sendRaw`. The response then has `bytes`. */
+  /** Receives the undecoded response body, for `HttpClient.sendRaw`. If it is set, the response has `bytes`. */
   onRawBody?: (bytes: Buffer) => void
-  /** See `HttpClient.withResponseTimeout`. */
+  /** How long to wait for the response to begin. See `HttpClient.withResponseTimeout`. */
   responseTimeoutMs?: number | Promise<number> | undefined
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
-  /** The endpoints that have refused the login of a write. It outlasts the restarts of the write after an OutdatedCheck. */
+  /**
+   * The URLs of the endpoints that have refused the login of this write, including before an OutdatedCheck restarted
+   * the write.
+   */
   refusingUrls?: ReadonlySet<string>
-  /** Called in place of each attempt, after any wait for a rate limiter. */
+  /** Wraps each attempt to send the request. It is called after any wait for a rate limiter. */
   intercept?: (attempt: () => Promise<RequestAttempt>) => Promise<RequestAttempt>
 }
 
@@ -146,8 +153,9 @@ export class Endpoint {
   }
 
   /**
-   * A forwarded port accepts a connection even if the broker does not, so a first change would have an unknown outcome
-   * and could not fail over.
+   * Checks that the broker responds through a tunnel before the first change is sent: `GET /api/whoami`. A forwarded
+   * port accepts a connection even if the broker does not, so a first change would have an unknown outcome and could
+   * not fail over.
    *
    * @returns the attempt to report instead of sending the change, or `undefined` if the broker responds
    */
@@ -340,7 +348,10 @@ export class Endpoint {
     }
   }
 
-  /** Rejects with `ERR_BUFFER_TOO_LARGE` if the result would exceed the size limit. */
+  /**
+   * Decompresses a response body if its encoding is gzip. Rejects with `ERR_BUFFER_TOO_LARGE` if the result would
+   * exceed the size limit.
+   */
   async #decompress(bytes: Buffer, encoding: string): Promise<Buffer> {
     if (!/^(x-)?gzip$/i.test(encoding)) return bytes
     const {gunzip} = process.getBuiltinModule('node:zlib')
@@ -356,7 +367,10 @@ export class Endpoint {
   }
 }
 
-/** --timeout covers all requests together, so an endpoint that has responded to earlier ones may not be slow at all. */
+/**
+ * Returns the message for an expired --timeout. The timeout covers all requests together, so an endpoint that has
+ * responded to earlier ones may not be slow at all.
+ */
 export function describeTimeout(label: string, limitMs: number, hasResponded: boolean): string {
   const limit = pluralize(Math.round(limitMs / 100) / 10, 'second')
   return hasResponded

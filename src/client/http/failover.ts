@@ -35,7 +35,7 @@ export type SharedClientOptions = Omit<ClientOptions, 'targets'>
 /** The state shared by all clients that use the same connections. */
 interface ClusterState {
   readonly allEndpoints: readonly Endpoint[]
-  /** Those of `allEndpoints` that requests are sent to. */
+  /** The endpoints that requests are sent to: all of them, or only one after `pin`. */
   readonly endpoints: readonly Endpoint[]
   readonly delays: RetryDelays
   current: Endpoint
@@ -96,8 +96,8 @@ export class Failover {
   }
 
   /**
-   * Returns an instance that uses only the first endpoint that passes a test, and otherwise stands in for this one: it
-   * has the same deadline and change tracker, and closes the same connections.
+   * Returns an instance that uses only the first endpoint that passes a test. The new instance has the same deadline
+   * and change tracker as this one, and closes the same connections.
    *
    * @param isMatch gets an instance for a single endpoint, with a short timeout and no retries
    */
@@ -227,7 +227,7 @@ export class Failover {
     return [...endpoints.slice(index), ...endpoints.slice(0, index)]
   }
 
-  /** Warns at most once per cluster. */
+  /** Warns that credentials are sent without TLS, at most once per cluster. */
   #warnIfUnencrypted({isUnencrypted, url, target}: Endpoint, credentials: Credentials): void {
     if (!isUnencrypted || this.#cluster.hasWarned) return
     this.#cluster.hasWarned = true
@@ -238,8 +238,9 @@ export class Failover {
   }
 
   /**
-   * Starts the deadline on the first request; --timeout covers all requests together. An endpoint that has never
-   * responded gets only an equal share of the remaining time, so that the others can still be tried.
+   * Returns the time that a request may take on an endpoint. The first request starts the deadline, which covers all
+   * requests together. An endpoint that has never responded gets only an equal share of the remaining time, so that the
+   * others can still be tried.
    */
   #allocateBudget(endpoint: Endpoint, endpointsLeft: number): TimeBudget | undefined {
     if (this.#timeout === undefined) return undefined
@@ -288,7 +289,7 @@ const isSilent = ({response}: RequestAttempt) => !response || isGatewayError(res
 
 const isTimedOut = (attempt: RequestAttempt | undefined) => attempt?.error instanceof TimedOut
 
-/** Any request that can fail over is retried, unless all its attempts timed out. */
+/** Whether to retry a request: it must be able to fail over, and not all of its attempts may have timed out. */
 function isRetryable(request: HttpRequest, attempt: RequestAttempt, failures: Failures): boolean {
   return canFailOver(request, attempt) && ![...failures.values()].every(isTimedOut)
 }

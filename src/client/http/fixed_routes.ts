@@ -13,7 +13,7 @@ export const findUserNameError = (name: string): InvalidName | undefined =>
  * Returns a request that reaches the object that its path names. From 3.13 on, `/api/queues/detailed` lists the queues
  * of all virtual hosts, unless a header selects one.
  *
- * @throws InvalidName (65) if there is no such request
+ * @throws InvalidName (65) if no request can reach the object
  */
 export function avoidFixedRoutes(request: HttpRequest): HttpRequest {
   const [, resource, name = ''] = /^\/api\/(\w+)\/([^/?]+)(?:\?|$)/.exec(request.path) ?? []

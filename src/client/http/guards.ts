@@ -3,10 +3,10 @@ import {ToolError} from '../../lib/errors.js'
 import type {RetryDelays} from './delays.js'
 
 /**
- * Called immediately before each attempt of a write. If it throws, the request is not sent.
+ * A check that runs immediately before each attempt of a write. If the guard throws, the request is not sent.
  *
- * @param hasWritten whether an earlier write of the guarded client may have taken effect. A lost attempt of this one may
- *   have too.
+ * @param hasWritten whether an earlier write of the guarded client may have taken effect. Lost attempts of the current
+ *   write are not counted.
  */
 export type Guard = (hasWritten: boolean) => Promise<void> | void
 
@@ -20,15 +20,15 @@ export class OutdatedCheck extends Error {
 /** Thrown by a guard if the broker already has the state that the write would bring about. */
 export class AlreadyApplied extends Error {}
 
-/** How often one check is repeated for one write. */
+/** The maximum number of times that one check is repeated for one write. */
 const maxRepetitions = 5
 
 /** A rate limiter that has delayed a request within this time is probably still at its limit. */
 const recentMs = 5000
 
 /**
- * Calls `send` until it no longer throws OutdatedCheck, and repeats each such check. Behind a rate limiter, one write at
- * a time does so, because the checks of others would delay it again.
+ * Calls `send` until it no longer throws OutdatedCheck, and repeats each outdated check. Behind a rate limiter, only
+ * one write at a time repeats its checks, because the checks of other writes would delay it again.
  *
  * @param url for the error message
  * @throws ToolError (75) if a check is outdated after each repetition

@@ -11,9 +11,12 @@ const renewalMarginMs = 60_000
 const maxRenewalOutageMs = 60_000
 /** The limit on concurrent requests with credentials that may be wrong. Directories often lock at five failures. */
 const maxUnconfirmedRequests = 3
-/** How long an accepted login lifts that limit. */
+/** How long `maxUnconfirmedRequests` does not apply after the broker has accepted a login. */
 const confirmedForMs = 400
-/** The longest that the limit delays a request, because the others may be waiting for an unreachable node. */
+/**
+ * The longest that `maxUnconfirmedRequests` delays a request. The requests in flight may be waiting for an unreachable
+ * node.
+ */
 const maxQueueingMs = 1000
 
 /** Returns how long before its expiry a token is renewed, or no longer used for new work. */
@@ -31,7 +34,9 @@ export type Send = (credentials: Credentials) => Promise<RequestAttempt>
  */
 export class Login {
   #credentials: Promise<Credentials> | undefined
-  /** By `Date.now`, because a token also expires while the machine is suspended. */
+  /**
+   * When to renew the token. The time is by `Date.now`, because a token also expires while the machine is suspended.
+   */
   #renewAt = Number.POSITIVE_INFINITY
   #acceptedAt = Number.NEGATIVE_INFINITY
   /** When the renewal of a refused token began to fail. An accepted login ends that outage. */
@@ -88,7 +93,7 @@ export class Login {
   }
 
   /**
-   * Sends a request, and once more if its login fails for a reason that passes. That is safe for any method, because the
+   * Sends a request, and once more if its login fails for a temporary reason. That is safe for any method, because the
    * broker authenticates a request before it acts.
    *
    * @param probe tests the credentials. It has its own timeout, because other requests depend on its result.
@@ -151,7 +156,7 @@ export class Login {
     throw this.#refusal
   }
 
-  /** Keeps the previous token if there is no new one. */
+  /** Fetches a new token. If that fails, the previous token stays in use and the error is thrown. */
   async #renew(): Promise<void> {
     const previous = this.#credentials as Promise<Credentials>
     const next = this.#fetchCredentials()

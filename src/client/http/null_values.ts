@@ -20,8 +20,8 @@ const toKey = (table: Json, owner: JsonObject) =>
   toCanonicalJson(replaceValue([table, ...identityFields.map((field) => owner[field] ?? null)], null, 'undefined'))
 
 /**
- * Restores the nulls in the AMQP tables of a JSON response. A table that the second response lacks is assumed to have
- * nulls, because those are never copied.
+ * Restores the nulls in the AMQP tables of a JSON response, which shows null as the text `undefined`. For a table that
+ * `bert` lacks, null is assumed, because rmqctl refuses to copy a null.
  *
  * @param bert the same resource as `application/bert`, in which null is an atom and text a binary
  */

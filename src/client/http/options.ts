@@ -3,7 +3,7 @@ import type {Login} from './login.js'
 
 /** Options for `tls.connect`. */
 export interface TlsOptions {
-  /** Always set, so that NODE_TLS_REJECT_UNAUTHORIZED has no effect. */
+  /** Whether to verify the server's certificate. Always set, so that NODE_TLS_REJECT_UNAUTHORIZED has no effect. */
   rejectUnauthorized: boolean
   /** CA certificates in PEM format. */
   ca?: string
@@ -32,7 +32,7 @@ export interface TlsFile {
 export interface TlsFiles {
   cacert?: TlsFile | undefined
   cert?: TlsFile | undefined
-  /** Defaults to the certificate file, as in curl. */
+  /** The file of the private key. Defaults to the certificate file, as in curl. */
   key?: TlsFile | undefined
   passphrase?: TlsFile | undefined
   serverName?: TlsFile | undefined
@@ -50,25 +50,31 @@ export interface ForwardProxy {
 
 /** Carries the TCP connections to a broker that this machine does not reach directly. TLS runs end to end inside it. */
 export interface Tunnel {
-  /** Whether it leads to a Service in Kubernetes, whose nodes run on pods. */
+  /** Whether the tunnel leads to a Service in Kubernetes, whose nodes run on pods. */
   readonly isKubernetes?: boolean
-  /** Completes "through …" in messages, such as `ssh bastion`. */
+  /** The name of the tunnel, such as `ssh bastion`. It follows the word "through" in messages. */
   readonly label: string
-  /** Whether others on the network cannot read plain HTTP that it carries to a URL. */
+  /** Whether the tunnel keeps plain HTTP to a URL unreadable for others on the network. */
   protects(url: URL): boolean
-  /** Opens it ahead of the first request, because that may prompt the user. @throws ToolError */
+  /**
+   * Opens the tunnel ahead of the first request, because opening it may prompt the user.
+   *
+   * @throws ToolError
+   */
   open?(): Promise<unknown>
   /** Connects to the host and port of a URL, after reopening the tunnel if it has dropped. @throws ToolError */
   connect(url: URL, timeoutMs: number): Promise<Socket>
-  /** Returns the tunnel's own reason for closing a connection that was used since a time of `clock.now`. */
+  /**
+   * Returns the failure that the tunnel has reported since `startMs` (by `clock.now`), to explain a closed connection.
+   */
   findFailureSince?(startMs: number): Promise<string | undefined>
 }
 
 /** How changes may affect the user that rmqctl logs in as. */
 export interface AccountSettings {
-  /** Whether it keeps the permissions that the API gives it in the virtual hosts that it creates. */
+  /** Whether the user keeps the permissions that the API gives it in the virtual hosts that it creates. */
   keepsCreatorPermissions?: boolean
-  /** Whether it may be locked out although no other administrator can log in. */
+  /** Whether a change may lock the user out although no other administrator can log in. */
   allowsLockout?: boolean
 }
 

@@ -4,22 +4,23 @@ import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
 /** The first wait after a 429. It doubles with each further one. */
 const minWaitMs = 100
-/** A shorter wait only adapts to the permitted rate, and does not count as a retry. */
+/** The shortest wait that counts as a retry. A shorter wait only adapts to the permitted rate. */
 const countedWaitMs = 1000
-/** A rate limiter rejects a request at once, so one that takes this long no longer delays the others. */
+/** How long a request may hold up the queue. A rate limiter rejects at once, so a slower request has been admitted. */
 const admissionMs = 1000
 
 interface RetryLimits {
   retries: number
-  /** Returns the longest wait. A longer one ends the retries. */
+  /** Returns the longest permitted wait. If a longer wait is needed, the retries end. */
   maxWaitMs: () => number
 }
 
 const isRejected = ({response}: RequestAttempt) => response?.status === 429
 
 /**
- * Repeats the requests that one endpoint rejects with 429. That is safe for any method, because they were not processed.
- * While one is waiting, all requests are sent in turn: otherwise they would use up each other's retries.
+ * Repeats the requests that one endpoint rejects with 429. That is safe for any method, because they were not
+ * processed. While a request is waiting, all requests are sent in turn: otherwise they would use up each other's
+ * retries.
  */
 export class RateLimitQueue {
   readonly #delays: RetryDelays
@@ -36,7 +37,11 @@ export class RateLimitQueue {
     return clock.now() < this.#resumesAt
   }
 
-  /** @returns the first attempt that was not rejected, or the last one */
+  /**
+   * Sends a request, and repeats it while it is rejected with 429.
+   *
+   * @returns the first attempt that was not rejected, or the last one
+   */
   async send(send: () => Promise<RequestAttempt>, {retries, maxWaitMs}: RetryLimits): Promise<RequestAttempt> {
     let attempt = this.#lastTurn && retries > 0 ? undefined : await send()
     if (attempt && (!isRejected(attempt) || retries === 0)) return attempt

@@ -13,7 +13,10 @@ export function decodeReason(value: unknown): unknown {
   return isCharlist(value) ? decodeCharlist(value) : value.map(decodeReason)
 }
 
-/** The broker splits a password at a delimiter that is not encoded, and quotes the parts, which no redactor recognizes. */
+/**
+ * Removes the fragments of a password from the broker's reason for rejecting a URI. The broker splits a password at a
+ * delimiter that is not encoded, and quotes the parts, which no redactor recognizes.
+ */
 const withoutPasswordParts = (reason: string) =>
   reason.replace(
     /(:\/\/[^\s/?#@]*[/?#@][^\s@]*@\S* not a valid URI).*/s,
@@ -46,7 +49,10 @@ function decodeCharlist(codes: readonly number[]): string {
   return text.includes('\ufffd') ? bytes.toString('latin1') : text
 }
 
-/** The first match wins: a missing process is also reported as an internal error (541). */
+/**
+ * The pattern that identifies each cause in the broker's reason. The first match wins: a missing process is also
+ * reported as an internal error (541).
+ */
 const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [
   ['inequivalentArgument', /inequivalent arg/],
   ['userExists', /user_already_exists/],

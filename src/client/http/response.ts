@@ -42,7 +42,7 @@ export interface RequestLine {
   path: string
 }
 
-/** Formats a request for a message. Its query would fill several lines. */
+/** Formats a request for a message, without its query, which would fill several lines. */
 export const formatRequest = ({method, path}: RequestLine): string => `${method} ${path.replace(/\?.*/, '')}`
 
 /**
@@ -110,7 +110,7 @@ export function readRetryAfterMs({response}: RequestAttempt): number {
 const failedLoginPattern = /^(Login failed|Not_Authorized)$/i
 
 /**
- * Whether the credentials were refused, by RabbitMQ or by a reverse proxy that asks for others. RabbitMQ also responds
+ * Whether the credentials were refused, by RabbitMQ or by a reverse proxy that asks for its own. RabbitMQ also responds
  * with 401 if a tag or permission is missing, but gives another reason (rabbit_web_dispatch_access_control.erl).
  */
 export function isFailedLogin(response: HttpResponse): boolean {
@@ -132,7 +132,7 @@ export function readDenial(response: HttpResponse): Denial | undefined {
     : undefined
 }
 
-/** Names the URL, the user and the setting to check. */
+/** Describes a failed login, naming the URL, the user and the setting to check. */
 export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label' | 'identity'>): Explanation => ({
   summary: `${label} refused ${identity.secret} (401)`,
   detail: identity.advice,
@@ -162,7 +162,10 @@ function notManagementApiError(label: string, symptom: string): ToolError {
   )
 }
 
-/** Redirects are not followed, because the credentials would be sent to another server. */
+/**
+ * Creates the error (69) for a redirect. Redirects are not followed, because the credentials would be sent to another
+ * server.
+ */
 function redirectError(request: RequestLine, {url, label, status, header}: HttpResponse): ToolError {
   const location = header('location')
   const target = URL.canParse(location, url) ? new URL(location, url).origin : 'nowhere'
@@ -216,7 +219,10 @@ function describeError(request: RequestLine, response: HttpResponse, reason: str
   return {summary: `${label} returned ${status} for ${requestLine}`, detail: detail ?? suggestCause(request, response)}
 }
 
-/** Source: rabbit_web_dispatch_access_control.erl, whose reasons do not use the names of the tags. */
+/**
+ * Names the user tag that a refused request requires, or returns `undefined`. Source:
+ * rabbit_web_dispatch_access_control.erl, whose reasons do not use the names of the tags.
+ */
 function describeMissingTag(
   {path}: RequestLine,
   {isToken}: CredentialsDescription,

@@ -1,8 +1,8 @@
 import {getHeapStatistics, setFlagsFromString} from 'node:v8'
 
 /**
- * More than RabbitMQ sends in 100 MB. Distinct field names are counted separately, because each costs more memory than
- * a value.
+ * The most values and distinct field names that a response may have. RabbitMQ sends fewer in 100 MB. Names are counted
+ * separately, because each costs more memory than a value.
  */
 const maxCounts = {values: 8_000_000, names: 2000}
 /** The memory for a parsed value, its JSON source and its line of output. */

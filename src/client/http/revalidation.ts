@@ -2,23 +2,23 @@ import {clock} from '../../lib/clock.js'
 import type {RetryDelays} from './delays.js'
 import {type Guard, OutdatedCheck} from './guards.js'
 
-/** The parts of HttpClient that are used here. It uses this module itself. */
+/** The part of HttpClient that this module uses. Importing HttpClient would create a cycle. */
 interface Client {
   readonly delays: Pick<RetryDelays, 'sumSince'>
 }
 
-/** Covers one `Retry-After: 1` between a check and its write. */
+/** The margin that is added to the tolerated delay between a check and its write. It covers one `Retry-After: 1`. */
 const minToleranceMs = 1500
 
-/** A check that a rate limiter always delays for longer than this proves too little. */
+/** The longest tolerated delay between a check and its write. An older check proves too little. */
 const maxToleranceMs = 15_000
 
 /**
- * Creates a guard (see `HttpClient.withGuard`) for writes that are safe only right after a check. It has the check
- * repeated if any request has waited for a retry since the check began. Concurrent writes share a repetition.
+ * Creates a guard (see `HttpClient.withGuard`) for writes that are safe only right after a check. The guard has the
+ * check repeated if any request has waited for a retry since the check began. Concurrent writes share a repetition.
  *
- * A steady rate limiter delays the repetitions too, like a slow link. Once that has happened, the guard tolerates as much
- * delay as the last two have both had, and 1.5 seconds more.
+ * A steady rate limiter delays the repetitions too, like a slow link. Once that has happened, the guard tolerates as
+ * much delay as the last two repetitions have both had, and 1.5 seconds more.
  *
  * @param check must send no write that has such a guard itself
  * @param checkedAt when the caller began to check, by `clock.now`
@@ -58,14 +58,17 @@ export async function runCheck(client: Client, check: () => Promise<unknown>): P
   return guard
 }
 
-/** Limits a guard to the first write, for a check that would take its result for the change of another client. */
+/**
+ * Limits a guard to the first write. Use it if the check would mistake the effect of that write for a change by another
+ * client.
+ */
 export const untilWritten =
   (guard: Guard): Guard =>
   (hasWritten) =>
     hasWritten ? undefined : guard(hasWritten)
 
 /**
- * Writes if a condition holds. It is tested again after a delay; see `repeatAfterDelay`.
+ * Writes if a condition holds. The condition is tested again after a delay; see `repeatAfterDelay`.
  *
  * @param write must use the client that it is given
  * @returns whether the condition has held

@@ -4,10 +4,10 @@ import type {TlsOptions} from './options.js'
 type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'checkServerIdentity'> &
   Pick<NodeOptions, 'secureContext' | 'checkServerIdentity'>
 
-/** A static import would slow down every command that uses plain HTTP. */
+/** Loads `node:tls` on first use. A static import would slow down every command that uses plain HTTP. */
 const loadTlsModule = () => process.getBuiltinModule('node:tls')
 
-/** The contexts without a client certificate, by their CA certificates. */
+/** The secure contexts without a client certificate, by their CA certificates. */
 const cache = new WeakMap<string[], SecureContext>()
 
 /**

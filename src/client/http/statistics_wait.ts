@@ -26,7 +26,10 @@ export class StatisticsWait {
   }
 }
 
-/** Only administrators can see that the broker has a longer interval than the default: `GET /api/config/effective`. */
+/**
+ * Returns how long the statistics take to refresh: `GET /api/config/effective`. Only administrators may read the
+ * broker's intervals; for other users, the defaults are assumed.
+ */
 async function fetchDelayMs(client: WaitingClient): Promise<number> {
   const settings = await client.getText('/config/effective').catch(ignoreError(ToolError))
   const matches = settings?.matchAll(/\{(?:collect_statistics|quorum_tick|stream_tick)_interval,(\d+)\}/g) ?? []

@@ -30,13 +30,18 @@ export function toUnknownOutcome(error: unknown, request: RequestLine, isSettled
   return new UnknownOutcome(error, `${describeLostResponse(request)}${pending}`, isSettled)
 }
 
-/** A stopping node needs time to hand over its work, and a reverse proxy needs time to notice that the node is down. */
+/**
+ * The delay before each attempt to recover a change. A stopping node needs time to hand over its work, and a reverse
+ * proxy needs time to notice that the node is down.
+ */
 const backoffDelaysMs = [100, 200, 400, 800, 1600]
 
 /** Describes how to recover a change whose response was lost. */
 export interface RecoveryOptions {
   method: string
-  /** By default, PUT and DELETE are retried and POST is not. */
+  /**
+   * The outcome to assume, or a function that determines it. By default, PUT and DELETE are retried and POST is not.
+   */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>) | undefined
   /** Sends the change again and returns the status. */
   resend: () => Promise<number>
@@ -89,8 +94,8 @@ const describeLostResponse = ({method, path}: RequestLine) =>
   `${method} ${path} was sent but got no response, so it may have taken effect.`
 
 /**
- * Creates the error (3) for changes that were sent concurrently. It has the first failure, and names every change whose
- * outcome is unknown.
+ * Creates the error (3) for concurrent changes of which some have failed. Its message has the first failure, and names
+ * every change whose outcome is unknown.
  *
  * @param progress says what was done, and ends with its punctuation
  * @returns the failure itself, if it is the only one with an effect and nothing was done

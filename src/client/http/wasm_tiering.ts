@@ -3,7 +3,10 @@ import {cachedDataVersionTag, setFlagsFromString} from 'node:v8'
 /** V8 optimises a WebAssembly function after it has run about this many bytes of code. The flag is a 32-bit integer. */
 const maxBudget = 2_000_000_000
 
-/** V8 cannot report a flag. These are the defaults of Node.js 22 to 26, and of Node.js 20. */
+/**
+ * The default values of `--wasm-tiering-budget` in Node.js 22 to 26, and in Node.js 20. V8 cannot report the value of a
+ * flag.
+ */
 const defaultBudgets = [13_000_000, 1_800_000]
 
 const setBudget = (budget: number) => setFlagsFromString(`--wasm-tiering-budget=${budget}`)

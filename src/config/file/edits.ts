@@ -89,7 +89,7 @@ function appendProfile(text: string, name: string, changes: ProfileChanges): str
   return insertLines(text, text.length, eol, `${separator}[${formatKey(name)}]${eol}${pairs.join('')}`)
 }
 
-/** Adds a newline first if the preceding line lacks one. */
+/** Inserts lines at an offset, after a newline if the preceding line lacks one. */
 function insertLines(text: string, offset: number, eol: string, lines: string): string {
   const head = text.slice(0, offset)
   return `${head}${head === '' || head.endsWith('\n') ? '' : eol}${lines}${text.slice(offset)}`
@@ -112,7 +112,7 @@ function findProfileSpans(text: string, name: string): Span[] {
   return spans
 }
 
-/** Also removes the blank lines after a span that is preceded by a blank line. */
+/** Removes spans from a document. If a blank line precedes a span, the blank lines after the span are removed too. */
 function removeSpans(text: string, spans: readonly Span[]): string {
   let edited = text
   for (const {start, end} of spans.toReversed()) {

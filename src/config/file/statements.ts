@@ -53,7 +53,11 @@ function toStatement(text: string, lines: Span, tokens: readonly Span[]): TomlSt
   return {...lines, isHeader, path, value}
 }
 
-/** @param statement valid TOML with a single key */
+/**
+ * Returns the parts of the dotted key of a statement.
+ *
+ * @param statement valid TOML with a single key
+ */
 function parseKeyPath(statement: string): string[] {
   const path: string[] = []
   let node: unknown = parse(statement)

@@ -54,7 +54,11 @@ export async function rewriteFile(
   }
 }
 
-/** @throws ConfigError (78) if other users can modify the file, or if a rewrite would replace a device or a pipe */
+/**
+ * Checks that `rewriteFile` may replace a file.
+ *
+ * @throws ConfigError (78) if other users can modify the file, or if a rewrite would replace a device or a pipe
+ */
 export async function assertRewritable(file: string): Promise<void> {
   const refusal = `The file ${file} is not changed`
   await assertTrusted(file, refusal)
@@ -73,7 +77,7 @@ async function resolveSymlinks(file: string): Promise<string> {
   throw new ConfigError(`The file ${file} is a symlink loop.`)
 }
 
-/** Returns false if another writer holds the lock. */
+/** Tries once to lock a file and replace its content. Returns false if another writer holds the lock. */
 async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: string, edit: Edit): Promise<boolean> {
   if (!(await mkdir(lockDirectory, {mode: 0o700}).then(() => true, falseOnErrorCodes('EEXIST')))) {
     await removeStaleLock(lockDirectory)
@@ -116,7 +120,10 @@ async function removeStaleLock(lockDirectory: string): Promise<void> {
   await rmdir(lockDirectory).catch(() => {})
 }
 
-/** The process ID alone is not enough: it may have been reused, or belong to another container. */
+/**
+ * Whether the writer of a file in the lock directory is dead. The process ID alone is not enough: it may have been
+ * reused, or belong to another container.
+ */
 async function isStale(file: string, name: string): Promise<boolean> {
   const [pid, host] = name.split('@')
   if (host === hostname() && !isRunning(Number(pid))) return true

@@ -3,7 +3,7 @@ import {ResponseBodyError, WWWAuthenticateChallengeError} from 'openid-client'
 /** An unsuccessful response of an issuer (RFC 6749, section 5.2). An empty body or a web page has only a status. */
 export interface ErrorReply {
   status: number
-  /** Such as `invalid_client`. */
+  /** The OAuth 2 error code, such as `invalid_client`. */
   code?: string | undefined
   description?: string | undefined
 }
@@ -25,5 +25,5 @@ export const isRefusal = ({status, code}: ErrorReply): boolean =>
 export const mayRejectMethod = ({status, code}: ErrorReply): boolean =>
   status === 401 || code === undefined || ['invalid_client', 'unauthorized_client', 'invalid_request'].includes(code)
 
-/** Such as `401 invalid_client`. */
+/** Formats the status and the error code of a reply, such as `401 invalid_client`. */
 export const formatReply = ({status, code}: ErrorReply): string => (code ? `${status} ${code}` : `${status}`)

@@ -27,8 +27,9 @@ const maxCodeLifetime = 3600
 const maxResponseBytes = 1_000_000
 
 /**
- * An OpenID Connect provider, whose endpoints are found by discovery. Every method throws LoginRefused (77) if it refuses
- * the client or the user, ConfigError (78) if it does not fit the settings, and 69 or 75 if it is unavailable.
+ * An OpenID Connect provider, whose endpoints are found by discovery. Every method throws LoginRefused (77) if the
+ * issuer refuses the client or the user, ConfigError (78) if it does not fit the settings, and 69 or 75 if it is
+ * unavailable.
  */
 export class Issuer {
   readonly #context: Context
@@ -37,7 +38,10 @@ export class Issuer {
   readonly #timeout: number
   /** Knows the secrets that were sent, which an issuer may quote in an error. */
   readonly #redactor = new Redactor()
-  /** One for each way to authenticate the client, in the order in which to try them. */
+  /**
+   * The configurations of openid-client, one for each way to authenticate the client, in the order in which to try
+   * them.
+   */
   #configurations: openid.Configuration[] | undefined
 
   constructor(context: Context, layers: readonly SettingsLayer[], settings: OAuthSettings) {
@@ -94,8 +98,8 @@ export class Issuer {
   }
 
   /**
-   * Discovery does not tell for which authentication method a client is registered, so the request is repeated with the
-   * next one if the issuer rejects the client.
+   * Sends a request to the issuer. Discovery does not tell for which authentication method a client is registered, so
+   * the request is repeated with the next method if the issuer rejects the client.
    *
    * @param subject completes "refused …"
    */
@@ -135,7 +139,10 @@ export class Issuer {
     })
   }
 
-  /** Shows each distinct reply, because only that for the registered method names the real problem. */
+  /**
+   * Creates the error (77) for a refused request. It shows the reply to each authentication method, because only the
+   * reply to the registered method names the real problem.
+   */
   #createRefusal(subject: string, replies: readonly ErrorReply[]): LoginRefused {
     const join = (texts: string[]) => [...new Set(texts)].join('; ')
     const reasons = replies.flatMap(({description}) =>
@@ -147,13 +154,19 @@ export class Issuer {
     })
   }
 
-  /** No error becomes a cause, because it may hold a response with a token. */
+  /**
+   * Converts an error of openid-client to a ToolError. The original is not kept as the cause, because it may hold a
+   * token.
+   */
   #translateFailure(error: Error): ToolError {
     const message = `${this.#label} sent an unusable response (${this.#describe(error)}).`
     return findToolError(error) ?? new ToolError(message, 'unavailable')
   }
 
-  /** The library also throws TypeError and RangeError for some malformed responses. */
+  /**
+   * Describes any error of openid-client without secrets. For some malformed responses, that is a TypeError or
+   * RangeError.
+   */
   #describe(error: Error): string {
     const reply = readErrorReply(error)
     return this.#redactor.text(reply ? formatReply(reply) : error.message)
@@ -167,7 +180,10 @@ export class Issuer {
       this.#redactor.add(secret ?? '')
   }
 
-  /** Uses the proxy and the CAs of the settings, but neither their tunnel, client certificate, headers nor --insecure. */
+  /**
+   * Sends the HTTP requests of openid-client. It uses the proxy and the CAs of the settings, but neither their tunnel,
+   * client certificate, headers nor --insecure.
+   */
   readonly #fetch: openid.CustomFetch = async (address, {method, headers, body}) => {
     const url = new URL(address)
     this.#rememberSecrets(headers.authorization, new URLSearchParams(`${body}`))
@@ -198,7 +214,7 @@ export class Issuer {
         if (deadline.isExpired) throw new TimedOut('idle', `${this.#label} did not respond within ${this.#timeout} s.`)
         const progress = {hasRespondedBefore: false, wasSent: false, hasHeaders: false}
         const translated = translateConnectionError(error, {url, label: this.#label, limits, ...route, ...progress})
-        // The advice would be about the broker.
+        // The advice in the translated error is about a broker, so it is replaced.
         const detail = `check ${this.#settings.source}${translated instanceof ConfigError ? ' and cacert' : ''}.`
         throw translated instanceof ToolError
           ? new ToolError({summary: translated.summary, detail}, translated.exit)
@@ -227,5 +243,5 @@ function listSecretMethods({token_endpoint_auth_methods_supported: advertised}: 
   return Array.isArray(advertised) && advertised.includes('client_secret_post') ? methods.toReversed() : methods
 }
 
-/** openid-client wraps the errors of a custom `fetch`. */
+/** Returns the ToolError that the custom `fetch` has thrown, which openid-client may have wrapped. */
 const findToolError = (error: Error) => [error, error.cause].find((each) => each instanceof ToolError)

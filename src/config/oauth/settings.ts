@@ -8,16 +8,20 @@ export interface OAuthSettings {
   /** The variable or profile key that names the issuer. */
   source: string
   clientId: string
-  /** Selects the client credentials grant instead of the device flow. */
+  /** The secret of the client. If it is set, the client credentials grant is used instead of the device flow. */
   clientSecret: string | undefined
   /** The parameters of a request for a token, such as `scope` and `audience`. */
   parameters: Record<string, string>
 }
 
-/** Most issuers return a refresh token only for `offline_access`. */
+/** The default scope of the device flow. Most issuers return a refresh token only for `offline_access`. */
 const defaultDeviceScope = 'openid offline_access'
 
-/** @throws ConfigError (78) unless it is an HTTPS URL, or an HTTP URL on this machine */
+/**
+ * Parses the URL of an issuer.
+ *
+ * @throws ConfigError (78) unless it is an HTTPS URL, or an HTTP URL on this machine
+ */
 export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
   const url = URL.canParse(value) ? new URL(value) : undefined
   const isSecure = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname))
@@ -26,7 +30,8 @@ export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
 }
 
 /**
- * Collects the OAuth settings. Those of a layer with another issuer are skipped, so that a secret reaches only its own.
+ * Collects the OAuth settings. A layer that names another issuer is skipped, so that a secret reaches only its own
+ * issuer.
  *
  * @returns `undefined` if no issuer is set
  * @throws ConfigError (78) if the issuer is invalid, or the client ID is missing

@@ -13,7 +13,7 @@ import {type StoredLogin, TokenFile} from './token_file.js'
 /** Gets, stores and renews the OAuth 2 tokens for one target. Its methods throw as those of `Issuer` and `TokenFile` do. */
 export class SingleSignOn {
   readonly file: TokenFile
-  /** Absent if no issuer is set. Only `logOut` works then. */
+  /** The OAuth settings, or `undefined` if no issuer is set. Without them, only `logOut` works. */
   readonly settings: OAuthSettings | undefined
   readonly #context: Context
   readonly #layers: readonly SettingsLayer[]
@@ -32,7 +32,11 @@ export class SingleSignOn {
     this.#advice = `run ${shellJoin(['rmqctl', ...(profile === undefined ? [] : ['--profile', profile]), 'login'])}`
   }
 
-  /** @param layers the result of `readLayers` */
+  /**
+   * Creates the instance for the broker that the settings select.
+   *
+   * @param layers the result of `readLayers`
+   */
   static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<SingleSignOn> {
     const urls = findUrls(layers).map(({address}) => address.url)
     const address: unknown[] = urls.map(({href}) => href).sort()
@@ -47,7 +51,11 @@ export class SingleSignOn {
     return new SingleSignOn(context, layers, address)
   }
 
-  /** Stores new tokens. @param onCode is called unless there is a client secret; see `Issuer.authorizeDevice` */
+  /**
+   * Gets new tokens from the issuer, and stores them.
+   *
+   * @param onCode is called unless there is a client secret; see `Issuer.authorizeDevice`
+   */
   async logIn(onCode: (url: string, code: string) => void): Promise<StoredLogin> {
     const issuer = await this.#getIssuer()
     const response = await (this.#hasSecret ? issuer.authorizeClient() : issuer.authorizeDevice(onCode))
@@ -55,9 +63,9 @@ export class SingleSignOn {
   }
 
   /**
-   * Removes the stored tokens, and then revokes the refresh token. A failure to do that is a warning.
+   * Removes the stored tokens, and then revokes the refresh token. A failed revocation causes only a warning.
    *
-   * @returns whether there were any
+   * @returns whether any tokens were stored
    */
   async logOut(): Promise<boolean> {
     const stored = await this.file.remove()
@@ -69,7 +77,11 @@ export class SingleSignOn {
     return true
   }
 
-  /** @param isUnattended whether to use only the stored token. An interrupted renewal could end the login. */
+  /**
+   * Creates the Login that supplies the client with access tokens.
+   *
+   * @param isUnattended whether to use only the stored token. An interrupted renewal could end the login.
+   */
   async createLogin(isUnattended: boolean): Promise<Login> {
     const stored = this.#select(await this.file.read())
     const isRenewable = !isUnattended && (this.#hasSecret || stored?.refreshToken !== undefined)
@@ -81,7 +93,10 @@ export class SingleSignOn {
     }, isRenewable)
   }
 
-  /** Returns the stored tokens, unless they are due or are those in use. Without a login, a client stores nothing. */
+  /**
+   * Returns the stored tokens, after renewing them if they are due or the access token is `usedToken`. With a client
+   * secret and no stored login, new tokens are returned without being stored.
+   */
   async #renew(usedToken: string | undefined): Promise<StoredLogin> {
     const isFresh = (login: StoredLogin) => login.accessToken !== usedToken && Date.now() < login.renewAt
     const stored = this.#select(await this.file.read())

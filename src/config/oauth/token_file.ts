@@ -11,7 +11,7 @@ import {locateXdgDirectory} from '../profiles.js'
 
 /** What `login` stores. */
 export interface StoredLogin {
-  /** Identifies the broker, the issuer and the client. The tokens are used for no others. */
+  /** Identifies the broker, the issuer and the client for which alone the tokens may be used. */
   binding: string
   accessToken: string
   refreshToken?: string | undefined
@@ -19,7 +19,10 @@ export interface StoredLogin {
   renewAt: number
 }
 
-/** A renewal takes two requests of at most 30 seconds each. */
+/**
+ * How long to wait for another process that is renewing the tokens. A renewal takes two requests of at most 30 seconds
+ * each.
+ */
 const lockTimeoutMs = 65_000
 
 const locateDirectory = (env: NodeJS.ProcessEnv) =>
@@ -43,7 +46,7 @@ export class TokenFile {
     this.path = join(locateDirectory(context.env), `${name}.json`)
   }
 
-  /** Returns `undefined` if the file is missing or damaged. */
+  /** Reads the stored login. Returns `undefined` if the file is missing or damaged. */
   async read(): Promise<StoredLogin | undefined> {
     const text = await readTextFile(this.path).catch(({code}) => {
       if (code && code !== 'ENOENT' && code !== 'ENOTDIR')
@@ -63,7 +66,11 @@ export class TokenFile {
     return login as StoredLogin
   }
 
-  /** Removes the login after any renewal in flight, which would restore it. @returns what it has removed */
+  /**
+   * Removes the login after any renewal in flight, which would restore it.
+   *
+   * @returns the removed login
+   */
   async remove(): Promise<StoredLogin | undefined> {
     let login: StoredLogin | undefined
     const clear = async (text: string) => {

@@ -57,13 +57,17 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
   return {flags, skipsHostnameCheck: getBoolean('ssl_disable_hostname_verification'), warnings}
 }
 
-/** @throws ConfigError (78) if the port is invalid */
+/**
+ * Parses the `port` of a profile.
+ *
+ * @throws ConfigError (78) if the port is invalid
+ */
 function parsePort(text: string, location: ProfileLocation): number {
   if (/^\d{1,5}$/.test(text) && Number(text) > 0 && Number(text) < 65_536) return Number(text)
   throw new ConfigError(`${describeKey('port', location)} must be a port number.`)
 }
 
-/** Encloses an IPv6 address in brackets. */
+/** Formats `host:port`, with an IPv6 address in brackets. */
 const joinHostAndPort = (host: string, port: number) =>
   `${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
 

@@ -1,4 +1,7 @@
-/** Source: https://www.rabbitmq.com/kubernetes/operator/using-operator, for the names of what the operator creates. */
+/**
+ * Reaches a RabbitMQ cluster in Kubernetes with kubectl. Source:
+ * https://www.rabbitmq.com/kubernetes/operator/using-operator, for the names of what the operator creates.
+ */
 
 import {createHash} from 'node:crypto'
 import type {Credentials} from '../../client/http/auth.js'
@@ -28,7 +31,10 @@ const toProgram = (source: string, timeout: number | undefined): Program => ({
     /(namespaces|secrets|services) ".*" not found|context.* (does not exist|not found)|a service port|x509:/,
 })
 
-/** A process keeps the context that it has read first, so that `kubectl config use-context` cannot redirect it. */
+/**
+ * The cache of kubectl's current context. A process keeps the context that it has read first, so that
+ * `kubectl config use-context` cannot redirect it.
+ */
 const currentContexts = new WeakMap<Io, Promise<string | undefined>>()
 
 /**
@@ -109,6 +115,8 @@ export class KubernetesCluster {
   }
 
   /**
+   * Returns the cluster that the settings name.
+   *
    * @param layers the result of `readLayers`, with a `kubernetes` setting
    * @throws ConfigError (78) if the settings are pinned to another Kubernetes cluster
    */
@@ -124,7 +132,11 @@ export class KubernetesCluster {
     return cluster
   }
 
-  /** @throws ConfigError (78) if the context leads to another cluster than `kube_cluster`, as in another kubeconfig file */
+  /**
+   * Checks that kubectl's context still leads to the pinned Kubernetes cluster.
+   *
+   * @throws ConfigError (78) if the context leads to another cluster than `kube_cluster`, as in another kubeconfig file
+   */
   async #assertPinnedCluster(): Promise<void> {
     if (this.#pins.length === 0) return
     const {source, timeout} = this.#program
@@ -159,7 +171,11 @@ export class KubernetesCluster {
     return Object.assign(new PortForward(this.#context, label, () => true, start), {isKubernetes: true})
   }
 
-  /** Reads the Secret. @param username overrides its key `username` */
+  /**
+   * Reads the username and the password from the Secret of the cluster.
+   *
+   * @param username overrides its key `username`
+   */
   async readCredentials(username: string | undefined): Promise<Credentials> {
     const {namespace, secret, passwordKey} = this.#target
     const label = `the Secret ${namespace}/${secret}`
@@ -178,7 +194,7 @@ export class KubernetesCluster {
    * qualify, because a namespace may hold other clusters.
    *
    * @param node the name of a pod, or of the node on it. A single pod needs none.
-   * @throws UsageError (64) if that does not identify a pod
+   * @throws UsageError (64) if `node` does not identify a pod
    */
   async findExecCommand(node: string | undefined): Promise<string[]> {
     const label = this.#serviceLabel

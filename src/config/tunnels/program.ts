@@ -10,9 +10,9 @@ import {checkExecutable, spawnProgram, withoutOwnVariables} from '../executables
 /** A program that reaches the broker for rmqctl, and the meaning of the lines that it writes to stderr. */
 export interface Program {
   name: string
-  /** The setting that requires it, such as `--ssh`. */
+  /** The setting that requires the program, such as `--ssh`. */
   source: string
-  /** In seconds. Default and maximum: 60, which leaves time for a password prompt. */
+  /** How long to wait for the program, in seconds. Default and maximum: 60, which leaves time for a password prompt. */
   timeout: number | undefined
   /** Matches a line that reports a refused login or a missing permission (77). */
   denied: RegExp
@@ -22,13 +22,13 @@ export interface Program {
 
 export interface RunOptions {
   args: readonly string[]
-  /** Completes "NAME cannot …". */
+  /** What the run is for, such as `read its configuration`. It follows "kubectl cannot" or "ssh cannot" in errors. */
   purpose: string
-  /** Whether it gets its own session: it then cannot prompt on the terminal, and does not receive Ctrl-C. */
+  /** Whether the program gets its own session: it then cannot prompt on the terminal, and does not receive Ctrl-C. */
   isDetached?: boolean
-  /** Matches a line after which it keeps running, but is of no use. */
+  /** Matches a line on stderr after which the program keeps running, but no longer works. */
   broken?: RegExp
-  /** A clause to add to the program's reason, if that matches. */
+  /** Advice, as a clause, to append to an error line of the program that matches `pattern`. */
   advice?: {pattern: RegExp; text: string}
 }
 
@@ -39,10 +39,10 @@ const showOutputAfterMs = 2000
 const graceMs = 1000
 
 /**
- * Replaces itself with the program, after starting a process that terminates the program when rmqctl's end of stdin is
- * closed. That also covers SIGKILL and crashes, and the children of a wrapper script or of ProxyCommand. ssh keeps SIGINT
- * ignored, so that rmqctl can finish the work in flight after Ctrl-C. Windows needs none of this, because Node.js puts
- * child processes into a job object.
+ * A shell script that replaces itself with the program, after starting a process that terminates the program when
+ * rmqctl's end of stdin is closed. That also covers SIGKILL and crashes, and the children of a wrapper script or of
+ * ProxyCommand. ssh keeps SIGINT ignored, so that rmqctl can finish the work in flight after Ctrl-C. Windows needs none
+ * of this, because Node.js puts child processes into a job object.
  */
 const launcher = `trap '' INT QUIT
 exec 3<&0 </dev/null
@@ -125,7 +125,7 @@ export class ProgramRun {
 
   /** Returns the first line that the program has written to stderr since a time of `clock.now`. */
   async findLineSince(startMs: number): Promise<string | undefined> {
-    // It logs a failure before it closes the socket, but Node.js may read the socket first.
+    // The program logs a failure before it closes the socket, but Node.js may read the socket first.
     await new Promise((resolve) => setImmediate(resolve))
     return this.#lines.find(({atMs}) => atMs >= startMs)?.text
   }
@@ -176,7 +176,11 @@ export class ProgramRun {
     if (this.#showsLines) for (const {text} of this.#lines) io.notify(`${text}\n`)
   }
 
-  /** @param seconds the timeout, if it has expired */
+  /**
+   * Creates the error for a failed run from the lines on stderr.
+   *
+   * @param seconds the timeout, if it has expired
+   */
   #createError(seconds: number | undefined): ToolError {
     const {name, denied, misconfigured} = this.#program
     const summary = `${name} cannot ${this.#options.purpose}`

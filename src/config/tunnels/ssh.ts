@@ -10,18 +10,18 @@ import {type Program, ProgramRun} from './program.js'
 
 const readyMarker = 'rmqctl-tunnel-ready'
 
-/** These override the user's ssh_config(5), which supplies everything else. */
+/** The options of ssh that override the user's ssh_config(5), which supplies everything else. */
 const sshOptions = [
   // ssh runs this command once it has logged in and listens on the local ports.
   'PermitLocalCommand=yes',
   `LocalCommand=echo ${readyMarker}`,
   // A shared connection would keep the ports open after rmqctl has exited.
   'ControlPath=none',
-  // So would a fork. OpenSSH before 8.7 lacks that option.
+  // A fork would also keep the ports open. OpenSSH before 8.7 lacks ForkAfterAuthentication.
   'IgnoreUnknown=*',
   'ForkAfterAuthentication=no',
   'ClearAllForwardings=no',
-  // The user's own forwardings may be in use by another session. A failure of ours is read from stderr.
+  // The user's own forwardings may be in use by another session. A failure of rmqctl's forwardings is read from stderr.
   'ExitOnForwardFailure=no',
   'LogLevel=INFO',
   'ServerAliveInterval=10',
@@ -87,7 +87,7 @@ export async function createSshTunnel(
   })
 }
 
-/** Unlike kubectl, ssh cannot choose a local port itself. */
+/** Finds unused ports on the loopback interface. Unlike kubectl, ssh cannot choose a local port itself. */
 async function findFreePorts(count: number): Promise<number[]> {
   const servers = Array.from({length: count}, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))

@@ -53,7 +53,11 @@ function encodeParts(term: Term): Buffer[] {
     : [encodeHeader(tags.atomUtf8, 2, name.length), name]
 }
 
-/** @param size the width of the value in bytes */
+/**
+ * Encodes a tag followed by an unsigned integer, such as a length.
+ *
+ * @param size the width of the value in bytes
+ */
 function encodeHeader(tag: number, size: number, value: number): Buffer {
   const bytes = Buffer.alloc(1 + size, tag)
   bytes.writeUIntBE(value, 1, size)
@@ -79,7 +83,7 @@ function encodeFloat(value: number): Buffer {
   return bytes
 }
 
-/** A list of bytes, such as a string, has a more compact encoding. */
+/** Encodes a list. A list of bytes, such as a string, has a more compact encoding. */
 function encodeList(terms: readonly Term[]): Buffer[] {
   const nil = Buffer.from([tags.nil])
   if (terms.length === 0) return [nil]

@@ -6,16 +6,16 @@ const isGraphic = (code: number) => (code >= 32 && code <= 126) || (code >= 160 
 
 const isControl = (code: number) => (code >= 7 && code <= 13) || code === 27
 
-/** Elixir prints a binary as a string if all of its characters are printable. */
+/** Whether Elixir treats a character as printable. It prints a binary as a string if all of its characters are. */
 export function isPrintable(character: string): boolean {
   const code = character.codePointAt(0) ?? 0
   return isGraphic(code) || isControl(code) || code === 127
 }
 
-/** Elixir prints a list of integers as a charlist if all of them pass this test. */
+/** Whether a character may appear in an Elixir charlist. A list with any other integer is printed as numbers. */
 export const isAsciiPrintable = (code: number) => (code >= 32 && code <= 126) || isControl(code)
 
-/** Wrapped in a function, because V8 is slow to compile this pattern. */
+/** Whether text is an Elixir identifier. The pattern is inside the function, because V8 is slow to compile it. */
 const isIdentifier = (text: string) => /^[\p{ID_Start}_][\p{ID_Continue}@]*[?!]?$/u.test(text)
 
 const operators = new Set(

@@ -2,7 +2,7 @@ import {parseNumber} from '../json.js'
 import {Atom, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
 import {escapes, isPrintable} from './text.js'
 
-/** Adjacent string literals, such as `"a" "b"`, form one string. */
+/** Matches one string literal. Adjacent literals, such as `"a" "b"`, form one token. */
 const quotedString = String.raw`"(?:[^"\\]|\\[^])*"`
 const tokenPattern = new RegExp(
   [

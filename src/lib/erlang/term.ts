@@ -66,7 +66,10 @@ export const propertyList = (object: JsonObject): Term => {
 export const toAtomTuples = (object: Readonly<Record<string, string>>): Term =>
   Object.entries(object).map((pair) => new Tuple(pair.map(atom)))
 
-/** The API does not report the size of an integer, so every integer is a `long`. */
+/**
+ * Converts a JSON value to its AMQP type and term. The API does not report the size of an integer, so every integer is
+ * a `long`.
+ */
 function toAmqpValue(value: Json): [type: Atom, value: Term] {
   if (typeof value === 'string') return [atom('longstr'), value]
   if (typeof value === 'boolean') return [atom('bool'), value]

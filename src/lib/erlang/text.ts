@@ -24,7 +24,10 @@ export function formatAtom(name: string, encoding: TermEncoding): string {
   return unquotedAtomPattern.test(name) && !reservedWords.has(name) ? name : quoteLiteral(name, "'", encoding)
 }
 
-/** `wide` corresponds to an Erlang node started with all of Unicode as its printable range, as the broker is. */
+/**
+ * The characters that are printed as text. `wide` corresponds to an Erlang node started with all of Unicode as its
+ * printable range, as the broker is.
+ */
 export type TermEncoding = 'latin1' | 'unicode' | 'wide'
 
 /** Quotes and escapes a string or atom as Erlang does. */

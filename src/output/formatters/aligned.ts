@@ -43,7 +43,7 @@ function formatEmptyList({list, terminal}: FormatOptions): string {
   return `${terminal ? escapeLineForTerminal(text) : text}\n`
 }
 
-/** Separates columns by two spaces and trims the end of each line. */
+/** Formats columns as a table, with two spaces between them and none at the end of a line. */
 function formatTable(columns: DisplayColumn[], widths: number[], rowCount: number, options: FormatOptions): string {
   const {color, list} = options
   const ellipsis = list?.isAscii ? '~' : '…'

@@ -14,7 +14,7 @@ export function formatValue(term: Term, options: FormatOptions): string {
   return `${lines.map((line) => `${line.map((item) => formatField(item, options)).join()}\r\n`).join('')}\n`
 }
 
-/** Quotes every field, and ends lines with LF only. */
+/** Formats rows as CSV. Every field is quoted, and lines end with LF only. */
 export function formatRows(tableRows: Iterable<Row>, options: FormatOptions): string {
   const formatLine = (terms: readonly Term[]) => `${terms.map((item) => quote(toText(item, options))).join()}\n`
   const lines: string[] = []

@@ -17,7 +17,7 @@ export interface FormatOptions extends ListPart {
   /** Whether to print for a terminal: escape control characters and align columns. */
   terminal: boolean
   color: boolean
-  /** Only for `aligned`. */
+  /** The layout options of the `aligned` formatter. */
   list?: AlignedListOptions | undefined
 }
 
@@ -39,7 +39,7 @@ export interface AlignedListOptions {
   emptyText: string | undefined
 }
 
-/** Both functions return the complete text for stdout, including newlines. */
+/** An output format of --formatter. Both functions return the complete text for stdout, including newlines. */
 export interface Formatter {
   /** Formats one result, such as a sentence, a term, or an empty list if rabbitmqctl fetches all rows in one call. */
   formatValue(term: Term, options: FormatOptions): string

@@ -18,7 +18,7 @@ export type FormatterName = keyof typeof loaders
 /** The names that `--formatter` accepts. `aligned` is internal: it replaces the default table on a terminal. */
 export const formatterNames = Object.keys(loaders).filter((name) => name !== 'aligned') as FormatterName[]
 
-/** No banner is printed with these formatters. */
+/** The formatters whose output is read by programs, so that no banner is printed. */
 export const machineReadableFormatters: ReadonlySet<string> = new Set([
   'json',
   'json_stream',

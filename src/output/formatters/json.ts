@@ -3,7 +3,8 @@ import {formatJson, formatJsonRow} from '../json_text.js'
 import type {FormatOptions} from './formatter.js'
 
 /**
- * A string becomes an object with a `message` field. As in rabbitmqctl, an empty top-level map becomes an empty array.
+ * Formats one result as JSON. A string becomes an object with a `message` field. As in rabbitmqctl, an empty top-level
+ * map becomes an empty array.
  */
 export function formatValue(term: Term, options: FormatOptions): string {
   if (typeof term === 'string') return `${formatJsonRow([['message', term]], options)}\n`

@@ -23,14 +23,17 @@ export function formatRows(source: Iterable<Row>, options: FormatOptions): strin
 
 const formatHeading = (text: string, {color}: FormatOptions) => (color ? bold(text) : text)
 
-/** rabbitmqctl prints the elements of a list without separators; rmqctl adds commas. */
+/**
+ * Formats a term for a cell of a bordered table. rabbitmqctl prints the elements of a list without separators; rmqctl
+ * adds commas.
+ */
 function formatCell(term: Term): string {
   if (typeof term === 'string') return term
   if (isFloat(term)) return (term instanceof Float ? term.value : term).toFixed(6)
   return isList(term) ? term.map(formatCell).join(', ') : (atomName(term) ?? prettyPrint(term))
 }
 
-/** Tabs would break the box, so they are replaced by spaces up to the next multiple of eight. */
+/** Replaces each tab, which would break the box, with spaces up to the next multiple of eight columns. */
 const expandTabs = (text: string) =>
   text.replace(/^.*\t.*$/gm, (line) =>
     line.split('\t').reduce((left, right) => left.padEnd(8 * Math.floor(left.length / 8 + 1)) + right),

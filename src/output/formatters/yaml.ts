@@ -3,7 +3,7 @@ import {atomName, Bytes, Float, isList, isNumber, type Row, type Term, Tuple} fr
 import {toObjectEntries} from '../json_text.js'
 import {escapeControlCharacters} from '../terminal.js'
 
-/** Produces the same values as the JSON formatter. */
+/** Formats one result as YAML, with the same values as the JSON formatter. */
 export const formatValue = (term: Term) =>
   serialize(typeof term === 'string' ? toMapNode([['message', term]]) : toNode(term))
 
@@ -23,7 +23,8 @@ function toNode(term: Term): Node {
 }
 
 /**
- * An AMQP array is a list of type and value pairs. As a map, which is how JSON has it, it would contain duplicate keys.
+ * Converts a tuple to a sequence. The type and value pairs of an AMQP array stay a sequence too: as a map, which they
+ * are in JSON, they would have duplicate keys.
  */
 function toTupleNode(elements: readonly Term[]): Node {
   const last = elements.at(-1)
@@ -45,13 +46,13 @@ function toSequenceNode(nodes: Node[]): Node {
   return result
 }
 
-/** YAML allows control characters only as escapes in double-quoted strings. */
+/** Converts a string to a scalar. YAML allows control characters only as escapes in double-quoted strings. */
 function toStringNode(content: string): Node {
   const isUnsafe = escapeControlCharacters(content) !== content
   return Object.assign(new Scalar(content), isUnsafe ? {type: Scalar.QUOTE_DOUBLE} : {})
 }
 
-/** Quotes strings that YAML 1.1 parsers read as booleans, and does not fold long lines. */
+/** Serialises a YAML document. Quotes strings that YAML 1.1 parsers read as booleans, and does not fold long lines. */
 function serialize(contents: Node): string {
   const document = new Document(null, {compat: 'yaml-1.1'})
   document.contents = contents

@@ -6,7 +6,7 @@ export interface ScreenSize {
   rows: number
 }
 
-/** Defaults to 80×24, since some terminals do not report their size. */
+/** Returns the size of a terminal. Defaults to 80×24, since some terminals do not report their size. */
 export const getScreenSize = ({columns, rows}: Pick<Output, 'columns' | 'rows'>): ScreenSize => ({
   columns: columns || 80,
   rows: rows || 24,

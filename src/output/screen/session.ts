@@ -17,7 +17,11 @@ interface Key {
 
 /** Receives the events of a terminal. */
 export interface ScreenListener {
-  /** @param key a character, or a name such as `up`, `return` and `escape` */
+  /**
+   * Called when the user presses a key.
+   *
+   * @param key a character, or a name such as `up`, `return` and `escape`
+   */
   onKey(key: string): void
   /** Called after a resize or another program's output, and when the process resumes after Ctrl-Z. */
   redraw(): void

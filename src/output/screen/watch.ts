@@ -57,7 +57,11 @@ class LiveRegion implements LiveView {
     this.#io = io
   }
 
-  /** @param text `undefined` keeps the previous output, after an error */
+  /**
+   * Redraws the region with the output of a run, and highlights what has changed.
+   *
+   * @param text `undefined` keeps the previous output, after an error
+   */
   update(text: string | undefined, errorMessage: string): void {
     const {rows} = getScreenSize(this.#io.stdout)
     const outputLines = text === undefined ? this.#previousLines : text.trimEnd().split('\n')
@@ -75,7 +79,10 @@ class LiveRegion implements LiveView {
     this.#previousLines = outputLines
   }
 
-  /** Erases the region meanwhile, because it is unknown how many lines the other program writes. */
+  /**
+   * Erases the region while a task runs another program, which may write any number of lines, and then redraws the
+   * region.
+   */
   shareTerminal<T>(task: () => Promise<T>): Promise<T> {
     const lines = this.#visibleLines
     this.#draw([])

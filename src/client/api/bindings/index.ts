@@ -67,7 +67,10 @@ export async function listDeclaredFrom<T extends Binding>(
   return (await Promise.all(paths.map((requestPath) => fetchSourceBindings<T>(client, requestPath, fields)))).flat()
 }
 
-/** Returns `undefined` if a name, such as `..`, is not a valid path segment. */
+/**
+ * Returns the path that lists the bindings of each source exchange, or `undefined` if a name, such as `..`, is not a
+ * valid path segment.
+ */
 function toSourcePaths(sources: readonly {vhost: string; name: string}[]): string[] | undefined {
   try {
     return sources.map(({vhost, name}) => path`/exchanges/${vhost}/${name}/bindings/source`)
@@ -77,7 +80,7 @@ function toSourcePaths(sources: readonly {vhost: string; name: string}[]): strin
   }
 }
 
-/** Returns an empty array if the exchange has been deleted. */
+/** Fetches the bindings of one source exchange. Returns an empty array if the exchange has been deleted. */
 const fetchSourceBindings = async <T extends Binding>(client: HttpClient, requestPath: string, fields: string[]) =>
   (await ignoreNotFound(fetchBindings<T>(client, requestPath, fields))) ?? []
 
@@ -179,7 +182,8 @@ export async function remove(client: HttpClient, binding: BindingIdentity): Prom
   const key = existing.properties_key
   const deleteByKey = (text: string) =>
     client.delete(`${toBindingPath(binding)}/${encodeURIComponent(text)}`).catch(ignoreStatus(404))
-  // It takes these two routing keys for missing ones, unless a letter is percent-encoded (rabbit_mgmt_wm_binding.erl).
+  // The broker treats the routing keys `null` and `undefined` as missing, unless a letter is percent-encoded
+  // (rabbit_mgmt_wm_binding.erl).
   if (!(await deleteByKey(key)) && /^(null|undefined)(~|$)/.test(key)) await deleteByKey(key.replace('n', '%6E'))
 }
 

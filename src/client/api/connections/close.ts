@@ -34,7 +34,7 @@ export async function toCloseReason(client: HttpClient, explanation: string): Pr
  * Closes a connection: `DELETE /api/connections/{name}`.
  *
  * @throws ConnectionNotFound (65)
- * @throws StatisticsDisabled (69) if the broker can find it only in the statistics
+ * @throws StatisticsDisabled (69) if the broker can find the connection only in the statistics
  */
 export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
   const send = (query = '') => client.delete(path`/connections/${name}` + query, {headers: {'x-reason': header}})
@@ -44,7 +44,8 @@ export async function close(client: HttpClient, name: string, {header}: CloseRea
     return
   } catch (error) {
     if (HttpError.is(error, 404)) throw new ConnectionNotFound(name)
-    // That lookup crashes in a cluster with a node of 3.13.7 or older, and on 4.2.5 for some unknown names.
+    // The lookup without statistics crashes in a cluster with a node of 3.13.7 or older, and on 4.2.5 for some unknown
+    // names.
     if (!HttpError.is(error, 500)) throw error
   }
   const closeByStatistics = async () => {
@@ -58,8 +59,8 @@ export async function close(client: HttpClient, name: string, {header}: CloseRea
 }
 
 /**
- * Closes connections, eight at once or sequentially with a delay: `DELETE /api/connections/{name}` for each. One that no
- * longer exists counts as closed.
+ * Closes connections, eight at once or sequentially with a delay: `DELETE /api/connections/{name}` for each. A
+ * connection that no longer exists counts as closed.
  *
  * @throws ToolError (3) if only some were closed
  */

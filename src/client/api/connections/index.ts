@@ -15,7 +15,7 @@ import {findOtherProtocolPorts, lacksStatistics, listTracked, type TrackedConnec
 
 export {type CloseReason, close, closeAll, closeForUser, toCloseReason} from './close.js'
 
-/** Some fields are absent without statistics, without TLS or for some protocols. */
+/** An item of `GET /api/connections`. Some fields are absent without statistics, without TLS or for some protocols. */
 export interface Connection extends TrackedConnection {
   /** `network`, or `direct` for a connection inside the broker. Stream connections have no type. */
   type?: string
@@ -40,7 +40,7 @@ export interface Connection extends TrackedConnection {
   frame_max?: number
   timeout?: number
   client_properties?: JsonObject
-  /** In milliseconds since the Unix epoch. */
+  /** When the connection was opened, in milliseconds since the Unix epoch. */
   connected_at?: number
   recv_oct?: number
   recv_cnt?: number
@@ -49,7 +49,7 @@ export interface Connection extends TrackedConnection {
   send_pend?: number
   /** Whether another node has a connection of the same name. Added by `listWithSharedNames`. */
   isShared?: boolean
-  /** The protocol of its port, such as `AMQP`, for a connection that is listed before it has statistics. */
+  /** For a connection without statistics, the protocol that its port implies, such as `AMQP`. */
   inferredProtocol?: string
 }
 
@@ -114,9 +114,9 @@ interface ConnectionRequest {
   vhost?: string | undefined
   /** The protocol that the caller selects. New connections of other protocols are not waited for. */
   protocol?: ProtocolName
-  /** Whether a new connection of that protocol is of no use without its statistics. */
+  /** Whether the caller needs the statistics of new connections that use `protocol`. */
   needsStatistics: boolean
-  /** Whether it is of no use without its state, which is `running` unless there is an alarm. */
+  /** Whether the caller needs the state of new connections, which is `running` unless there is an alarm. */
   needsState?: boolean
 }
 
@@ -124,7 +124,7 @@ const hasStatisticsFields = (fields: string[]) => selectFields('connections', fi
 
 /**
  * Like `listKnown`, but waits for the first statistics of the connections that are already open, which takes up to five
- * seconds. Those whose port tells enough get an `inferredProtocol` instead.
+ * seconds. A connection whose port tells the caller enough gets an `inferredProtocol` instead.
  */
 async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
   const {fields, vhost, protocol, needsStatistics, needsState} = request
@@ -162,13 +162,16 @@ async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promi
 
 const hasUnknownProtocol = (connection: Connection) => isUnreported(connection) && !connection.inferredProtocol
 
-/** Before 4.0, a plugin serves AMQP 1.0 on the AMQP port, and only the statistics tell its connections apart. */
+/**
+ * Whether a connection to the AMQP port may belong to the AMQP 1.0 plugin. Before 4.0, a plugin serves AMQP 1.0 on the
+ * AMQP port, and only the statistics tell its connections apart.
+ */
 const mayShareAmqpPort = async (client: HttpClient) =>
   !(await nodeSupports(client, 'nativeAmqp10')) && mayRunPlugin(client, 'rabbitmq_amqp1_0')
 
 /**
- * A connection is tracked when it opens, in the state `running` unless an alarm makes it `blocking` (rabbit_reader.erl). That
- * was after the last collection, so this state is more recent than those in the statistics.
+ * Whether the cluster has an alarm, or its alarms are unknown. Without an alarm, a new connection is in the state
+ * `running`; with one it is `blocking` (rabbit_reader.erl).
  */
 const mayHaveAlarm = async (client: HttpClient) =>
   (await listAlarms(client).catch(ignoreError(ToolError)))?.length !== 0
@@ -213,14 +216,17 @@ export async function list(client: HttpClient, fields: string[], vhost?: string)
   )
 }
 
-/** 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them. */
+/**
+ * Whether a connection belongs to an AMQP client on the network. 3.10.8 reports AMQP 1.0 connections as `direct`, and
+ * its rabbitmqctl does not list them.
+ */
 const isAmqpClient = ({protocol, type}: Connection) => type === 'network' && protocol?.startsWith('AMQP')
 
 /**
  * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones.
  * Where `listTracked` cannot find them, waits until `GET /api/connections` has them.
  *
- * @throws StatisticsDisabled (69) if it never will
+ * @throws StatisticsDisabled (69) if the statistics are needed but disabled
  */
 export async function listOpen(client: HttpClient, scope: {vhost: string} | {node: string}): Promise<string[]> {
   const tracked = await listTracked(client)
@@ -277,7 +283,8 @@ export async function listByProtocol(
   fields: string[],
   vhost?: string,
 ): Promise<Connection[]> {
-  // Only the statistics have the state, so one connection that has it saves the request for their setting.
+  // Only the statistics have the state. If any connection has a state, no request is needed to check that they are
+  // enabled.
   const connections = await fetchConnections(client, {
     fields: [...fields, 'state'],
     vhost,

@@ -10,24 +10,25 @@ import {assertStatistics, hasStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 
-/** With no more columns, a list fits into one response even for several hundred thousand items. */
+/** The most columns with which a list of several hundred thousand items still fits into one response. */
 const maxNarrowColumns = 7
 
 interface StatisticsRequest {
-  /** `undefined` for all virtual hosts. */
+  /** The virtual host to list, or `undefined` for all. */
   vhost: string | undefined
   fields: readonly string[]
   /** The query parameters that select the period of rates. */
   sampling?: object | undefined
 }
 
-/** Whether no item of a list has one of the requested fields. That includes an empty list. */
+/** Whether some requested field is absent from every item of a list. That is true of an empty list. */
 const lacksField = (items: readonly object[], fields: readonly string[]): boolean =>
   fields.some((field) => !items.some((item) => field.replace(/\..*/, '') in item))
 
 /**
- * Calls `assertStatistics` if a list `lacksField`. Some endpoints respond like that without statistics, such as
- * `GET /api/stream/connections`, and from 4.3 on `GET /api/connections`.
+ * Checks that statistics are enabled, if some requested field is absent from every item of a list. Without statistics,
+ * some endpoints omit fields instead of failing, such as `GET /api/stream/connections`, and from 4.3 on
+ * `GET /api/connections`.
  *
  * @throws StatisticsDisabled (69)
  */
@@ -69,7 +70,7 @@ export async function listFromStatistics<T extends {vhost: string}>(
       .catch(ignoreStatus(401, 403, 404, 500))
       .catch(ignoreError(InvalidName))
     if (!items && session.canMonitor(await session.whoami(client)) && !(await vhosts.exists(client, vhost))) return []
-    // Without statistics, only that list has the tracked connections.
+    // Without statistics, only the cluster-wide list has the tracked connections.
     if (items && (items.length > 0 || (await hasStatistics(client)))) return items
     return (await listAll([...fields, 'vhost'])).filter((item) => item.vhost === vhost)
   }

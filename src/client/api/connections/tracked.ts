@@ -23,7 +23,10 @@ export interface TrackedConnection {
   peer_port?: number
 }
 
-/** With more users, a request for each costs more than waiting for the statistics. */
+/**
+ * The most users whose connections are listed user by user. With more users, a request for each costs more than waiting
+ * for the statistics.
+ */
 const maxUserCount = 24
 
 /**
@@ -89,7 +92,10 @@ export async function lacksStatistics(client: HttpClient, {name, user}: TrackedC
   return isListed(hasList ? '/connections' : path`/connections/username/${user}`, noStatistics)
 }
 
-/** Adds the addresses in the name of a connection. One inside the broker is named after its process, and has none. */
+/**
+ * Adds the hosts and ports that the name of a connection contains. A connection inside the broker is named after its
+ * process, and is returned unchanged.
+ */
 export function withAddresses(connection: TrackedConnection): TrackedConnection {
   const [, peerHost, peerPort, host, port] =
     /^\[?([^\s\]]+)\]?:(\d+) -> \[?([^\s\]]+)\]?:(\d+)$/.exec(connection.name) ?? []

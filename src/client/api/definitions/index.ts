@@ -118,7 +118,7 @@ export async function findVhostExport(
   vhost: string,
   categories: readonly (typeof vhostCategories)[number][],
 ): Promise<Export | undefined> {
-  // This omits `explanation`, in which 4.2.5 mangles the name.
+  // The columns omit `explanation`, in which 4.2.5 mangles the name.
   const query = {columns: ['rabbit_version', 'rabbitmq_version', ...categories].join()}
   const request = async () => client.get<Export>(path`/definitions/${vhost}`, query, categoriesShape)
   const response = await request()
@@ -135,7 +135,7 @@ const listArgumentOwners = (definitions: Record<string, unknown>) =>
 const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
   `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
 
-/** Warns of each object in a file that is about to be written whose arguments the API could not restore. */
+/** Warns about each object whose arguments the API could not restore, before definitions are written to a file. */
 export function warnOfUnwritable(client: HttpClient, definitions: Record<string, unknown>): void {
   for (const item of listArgumentOwners(definitions)) {
     const reason = describeUnwritable(item.arguments)
@@ -187,7 +187,7 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
   const body = {...mapItems(definitions, {parameters: repairOperatorPolicy})}
   if (Array.isArray(body.users) && !(await nodeSupports(client, 'userTagLists')))
     body.users = getItems(body, 'users').map((user) => ({...user, tags: [user.tags ?? []].flat().join()}))
-  // The client checks each request, but this one is not the first change.
+  // The client checks each request for a lockout, but by then the new virtual hosts would already be imported.
   await checkRequest(client, {method: 'POST', path: '/definitions', body})
   await deletionMarks.clearBeforeImport(client, getItems(definitions, 'exchanges'))
   let cleanupError: PermissionCleanupError | undefined
@@ -233,7 +233,7 @@ export async function assertImportable(
   const names = Object.keys(identityFields).flatMap((category) =>
     newItems(category).flatMap((item) => listItemFeatures(category, item)),
   )
-  // Only an import has this gap; `apply` sets the limits with requests of their own.
+  // Only an import needs a newer version for user limits; `apply` sets them with separate requests.
   if (names.includes('userLimits')) names.push('userLimitsImport')
   await assertSupported(client, [...new Set(names)])
   const existingItems = getItems(definitions, 'vhosts').filter(
@@ -253,10 +253,17 @@ export async function assertImportable(
   await assertSupported(client, updates)
 }
 
-/** Versions differ in how they export metadata that was never set. */
+/**
+ * Converts a metadata field of a virtual host to text for comparison. Versions differ in how they export metadata that
+ * was never set.
+ */
 const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(/^(undefined|classic)$/, '')
 
-/** @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite */
+/**
+ * Creates the new virtual hosts of an import.
+ *
+ * @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite
+ */
 async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
   const names = items.map(({name}) => String(name))
   try {
@@ -339,8 +346,8 @@ function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
 }
 
 /**
- * Up to 4.0 rabbitmqctl exports the definition of an operator policy as a list of pairs, such as `[["max-length",3]]`,
- * which no version can import.
+ * Converts the definition of an operator policy to an object. Up to 4.0 rabbitmqctl exports the definition of an
+ * operator policy as a list of pairs, such as `[["max-length",3]]`, which no version can import.
  */
 function repairOperatorPolicy(parameter: JsonObject): JsonObject {
   const {component, value} = parameter
@@ -348,7 +355,7 @@ function repairOperatorPolicy(parameter: JsonObject): JsonObject {
   return {...parameter, value: {...value, definition: Object.fromEntries(value.definition)}}
 }
 
-/** Returns definitions in which the objects of some categories are converted. */
+/** Returns a copy of definitions in which each object is converted by the function that `maps` has for its category. */
 export const mapItems = (definitions: JsonObject, maps: Record<string, (item: JsonObject) => JsonObject>): JsonObject =>
   mapValues(definitions, (items, category) => {
     const map = Object.hasOwn(maps, category) && maps[category]
@@ -365,7 +372,10 @@ function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
 
 const partialImportNotice = 'Some of the definitions may have been imported.'
 
-/** 4.0.5 prints some reasons as Erlang terms, such as `<<"Validation failed\n">>`. */
+/**
+ * Removes the Erlang binary syntax from the broker's reason. 4.0.5 prints some reasons as Erlang terms, such as
+ * `<<"Validation failed\n">>`.
+ */
 function unquoteBinary(reason: string): string {
   const [, quoted] = /^<<(".*")>>$/s.exec(reason) ?? []
   try {

@@ -12,7 +12,7 @@ import * as parameters from '../parameters.js'
  */
 export const component = 'exchange-delete-in-progress'
 
-/** A mark has the same name as its exchange. */
+/** The runtime parameter that marks an exchange as being deleted. It has the name of the exchange. */
 export interface DeletionMark {
   vhost: string
   name: string

@@ -79,7 +79,7 @@ export function findInKnownVhost(client: HttpClient, vhost: string, name: string
 }
 
 /**
- * Like `find`, for an exchange that must exist. Otherwise it suggests a similar name: `GET /api/exchanges/{vhost}`.
+ * Like `find`, for an exchange that must exist. The error suggests a similar name: `GET /api/exchanges/{vhost}`.
  *
  * @throws ToolError (65) if the exchange does not exist
  */

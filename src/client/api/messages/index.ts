@@ -20,7 +20,7 @@ import * as vhosts from '../vhosts.js'
 export type MessageProperties = JsonObject & {headers?: JsonObject}
 
 export type Message = {
-  /** The exchange that it was published to; empty for the default exchange. */
+  /** The exchange that the message was published to; empty for the default exchange. */
   exchange: string
   routing_key: string
   /** An empty array if the message has no properties. */
@@ -43,7 +43,7 @@ export type ReceivedMessage = Message & {
   redelivered: boolean
   /** The number of messages that remained in the queue. */
   message_count: number
-  /** The queue that it was fetched from. */
+  /** The queue that the message was fetched from. */
   queue: string
 }
 
@@ -119,15 +119,18 @@ export async function findDownReceiver(
  */
 export type AckMode = 'keep' | 'remove' | 'reject'
 
-/** `reject_requeue_true` is never used, because each requeue would count as a failed delivery. */
+/**
+ * The API's `ackmode` for each AckMode. `reject_requeue_true` is never used, because each requeue would count as a
+ * failed delivery.
+ */
 const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
 /**
- * A get failed with an empty 500. The broker settles the messages before it encodes them as JSON, which fails for a
- * property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
+ * A request to fetch messages has failed with an empty 500. The broker settles the messages before it encodes them as
+ * JSON, which fails for a property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
  */
 export class UnreadableMessages extends HttpError {
-  /** Returns any other failure of a get unchanged. */
+  /** Converts an empty 500 to UnreadableMessages. Returns any other error unchanged. */
   static from(error: unknown, queue: string, count: number, ackMode: AckMode): unknown {
     if (!HttpError.is(error, 500) || error.reason !== '') return error
     const outcomes = {keep: 'requeued', remove: 'removed', reject: 'dead-lettered or dropped'}

@@ -26,7 +26,10 @@ function describeAmbiguousNumber(value: Json): string | undefined {
     : undefined
 }
 
-/** 3.10.8 does not describe a property or a header name that is not UTF-8, so its bytes arrive as replacement characters. */
+/**
+ * Returns a reason if text has replacement characters. 3.10.8 sends them for a property or a header name that is not
+ * UTF-8.
+ */
 const describeReplaced = (text: Json): string | undefined =>
   typeof text === 'string' && text.includes('\ufffd') ? 'may contain binary data' : undefined
 
@@ -100,8 +103,8 @@ export const getProperties = ({properties}: Pick<Message, 'properties'>): Messag
   Array.isArray(properties) ? {} : (properties as MessageProperties)
 
 /**
- * Returns a function that warns once of a header that may be null, for messages that are saved or leave their queue. A
- * message cannot be read twice to find out.
+ * Returns a function that warns, once, about a header that may be null in messages that are saved or leave their queue.
+ * The API shows null as the text `undefined`, and a message cannot be read again to tell the two apart.
  */
 export function createNullHeaderWarner(warn: (warning: string) => void): (messages: readonly Message[]) => void {
   let name: string | undefined

@@ -22,7 +22,7 @@ export const findText = (client: HttpClient): Promise<string | undefined> =>
 /**
  * Fetches one setting of the application `rabbit`, such as `max_message_size`: `GET /api/config/effective`.
  *
- * @returns `undefined` if it is not set, or if `findText` is
+ * @returns `undefined` if the setting is not set or cannot be read
  */
 export async function findSetting(client: HttpClient, name: string): Promise<Term | undefined> {
   const text = await findText(client)

@@ -10,12 +10,12 @@ import * as overview from '../overview.js'
 import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 
-/** A node that is stopped or has just started has only a name, a type and `running`. */
+/** An item of `GET /api/nodes`. A node that is stopped or has just started has only a name, a type and `running`. */
 export interface ClusterNode {
   name: string
   type: 'disc' | 'ram'
   running: boolean
-  /** From 3.11.19 and 3.12.1 on. */
+  /** Whether the node is in maintenance mode. From 3.11.19 and 3.12.1 on. */
   being_drained?: boolean
   /** The nodes from which this one is partitioned. */
   partitions?: string[]
@@ -23,7 +23,7 @@ export interface ClusterNode {
   disk_free_alarm?: boolean
   processors?: number
   os_pid?: string
-  /** In milliseconds. */
+  /** The time since the start of the Erlang runtime, in milliseconds. */
   uptime?: number
   log_files?: string[]
   applications?: ErlangApplication[]
@@ -52,7 +52,10 @@ const isMetadata = (field: string) => findSource('nodes', field) === 'metadata'
 
 const shape = {partitions: 'list?', applications: 'list?', enabled_plugins: 'list?'} as const
 
-/** A node reports its first statistics 5 to 10 seconds after it has booted (seen on 4.2.5). */
+/**
+ * How long to wait for the first statistics of a node, which appear 5 to 10 seconds after it has booted (seen on
+ * 4.2.5).
+ */
 const statisticsTimeoutMs = 15_000
 const pollIntervalMs = 500
 
@@ -60,7 +63,9 @@ const pollIntervalMs = 500
 export const lacksStatistics = (node: Partial<ClusterNode>): boolean =>
   node.running === true && Object.entries(node).every(([field, value]) => value === undefined || isMetadata(field))
 
-/** Repeats a request until the nodes have reported. Returns the last response even if they have not. */
+/**
+ * Repeats a request until the nodes have reported their statistics. Returns the last response even if they have not.
+ */
 async function awaitStatistics<T>(client: HttpClient, request: () => Promise<T>, until: (response: T) => boolean) {
   const initial = await request()
   if (until(initial) || !(await hasStatistics(client))) return initial
@@ -85,7 +90,10 @@ export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpC
 /** After this uptime, an enabled plugin that is not running is taken to have been enabled offline. */
 const maxBootMs = 120_000
 
-/** The first statistics of a node are from the start of the management agent. Other plugins may start much later. */
+/**
+ * Whether the statistics of a node lack a plugin that is still expected to start. The first statistics of a node are
+ * from the start of the management agent. Other plugins may start much later.
+ */
 function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBootMs}: ClusterNode): boolean {
   const expected = ['rabbitmq_management_agent', ...(uptime < maxBootMs ? plugins : [])]
   return applications !== undefined && expected.some((plugin) => applications.every(({name}) => name !== plugin))
@@ -132,7 +140,7 @@ export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefine
 export const listRunning = async (client: HttpClient): Promise<string[]> =>
   (await list(client, ['name', 'running'])).filter(({running}) => running).map(({name}) => name)
 
-/** Whether all nodes are known to be running and not drained: `GET /api/nodes`. A cheap test before a costly one. */
+/** Whether all nodes are known to be running and not drained: `GET /api/nodes`. */
 export const areAllInService = async (client: HttpClient): Promise<boolean> =>
   (await listStates(client))?.every(({running, being_drained: isDrained}) => running && !isDrained) ?? false
 
@@ -150,9 +158,9 @@ export async function assertRunning(client: HttpClient, name: string): Promise<v
 }
 
 /**
- * Adds the host to a node name that has none: that of the serving node if its name matches, or else that of the only
- * member that matches. In Kubernetes, the name of a pod matches its node. Any other name is returned unchanged.
- * The requests are those of `assertRunning`.
+ * Completes a node name that has no host. The result is the serving node if its name matches, or else the only member
+ * that matches. In Kubernetes, the name of a pod matches its node. Any other name is returned unchanged. The requests
+ * are those of `assertRunning`.
  *
  * @throws ToolError (77) if the user can see neither nodes nor virtual hosts
  */
@@ -167,7 +175,10 @@ export async function qualifyName(client: HttpClient, name: string): Promise<str
   return otherMatches.length === 0 ? match : name
 }
 
-/** Users who may not list nodes can still read the running ones from the `cluster_state` of each virtual host. */
+/**
+ * Lists the names of the running nodes. Users who may not list nodes can still read the running ones from the
+ * `cluster_state` of each virtual host.
+ */
 async function listRunningForAnyUser(client: HttpClient): Promise<string[]> {
   const names = await listRunning(client).catch(ignoreStatus(401, 403))
   if (names) return names

@@ -76,7 +76,10 @@ async function getStatistics(client: HttpClient, node: string) {
 export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
 
-/** Matches the plugins that depend on a plugin, beyond those named after it. The API does not report dependencies. */
+/**
+ * For each plugin, a pattern of the plugins that depend on it, besides those named after it. The API does not report
+ * dependencies.
+ */
 const dependents = new Map([
   ['rabbitmq_management', /_management$|^rabbitmq_(top|tracing)$/],
   ['rabbitmq_management_agent', /_management$|^rabbitmq_(top|tracing|prometheus)$/],
@@ -86,8 +89,8 @@ const dependents = new Map([
 ])
 
 /**
- * Whether a plugin is known to start again after a restart, given the result of `listActive`. One that was disabled with
- * `--offline` still runs, and looks like a dependency.
+ * Whether a plugin is known to start again after a restart, given the result of `listActive`. A plugin that was
+ * disabled with `--offline` still runs, and looks like a dependency.
  */
 export function staysEnabled(name: string, active: readonly Plugin[]): boolean {
   const enablers = ['', '_management', '_examples'].map((suffix) => name + suffix)

@@ -17,7 +17,8 @@ import * as nodes from './index.js'
 export async function findBlocker(client: HttpClient, name: string | undefined): Promise<string | undefined> {
   try {
     const node = name && (await nodes.qualifyName(client, name))
-    // It is not cached, since another node may serve each attempt. Users without the monitoring tag get no name.
+    // The overview is not cached, since another node may serve each attempt. Users without the monitoring tag get no
+    // name.
     const overview = await client.get<{node?: string}>('/overview', {columns: 'node', ...noStatistics})
     const isOtherNode = node !== undefined && overview.node !== node
     const isUp = isOtherNode ? await isRunning(client, node, overview.node) : await isReady(client, overview.node)
@@ -28,7 +29,11 @@ export async function findBlocker(client: HttpClient, name: string | undefined):
   }
 }
 
-/** @throws NodeNotRunning if the node is not in the cluster */
+/**
+ * Whether a cluster member is running: `GET /api/nodes`.
+ *
+ * @throws NodeNotRunning if the node is not in the cluster
+ */
 async function isRunning(client: HttpClient, node: string, servingNode: string | undefined): Promise<boolean> {
   const member = (await nodes.list(client, ['name', 'running'])).find(({name}) => name === node)
   if (!member) throw new NodeNotRunning(node, client.url, servingNode)

@@ -7,25 +7,27 @@ import * as vhosts from '../vhosts.js'
 import * as environment from './environment.js'
 import * as nodes from './index.js'
 
-/** Some fields describe the cluster, others the serving node. */
+/** The fields of `GET /api/overview` that `status` prints. Some describe the cluster, others the serving node. */
 interface StatusOverview {
   node: string
   rabbitmq_version: string
   product_name: string
   product_version: string
   erlang_full_version: string
-  /** On 4.3.6, but not on 4.0.5. */
+  /** The version of the TLS library. Reported by 4.3.6, but not by 4.0.5. */
   crypto_lib_version?: string
-  /** Only up to 3.x. */
+  /** Whether the release series is still supported. Only up to 3.x. */
   release_series_support_status?: string
-  /** Only on 4.x. */
+  /** The tags of the serving node. Only on 4.x. */
   node_tags?: Record<string, string>
   object_totals?: {queues?: number}
   listeners?: Listener[]
   disable_stats?: boolean
 }
 
-/** All fields but `memory` come from the statistics of the node. */
+/**
+ * The response to `GET /api/nodes/{name}?memory=true`. All fields but `memory` come from the statistics of the node.
+ */
 export interface NodeDetails extends nodes.ClusterNode {
   memory?: nodes.MemoryBreakdown
   run_queue?: number
@@ -34,7 +36,7 @@ export interface NodeDetails extends nodes.ClusterNode {
   net_ticktime?: number
   config_files?: string[]
   db_dir?: string
-  /** A string if the value is unknown. */
+  /** The free disk space in bytes, or a string if it is unknown. */
   disk_free?: number | string
   disk_free_limit?: number | string
   mem_limit?: number | string
@@ -48,7 +50,7 @@ export interface NodeDetails extends nodes.ClusterNode {
 export interface NodeStatus {
   overview: StatusOverview
   node: NodeDetails
-  /** The number of client connections to the node; `undefined` if only disabled statistics would have it. */
+  /** The number of client connections to the node; `undefined` if the count needs statistics and they are disabled. */
   connections: number | undefined
   vhosts: number
   /**

@@ -12,7 +12,7 @@ export interface NodeSummary {
   version?: string | undefined
   maintenance?: boolean | undefined
   alarms?: nodes.NodeAlarm['resource'][] | undefined
-  /** In seconds, since the start of the Erlang runtime. */
+  /** The time since the start of the Erlang runtime, in seconds. */
   uptime?: number | undefined
 }
 

@@ -5,7 +5,7 @@ import * as nodes from './index.js'
 export interface NodeVersion {
   name: string
   running: boolean
-  /** Such as `4.2.5`; `undefined` if the node is down or has no statistics. */
+  /** The RabbitMQ version, such as `4.2.5`; `undefined` if the node is down or has no statistics. */
   version: string | undefined
 }
 

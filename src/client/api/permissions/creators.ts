@@ -52,7 +52,7 @@ export async function withoutCreatorPermissions(
     await create(outcomeIfLost)
     return
   }
-  // They are needed only after the creation, and so are read during it.
+  // The default permissions are needed only after the creation, and so are read during it.
   const defaults = getDefaultPermissions(client, caller).catch(() => undefined)
   const resetAll = async () => resetPermissions(client, vhosts, caller, await defaults)
   try {
@@ -105,12 +105,15 @@ async function resetPermissions(
 
 type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
 
-/** Limits the wait, because a user from another authentication backend is never granted the permissions. */
+/**
+ * How long to wait for the broker to grant permissions to the creator of a virtual host. A user of another
+ * authentication backend never gets them.
+ */
 export const grantTimeoutMs = 5000
 
 /**
- * The broker completes an import even if the connection is lost. It grants the permissions last, which must not happen
- * after the reset.
+ * Waits until the broker has granted the caller its permissions in the new virtual hosts. The broker completes an
+ * import even if the connection is lost. It grants the permissions last, which must not happen after the reset.
  */
 async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
   const hasAllGrants = async () => {
@@ -156,7 +159,10 @@ async function getDefaultPermissions(client: HttpClient, username: string): Prom
 const findValue = (proplist: Term | undefined, key: string): Term | undefined =>
   getPairs(proplist ?? [])?.find(([name]) => termToString(name) === key)?.[1]
 
-/** A pattern that is not set matches everything (rabbit_db_vhost_defaults.erl). */
+/**
+ * Reads one pattern from the `default_users` settings of a user. A pattern that is not set matches everything
+ * (rabbit_db_vhost_defaults.erl).
+ */
 function readPattern(settings: Term, key: string): string {
   const value = findValue(settings, key) ?? '.*'
   const pattern = isList(value) && value.length === 0 ? '' : termToString(value)

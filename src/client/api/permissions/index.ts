@@ -89,7 +89,10 @@ export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
 export const listTopicsForUser = (client: HttpClient, username: string) =>
   listGrants<TopicGrant>(client, 'topic-permissions', 'user', username)
 
-/** If the name is not a valid path segment, filters the grants from `GET /api/{resource}`. 3.6 has no topic permissions. */
+/**
+ * Lists the permissions or topic permissions of a user or of a virtual host. If the name is not a valid path segment,
+ * filters the grants from `GET /api/{resource}`. 3.6 has no topic permissions.
+ */
 async function listGrants<G extends Grantee>(
   client: HttpClient,
   resource: Resource,
@@ -180,7 +183,10 @@ function quote(text: string, quoteChar: '"' | "'"): string {
   return quoteChar + escaped + quoteChar
 }
 
-/** Elixir prints non-ASCII text as a list of bytes, truncated to 48 in this error. */
+/**
+ * Creates the function that prints an invalid pattern as rabbitmqctl does. Elixir prints non-ASCII text as a list of
+ * bytes, truncated to 48 in this error.
+ */
 const createPatternFormatter = (formatCharlist: (text: string) => string) => (text: string) => {
   if (/^[\x20-\x7e\t\n\r]*$/.test(text)) return formatCharlist(text)
   const bytes = [...Buffer.from(text)]
@@ -212,7 +218,7 @@ export async function setGlobally(client: HttpClient, username: string, permissi
   }
   // A name that is not a valid path segment must not block the other virtual hosts.
   const canContinue = () => failures.every((error) => error instanceof InvalidName)
-  // An unknown user or an invalid pattern fails in the first.
+  // The first virtual host is tried alone, so that an unknown user or an invalid pattern fails only once.
   for (const group of [names.slice(0, 1), names.slice(1)]) await consumeConcurrently(group, setIn, canContinue)
   if (names.length === 0) await users.get(client, username)
   if (failures.length === 0) return
@@ -256,7 +262,10 @@ async function revoke(client: HttpClient, path: string, vhost: string, username:
   await client.delete(path).catch(onStatus([404], () => assertExistsIfRequired(client, vhost, username)))
 }
 
-/** Up to 3.11 it is an error if the user or the virtual host does not exist. */
+/**
+ * Checks that the user and the virtual host exist, on the versions whose rabbitmqctl requires that to clear
+ * permissions.
+ */
 async function assertExistsIfRequired(client: HttpClient, vhost: string, username: string): Promise<void> {
   if (await nodeSupports(client, 'cliIgnoresMissingUsers')) return
   const error = await findNotFoundError(client, vhost, username)

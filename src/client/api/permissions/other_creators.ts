@@ -5,9 +5,9 @@ import {grantTimeoutMs, isFullAccess} from './creators.js'
 import {find, list} from './index.js'
 
 /**
- * Waits up to five seconds while another run may be creating one of the virtual hosts: `GET /api/vhosts/{name}` and
- * `GET /api/permissions/{vhost}/{user}`. The broker lists a virtual host while it starts, and only then overwrites the
- * creator's permissions with its grant, which that run removes.
+ * Waits up to five seconds while another rmqctl process may be creating one of the virtual hosts:
+ * `GET /api/vhosts/{name}` and `GET /api/permissions/{vhost}/{user}`. The broker lists a virtual host while it starts,
+ * and only then overwrites the creator's permissions with its grant, which that process then removes.
  */
 export async function waitForOtherCreators(
   client: HttpClient,

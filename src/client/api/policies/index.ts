@@ -121,11 +121,14 @@ export async function clear(client: HttpClient, kind: PolicyKind, vhost: string,
   }
 }
 
-/** 4.0.5 responds with 500 when an operator policy is set or cleared in an unknown virtual host. */
+/**
+ * The statuses that may mean an unknown virtual host. 4.0.5 responds with 500 when an operator policy is set or cleared
+ * in an unknown virtual host.
+ */
 const unknownVhostStatuses = [404, 500]
 
 /**
- * The restriction exists from 3.13 on.
+ * Creates the error (69) for a broker that forbids changes to operator policies over the API, as it can from 3.13 on.
  *
  * @see https://www.rabbitmq.com/docs/management#restrictions
  */

@@ -40,7 +40,10 @@ export async function listForExchange(client: HttpClient, vhost: string, name: s
   return sortEffectiveFirst(matching, exchange?.policy)
 }
 
-/** Among policies of equal priority, the API reveals only which one is in effect. */
+/**
+ * Sorts policies by descending priority, with the effective policy first. Among policies of equal priority, the API
+ * reveals only which one is in effect.
+ */
 const sortEffectiveFirst = (matching: NamedPolicy[], effectiveName: string | null | undefined) =>
   matching.toSorted(
     (a, b) =>

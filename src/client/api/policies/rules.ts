@@ -40,7 +40,10 @@ export async function withEffectivePolicies(client: HttpClient, queues: Queue[])
   })
 }
 
-/** Many virtual hosts share the cluster-wide lists. The value is `undefined` if the policies cannot be read. */
+/**
+ * Fetches the policies of each virtual host, from the cluster-wide lists if there are many. A virtual host maps to
+ * `undefined` if its policies cannot be read.
+ */
 async function fetchRulesByVhost(client: HttpClient, vhosts: ReadonlySet<string>) {
   const fetchIfVisible = (vhost?: string) =>
     fetchPolicyRules(client, vhost).catch(ignoreStatus(401, 403)).catch(ignoreError(VhostNotFound))

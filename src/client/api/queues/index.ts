@@ -43,8 +43,8 @@ export {hasStaleCounts, list}
  * response is unreliable, falls back to a filtered listing, which scans every queue in the virtual host.
  *
  * The fields determine how current the result is. If one of them needs the statistics, all may be seconds old.
- * Otherwise they are current, a count brings the fields that `countOf` and `describeOutage` need, and a stream has no
- * counts, nor members before 3.13. `state` and `policy` are reliable only together with a count.
+ * Otherwise they are current, requesting a count adds the fields that `countOf` and `describeOutage` need, and a stream
+ * has no counts, nor members before 3.13. `state` and `policy` are reliable only together with a count.
  *
  * @param findElsewhere a cheaper source of counts, which is tried before the listing
  * @returns `undefined` if the queue or its virtual host does not exist
@@ -79,7 +79,10 @@ export async function find(
 const findAfterNotFound = async (client: HttpClient, vhost: string, name: string) =>
   (await isNotFoundConclusive(client, vhost)) ? undefined : findRecord(client, vhost, name)
 
-/** Only this listing reports a queue whose node is down as `down` on every version. */
+/**
+ * Finds a queue in a listing of the metadata store. Only this listing reports a queue whose node is down as `down` on
+ * every version.
+ */
 const findRecord = async (client: HttpClient, vhost: string, name: string) =>
   (await list(client, vhost, ['vhost', 'name', ...availabilityFields], {name, source: 'metadata'}))[0]
 
@@ -264,8 +267,9 @@ export async function remove(
 }
 
 /**
- * The broker's check is not enough. It ignores the conditions for a stream, and for a classic queue whose node was
- * stopped with `stop_app` (4.0.5 to 4.3.6). It rejects both for a quorum queue.
+ * Checks the conditions for deleting a queue, because the broker's own check is not enough. The broker ignores the
+ * conditions for a stream, and for a classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). It rejects
+ * both for a quorum queue.
  *
  * @returns whether the queue exists
  */
@@ -287,8 +291,9 @@ async function assertConditions(
 }
 
 /**
- * Requests the single queue first, since a filtered listing still scans every queue in the virtual host. That response
- * has no count on 3.10.8, where the broker's check is reliable.
+ * Fetches a queue with its count, before a conditional deletion. Requests the single queue first, since a filtered
+ * listing still scans every queue in the virtual host. That response has no count on 3.10.8, where the broker's check
+ * is reliable.
  *
  * @throws QueueUnavailable
  */

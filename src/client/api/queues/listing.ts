@@ -32,8 +32,8 @@ interface ListOptions extends NameFilter {
    */
   source?: 'metadata' | 'queue' | 'statistics'
   /**
-   * Whether no decision depends on the list. On a single node, names and counts then take one listing. Like rabbitmqctl's,
-   * it omits a classic queue whose process has crashed.
+   * Whether the list is only printed, so that no decision depends on it. On a single node, one request then suffices
+   * for names and counts. Like rabbitmqctl, that request omits a classic queue whose process has crashed.
    */
   isForDisplay?: boolean
 }
@@ -44,8 +44,8 @@ interface ListOptions extends NameFilter {
  * `GET /api/queues/{vhost}/{name}` instead, if that is reliable.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param fields including `name`, and `vhost` for all virtual hosts. A count brings the fields that `countOf` and
- *   `describeOutage` need.
+ * @param fields including `name`, and `vhost` for all virtual hosts. Requesting a count adds the fields that `countOf`
+ *   and `describeOutage` need.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  * @throws StatisticsDisabled (69) if only the statistics have one of the fields
  */
@@ -70,7 +70,7 @@ export async function list(
 }
 
 /**
- * Like `list`, for those of a few queues that exist: `GET /api/queues/{vhost}/{name}` for each.
+ * Like `list`, for a few named queues, omitting any that does not exist: `GET /api/queues/{vhost}/{name}` for each.
  *
  * @returns `undefined` if only a listing has the counts of one of them; see `hasOwnCounts`
  * @throws InvalidName (65) if a name is not a valid path segment
@@ -87,7 +87,12 @@ export async function listNamed(
     : undefined
 }
 
-/** A filtered listing still scans every queue of the virtual host. @returns `undefined` if that is needed anyway */
+/**
+ * Lists one queue with `GET /api/queues/{vhost}/{name}`, because a filtered listing still scans every queue of the
+ * virtual host.
+ *
+ * @returns `undefined` if a listing is needed anyway
+ */
 async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'name'>, fields: readonly string[]) {
   const report = await queryQueue(client, queue, [...addPolicyFields(fields), 'messages'])
   if (!report) return (await isNotFoundConclusive(client, queue.vhost)) ? [] : undefined
@@ -112,7 +117,10 @@ export function listAtPath(client: HttpClient, path: string, fields: readonly st
   return listWithStatistics(client, request, fields, {...options, listPath: path})
 }
 
-/** The fields that a count brings. They need no statistics, and may be absent. */
+/**
+ * Returns the availability fields, which are added to every request for a count. They need no statistics, and may be
+ * absent.
+ */
 const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
 
 const policyFields = ['operator_policy', 'effective_policy_definition']
@@ -122,7 +130,7 @@ const pollIntervalMs = 500
 
 const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
 
-/** Adds the fields from which `withEffectivePolicies` derives those that are requested. */
+/** Adds the fields from which `withEffectivePolicies` derives the requested policy fields. */
 const addPolicyFields = (fields: readonly string[]) =>
   hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
 
@@ -207,7 +215,7 @@ function merge(queues: readonly Queue[], statisticsByKey: Map<string, Queue>): Q
   return queues.map((queue) => {
     const reported = statisticsByKey.get(keyOf(queue))
     if (!reported) return queue
-    // If these are absent from the queue, it no longer has them.
+    // The statistics may still have a policy or mirrors that the queue has lost.
     const {policy: _policy, slave_nodes: _mirrors, synchronised_slave_nodes: _synchronised, ...statistics} = reported
     const merged = {...statistics, ...queue}
     if (isAvailable(merged)) return merged
@@ -216,7 +224,10 @@ function merge(queues: readonly Queue[], statisticsByKey: Map<string, Queue>): Q
   })
 }
 
-/** Reading the metadata store alone is about four times faster than querying the queues (3.10.8 to 4.3.6). */
+/**
+ * Lists the fields that need no statistics, and queries the queues only if a field requires that. Reading the metadata
+ * store alone is about four times faster than querying the queues (3.10.8 to 4.3.6).
+ */
 const listCurrent = (
   client: HttpClient,
   request: QueueRequest,
@@ -227,7 +238,10 @@ const listCurrent = (
     ? listWithTotals(client, request, fields, mayOmitRecords)
     : request(fields, noStatistics)
 
-/** Adds counts from the statistics to the queues whose own an unresponsive queue has blocked: `GET /api/queues[/{vhost}]`. */
+/**
+ * Adds counts from the statistics to the queues whose current counts could not be read, because an unresponsive queue
+ * blocked the listing: `GET /api/queues[/{vhost}]`.
+ */
 export async function addBlockedCounts(client: HttpClient, path: string, queues: Queue[]): Promise<Queue[]> {
   if (!queues.some((queue) => queue[countsFromStatistics] === 'blocked')) return queues
   return merge(queues, indexByKey(await createRequest(client, path)(['vhost', 'name', ...totalFields], {})))

@@ -23,14 +23,17 @@ export async function listUnsynchronised(client: HttpClient, vhost?: string): Pr
   )
 }
 
-/** 3.13.7 reports the state `running` throughout, so that only the progress shows a synchronisation. */
+/**
+ * Whether the mirrors of a queue are being synchronised. 3.13.7 reports the state `running` throughout, so that only
+ * the progress shows a synchronisation.
+ */
 export const isSynchronising = ({state, sync_messages}: Partial<Queue>) =>
   state === 'syncing' || sync_messages !== undefined
 
 const pollIntervalMs = 250
 /**
- * The state comes from statistics, which usually refresh every 5 seconds, so a synchronising queue may appear idle for
- * a while.
+ * How long a queue may appear idle before its synchronisation counts as stopped. The state comes from statistics, which
+ * usually refresh every 5 seconds, so a synchronising queue may appear idle for a while.
  */
 const idleTimeoutMs = 10_000
 

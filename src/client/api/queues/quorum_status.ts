@@ -54,8 +54,9 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
 /**
  * Fetches the current end of the leader's Raft log: `GET /api/queues/quorum/{vhost}/{name}/status`.
  *
- * @returns a `position` to compare with another, and whether the queue has applied all entries. It is `undefined` before
- *   3.13.7, unless the queue has exactly one leader, and while the node of a member is dead (4.2.5).
+ * @returns a `position` to compare with another, and whether the queue has applied all entries. The result is
+ *   `undefined` before 3.13.7, if the queue does not have exactly one leader, and while the node of a member is dead
+ *   (4.2.5).
  */
 export async function findLogPosition(client: HttpClient, vhost: string, name: string) {
   if (!(await nodeSupports(client, 'quorumStatus'))) return undefined
@@ -127,7 +128,7 @@ async function fetchQueue(client: HttpClient, vhost: string, name: string): Prom
   throw await toNotFoundError(client, vhost, name)
 }
 
-/** The error of rabbitmq-queues depends on the version. */
+/** Returns the error that rabbitmq-queues of the node's version prints for a missing queue. */
 async function toNotFoundError(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
   if (!(await nodeSupports(client, 'cliObjectNotFound'))) return rejectionError('not_found')
   return (await nodeSupports(client, 'raftQueueTypes')) ? queueNotFoundError(vhost, name) : objectNotFoundError()

@@ -214,7 +214,7 @@ async function changeAll(
   })
 }
 
-/** From 4.3 on, replicas can be changed only when all of them are online and have caught up. */
+/** Whether all replicas of a queue are online and have caught up. From 4.3 on, replicas can be changed only then. */
 async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueue): Promise<boolean> {
   try {
     const replicas = await client.list<{Membership: string}>(path`/queues/quorum/${vhost}/${name}/status`)
@@ -244,7 +244,7 @@ const reasonMessages: Record<string, string> = {
   timeout: 'the operation timed out and may not have been completed',
 }
 
-/** The change was rejected by the queue rather than by the API. */
+/** A change of replicas that the queue, rather than the API, has rejected. */
 class ReplicaChangeError extends ToolError {
   constructor(
     readonly reason: string,
@@ -300,7 +300,8 @@ export async function describeWrongType(client: HttpClient, queue: QueueRef, rea
 }
 
 /**
- * Creates the error (65) that rabbitmq-queues prints on 4.x, without its second line, which does not apply over HTTP.
+ * Creates the error (65) that rabbitmq-queues prints for a missing queue on 4.x, without its second line, which does
+ * not apply over HTTP.
  */
 export const queueNotFoundError = (vhost: string, queue: string) =>
   new NoSuchObject(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError', {layout: 'bare'})
@@ -311,6 +312,6 @@ const changesForbiddenError = () =>
     'unavailable',
   )
 
-/** Versions before 3.13 always add a voter. */
+/** Checks that the cluster supports `--membership`, if it is given. Versions before 3.13 always add a voter. */
 const assertMembershipSupported = (client: HttpClient, membership: string | undefined): Promise<void> =>
   assertSupported(client, membership === undefined ? [] : ['replicaMembership'])

@@ -27,7 +27,7 @@ export const toQuery = (columns: readonly string[], query: object) => ({
   ...query,
 })
 
-/** Creates the request `GET /api/queues[/{vhost}]`, for callers that compare the sources instead of merging them. */
+/** Creates a function that sends `GET /api/queues[/{vhost}]` for the queues that a filter selects. */
 export const createRequest =
   (client: HttpClient, path: string, {name, prefix = name}: NameFilter = {}): QueueRequest =>
   async (columns, sourceQuery, sender = client) => {

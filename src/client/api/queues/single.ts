@@ -21,17 +21,18 @@ export const recheckTimeoutMs = 1000
 /** The queues that were unresponsive when a client last queried them. */
 const unresponsiveQueues = new WeakMap<HttpClient, Set<string>>()
 
-/** Whether a queue was unresponsive when `queryQueue` last sent `GET /api/queues/{vhost}/{name}` for it. */
+/** Whether any queue was unresponsive when `queryQueue` last sent `GET /api/queues/{vhost}/{name}` for it. */
 export const hasFoundUnresponsive = (client: HttpClient): boolean =>
   Boolean(unresponsiveQueues.get(client.unguarded)?.size)
 
 /**
  * Asks one queue for its state and counts: `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. Unlike a listing,
- * it queries no other queue. The response has no counts before 3.13.1, and see `hasOwnCounts`.
+ * it queries no other queue. The response has no counts before 3.13.1; `hasOwnCounts` tells whether its counts are
+ * reliable.
  *
  * @param fields the response fields to request, in addition to those that `describeOutage` needs
- * @returns `undefined` for 404; see `isNotFoundConclusive`. The state is `unresponsive` after `timeoutMs`, or after
- *   a second if it was so the last time.
+ * @returns `undefined` for 404; see `isNotFoundConclusive`. The state is `unresponsive` after `timeoutMs`, or after a
+ *   second if the queue was unresponsive the last time.
  * @throws InvalidName (65) if a name is not a valid path segment
  */
 export async function queryQueue(
@@ -54,7 +55,7 @@ export async function queryQueue(
     return queue
   } catch (error) {
     if (!(error instanceof NoResponse)) throw error
-    // The queue is to blame only if the broker responds without it.
+    // The queue is to blame only if the broker responds to a request that does not query the queue.
     const record = await request(client, noStatistics)
     if (record) unresponsive.add(key)
     return record && withState('unresponsive', record)

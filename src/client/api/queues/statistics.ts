@@ -88,7 +88,10 @@ export const getStatistics = <T>(
 
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
-/** A view that refreshes cannot wait for as long as `queryQueue` does by default. */
+/**
+ * How long to wait for the counts of a queue. A view that refreshes cannot wait for as long as `queryQueue` does by
+ * default.
+ */
 const replyTimeoutMs = 2000
 
 /**

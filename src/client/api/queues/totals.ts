@@ -44,14 +44,15 @@ export async function listWithTotals(
 }
 
 /**
- * Corrects the states of queues that have a record, but no report. The record of a classic queue stays `running` when its
- * process has crashed for good (seen on 4.2.5). Only `GET /api/queues/{vhost}/{name}` tells it from a new queue.
+ * Corrects the states of queues that are in the metadata store, but missing from the listing with totals. The record of
+ * a classic queue stays `running` when its process has crashed for good (seen on 4.2.5). Only
+ * `GET /api/queues/{vhost}/{name}` tells such a queue from a new queue.
  */
 async function correctStates(client: HttpClient, request: QueueRequest, records: readonly Queue[]): Promise<Queue[]> {
   const suspects = records.filter((record) => record.type === 'classic' && isAvailable(record))
   const queried = new Set(suspects.slice(0, maxRequeriedQueues))
   const lacksVhost = suspects.some(({vhost}) => vhost === undefined)
-  // Without the field, only the listing of one virtual host can have been requested.
+  // Queues lack `vhost` only in the listing of one virtual host, so any queue in it has the right value.
   const [sample] = lacksVhost ? await request(['vhost', 'name'], noStatistics) : []
   return mapConcurrently(records, async (record) => {
     if (!isAvailable(record)) return withOutageState(record)
@@ -63,8 +64,8 @@ async function correctStates(client: HttpClient, request: QueueRequest, records:
 }
 
 /**
- * How much longer than the metadata store the queues may take to respond to a listing: ten seconds, besides a millisecond
- * for each. A short --timeout must leave time for the split requests, and a known cause need not be waited for again.
+ * Returns how much longer a listing with totals may take than one of the metadata store, besides a millisecond per
+ * queue. That is ten seconds, or less if --timeout is short or a queue is already known to be unresponsive.
  */
 const getListingTimeoutMs = (client: HttpClient) =>
   Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
@@ -74,7 +75,8 @@ const getListingTimeoutMs = (client: HttpClient) =>
  * blocks the first for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and after
  * that by queue.
  *
- * @param mayOmitRecords whether the reports stand in for the records if `findCompleteReports` has them
+ * @param mayOmitRecords whether to skip the request without totals if `findCompleteReports` shows that it would add
+ *   nothing
  * @returns what the queues report themselves, and their records in the metadata store
  */
 export async function listWithAndWithoutTotals(
@@ -107,7 +109,7 @@ export async function listWithAndWithoutTotals(
   const [reports, declared] = await Promise.all([response, findRecords().finally(() => startTimeout(timeoutMs))])
   if (reports) return [reports, declared]
   const split = async () => {
-    // Without the field, only the listing of one virtual host can have been requested.
+    // Queues lack `vhost` only in the listing of one virtual host. The split requests need that field.
     const named = fields.includes('vhost') ? declared : await request(['vhost', 'name', 'type'], noStatistics)
     const groups = groupValues(named, ({vhost}) => vhost)
     if (groups.length === 1) return queryEach(client, named, reportedFields)
@@ -125,7 +127,10 @@ export async function listWithAndWithoutTotals(
   return [splitReports.filter((queue) => existing.has(keyOf(queue))), currentRecords]
 }
 
-/** Returns the reports of queues if they arrive in time, all are running, and `GET /api/nodes` has only one node. */
+/**
+ * Returns the listing with totals if it arrives in time, all its queues are running, and `GET /api/nodes` has only one
+ * node.
+ */
 async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
   // A reverse proxy may block this request. Any other failure recurs in the listings.
   const nodes = await listStates(client).catch(ignoreError(ToolError))
@@ -139,13 +144,22 @@ async function findCompleteReports(client: HttpClient, response: Promise<Queue[]
   return reports?.length && reports.every(isAvailable) ? reports : undefined
 }
 
-/** Each takes a connection for 15 seconds. A frozen node would make it all of its queues. */
+/**
+ * The number of unresponsive queues after which no more are queried. Each occupies a connection for 15 seconds, and all
+ * queues of a frozen node are unresponsive.
+ */
 const maxUnresponsiveQueues = 16
 
-/** Querying more queues would take so long that the first counts are old again. */
+/**
+ * The most queues that are queried a second time. Querying more queues would take so long that the first counts are old
+ * again.
+ */
 const maxRequeriedQueues = 200
 
-/** Queries queues one by one, in place of a listing. Those without current counts are marked. */
+/**
+ * Queries queues one by one, in place of a listing. A queue without current counts is marked with
+ * `countsFromStatistics`.
+ */
 async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
   let unresponsiveCount = 0
   const timeoutMs = Math.min(queueTimeoutMs, client.remainingMs / 2)
@@ -161,7 +175,7 @@ async function queryEach(client: HttpClient, queues: readonly Queue[], fields: r
   }
   const reports = await mapConcurrently(queues, query)
   if (unresponsiveCount > 0) {
-    // The others have responded before the wait for the unresponsive queue.
+    // The counts of the other queues date from before the wait for the unresponsive queue.
     const isRequeried = queues.length <= maxRequeriedQueues && unresponsiveCount < maxUnresponsiveQueues
     return mapConcurrently(reports.entries(), async ([index, report]): Promise<Queue> => {
       if (!isAvailable(report) || report[countsFromStatistics]) return report

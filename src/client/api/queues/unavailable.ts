@@ -48,7 +48,11 @@ export async function listUnavailable(
   return queues.map(withoutDrained).filter((queue) => !isAvailable(queue) || isSuspect?.(queue))
 }
 
-/** @returns `undefined` unless each of the other queues is known to be running or missing */
+/**
+ * Queries the named queues one by one, and returns the unresponsive ones.
+ *
+ * @returns `undefined` unless each of the other queues is known to be running or missing
+ */
 async function listUnresponsive(client: HttpClient, vhost: string, names: readonly string[]) {
   const results = await mapConcurrently(names, (name) => queryQueue(client, {vhost, name}, ['messages']))
   const reports = results.filter((queue) => queue !== undefined)

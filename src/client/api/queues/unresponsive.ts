@@ -10,7 +10,10 @@ import {toListPath} from '../vhosts.js'
 import {createRequest, indexByKey} from './request.js'
 import {queryQueue, recheckTimeoutMs} from './single.js'
 
-/** Whether the API reports a queue from a cache or from its members, so that a blocked process goes unnoticed (seen on 4.2.5). */
+/**
+ * Whether a queue is a quorum queue or a stream. The API reports these from a cache or from their members, so a blocked
+ * process goes unnoticed (seen on 4.2.5).
+ */
 export const isReplicated = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'
 
 /**
@@ -53,7 +56,11 @@ async function fetchReports(client: HttpClient, queues: readonly Queue[], timeou
   )
 }
 
-/** @returns `undefined` if a queue blocks the listing, and no reports if the virtual host has been deleted */
+/**
+ * Lists the states and counts that the queues report themselves.
+ *
+ * @returns `undefined` if a queue blocks the listing, and no reports if the virtual host has been deleted
+ */
 function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: number): Promise<Queue[] | undefined> {
   const request = createRequest(client.withResponseTimeout(timeoutMs), toListPath('queues', vhost))
   return request(['vhost', 'name', 'messages', ...availabilityFields], queueTotalsOnly)
@@ -61,7 +68,11 @@ function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: n
     .catch(ignoreError(NoResponse))
 }
 
-/** @returns `undefined` if a request has not reached its queue, which the absence of a count shows */
+/**
+ * Queries queues one by one for their states and counts.
+ *
+ * @returns `undefined` if a request has not reached its queue, which the absence of a count shows
+ */
 async function queryEach(
   client: HttpClient,
   queues: readonly Queue[],

@@ -37,11 +37,13 @@ export async function listAccessibleVhosts(client: HttpClient): Promise<Set<stri
 }
 
 /**
- * Finds the virtual hosts in which the user has permissions, with at most one request: `GET /api/users/{user}/permissions`
- * for an administrator, or that of `listAccessibleVhosts` for a monitoring user. Other users see no other virtual hosts.
+ * Finds the virtual hosts in which the user has permissions, with at most one request:
+ * `GET /api/users/{user}/permissions` for an administrator, or that of `listAccessibleVhosts` for a monitoring user.
+ * Any other user sees only the virtual hosts in which it has permissions.
  *
  * @param visibleNames the result of `vhosts.listNames`
- * @returns `undefined` for an administrator of another backend, such as OAuth 2, whose permissions the API does not know
+ * @returns `undefined` for an administrator of another backend, such as OAuth 2, whose permissions the API does not
+ *   know
  */
 export async function findPermittedVhosts(
   client: HttpClient,
@@ -55,8 +57,8 @@ export async function findPermittedVhosts(
 }
 
 /**
- * Lists all virtual hosts, if their lists together have all that the user sees in a cluster-wide list: `GET /api/vhosts`,
- * and the request of `listAccessibleVhosts` for a monitoring user.
+ * Lists the names of all virtual hosts, provided that a cluster-wide list can be split into one request for each:
+ * `GET /api/vhosts`, and the request of `listAccessibleVhosts` for a monitoring user.
  *
  * @returns `undefined` if the user may lack permissions in one, or if a name is not a valid path segment
  */

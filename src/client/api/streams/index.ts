@@ -27,7 +27,7 @@ export interface StreamConsumer extends StreamClient {
   offset: number
   offset_lag: number
   credits: number
-  /** Only from 3.11 on. */
+  /** Whether the consumer receives messages. Only from 3.11 on. */
   active?: boolean
   activity_status?: string
   properties: JsonObject
@@ -50,7 +50,7 @@ export interface StreamTracking {
 /**
  * Lists the stream protocol connections: `GET /api/stream/connections[/{vhost}]`.
  *
- * @param vhost the result may include those of other virtual hosts
+ * @param vhost the result may include connections of other virtual hosts
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
 export const listConnections = async (client: HttpClient, fields: string[], vhost?: string) =>

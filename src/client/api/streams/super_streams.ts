@@ -55,7 +55,7 @@ export async function create(
   const alreadyExistsError = (description: string) =>
     new SuperStreamRefused('reference_already_exists', `there is already ${description}`, useLegacyQuotes)
   if (await objectExists(client, exchangePath)) throw alreadyExistsError(`an exchange named ${name}`)
-  // That check passes for an unknown virtual host, because the exchange does not exist either.
+  // The check of the exchange passes for an unknown virtual host, because the exchange does not exist either.
   await vhosts.assertExists(client, vhost)
   for (const [i, stream] of streamPaths.entries())
     if (await objectExists(client, stream)) throw alreadyExistsError(`a queue named ${partitions[i]?.name}`)

@@ -6,8 +6,8 @@ import type {HttpClient} from '../../http/client.js'
 import * as environment from '../nodes/environment.js'
 
 /**
- * Returns the message with which the node's validator rejects a password. The API says only that it did, so this reads
- * the settings: `GET /api/config/effective`.
+ * Returns the message with which the node's validator rejects a password. The API gives no details, so this reads the
+ * settings: `GET /api/config/effective`.
  *
  * @returns `undefined` if the settings cannot be read, or if the validator is not one of RabbitMQ's own
  */

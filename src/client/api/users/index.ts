@@ -20,10 +20,13 @@ import {assertStorableTags} from '../tags.js'
 /** A user without the password hash, which the API may omit. See `listWithHashes`. */
 export type User = CurrentUser
 
-/** The hash is in Base64, and empty if the user has no password. */
+/** A user with its password hash. The hash is in Base64, and empty if the user has no password. */
 export type UserWithHash = User & {password_hash: string; hashing_algorithm?: string}
 
-/** RabbitMQ 4.4 returns `has_password` instead of the hash, which only its exports have (rabbitmq-server#17316). */
+/**
+ * A user as the API returns it. RabbitMQ 4.4 returns `has_password` instead of the hash, which only its exports have
+ * (rabbitmq-server#17316).
+ */
 type UserResponse = User & {password_hash?: unknown; hashing_algorithm?: unknown; has_password?: boolean}
 
 /** A password in plain text, or its salted hash in Base64. An empty hash means no password. */
@@ -38,8 +41,8 @@ export const list = (client: HttpClient, fields: string[]) =>
   client.list<User>('/users', {columns: fields.join(',')}, {name: 'string'})
 
 /**
- * Lists the names that start with a prefix: one filtered page of `GET /api/users`, or all of them where that is not
- * enough or the RabbitMQ version has no pages.
+ * Lists the user names that start with a prefix: one filtered page of `GET /api/users`, or all of them where that is
+ * not enough or the RabbitMQ version has no pages.
  */
 export async function listNamesByPrefix(client: HttpClient, prefix: string): Promise<string[]> {
   const query = {columns: 'name', name: prefix, page: '1', page_size: '500'}
@@ -74,10 +77,16 @@ export async function getWithHash(client: HttpClient, name: string): Promise<Use
 const listExported = async (client: HttpClient) =>
   (await client.get<{users: UserResponse[]}>('/definitions', {}, {users: 'list'})).users
 
-/** Four bytes of salt and an MD5 digest. A shorter hash may be a placeholder such as `REDACTED`, so the export decides. */
+/**
+ * The size of the shortest password hash: four bytes of salt and an MD5 digest. A shorter value may be a placeholder
+ * such as `REDACTED`, so the hash is then read from an export.
+ */
 const minHashBytes = 20
 
-/** Returns `undefined` if the hash or its algorithm is absent, or if the hash is a placeholder such as `****`. */
+/**
+ * Returns a user with its password hash, or `undefined` if the hash or its algorithm is absent, or if the hash is a
+ * placeholder such as `****`.
+ */
 function withKnownHash(user: UserResponse, minBytes = 1): UserWithHash | undefined {
   const {name, tags, password_hash: hash, hashing_algorithm: algorithm, has_password: hasPassword} = user
   const base = {name, tags, ...(typeof algorithm === 'string' && {hashing_algorithm: algorithm})}
@@ -159,7 +168,6 @@ const explainRejectedPassword =
   (client: HttpClient) =>
   async (error: unknown): Promise<never> => {
     if (!HttpError.is(error, 400) || error.reason !== 'credential_validation_failed') throw error
-    // Most commands load this module, and few need the parser for Erlang terms.
     const {findRejectionMessage} = await import('./credential_validator.js')
     // A request that only improves the text must not hide the rejection.
     const message = await findRejectionMessage(client).catch(() => undefined)

@@ -1,4 +1,3 @@
-// This module is loaded on demand. Importing `users` or `session` would split a file that every command loads.
 import {NothingChanged} from '../../../lib/errors.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import {isWellFormedHash, matchesStoredHash} from '../../../model/password_hashes.js'
@@ -10,10 +9,10 @@ import type {CurrentUser} from '../session/index.js'
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>
 
 /**
- * Checks what changes of users mean for the user that rmqctl logs in as. If it is among them: `GET /api/whoami` and
- * `GET /api/users`.
+ * Checks whether changes to users would lock out the user that rmqctl logs in as. Only if that user is changed, it
+ * sends `GET /api/whoami` and `GET /api/users`.
  *
- * @returns a warning, if its credentials will no longer be those of an administrator
+ * @returns a warning, if rmqctl's credentials will no longer be those of an administrator
  * @throws NothingChanged (2) if no internal administrator could log in afterwards, unless `allow_lockout` is set
  */
 export async function checkLockout(client: HttpClient, changes: UserChanges): Promise<string | undefined> {
@@ -53,20 +52,29 @@ export async function checkRequest(client: HttpClient, {method, path, body}: Cha
   return checkLockout(client, new Map([[name, method === 'DELETE' ? undefined : withDefaults(fields)]]))
 }
 
-/** The broker clears a password that a request omits (`put_user` in rabbit_auth_backend_internal.erl). */
+/**
+ * Adds the values that the broker assumes for the omitted fields of a user. The broker clears a password that a request
+ * omits (`put_user` in rabbit_auth_backend_internal.erl).
+ */
 const withDefaults = (user: JsonObject): JsonObject => ({
   ...user,
   password_hash: user.password_hash ?? '',
   tags: user.tags ?? (String(user.administrator) === 'true' ? 'administrator' : ''),
 })
 
-/** Tags are a list or a comma-separated string. In a list, `administrator,x` is one tag. */
+/**
+ * Whether a user has the administrator tag. Tags are a list or a comma-separated string. In a list, `administrator,x`
+ * is one tag.
+ */
 const isAdministrator = ({tags}: JsonObject) =>
   Array.isArray(tags) ? tags.includes('administrator') : /(^|,) *administrator *(,|$)/.test(String(tags))
 
 const canAdminister = (user: JsonObject) => isAdministrator(user) && hasPassword(user)
 
-/** The broker refuses a login with an empty password. RabbitMQ 4.4 returns `has_password` instead of the hash. */
+/**
+ * Whether a user has a password with which it can log in. The broker refuses a login with an empty password. RabbitMQ
+ * 4.4 returns `has_password` instead of the hash.
+ */
 const hasPassword = (user: JsonObject) =>
   Boolean(user.password ?? (user.password_hash === undefined ? user.has_password : isWellFormedHash(user))) &&
   !accepts(user, '')
