@@ -13,7 +13,7 @@ type Normalizer = (object: Fields, isRequested: (field: string) => boolean) => F
  * Adds the type and the state that old versions omit from a queue. Before 3.8, all queues are classic, whatever their
  * arguments say. A new one has no state until it has statistics.
  */
-const normalizeQueue: Normalizer = (queue, isRequested) => {
+const normalizeOldQueue: Normalizer = (queue, isRequested) => {
   // 3.10.8 reports `live`, the name that the metadata store has for `running`.
   if (queue.state === 'live') queue.state = 'running'
   if (queue.type !== undefined || !isRequested('type')) return queue
@@ -51,7 +51,7 @@ const normalizeOverview: Normalizer = (overview, isRequested) => ({
 })
 
 const normalizers: readonly [RegExp, Normalizer][] = [
-  [/^\/queues(\/[^/]+){0,2}$/, normalizeQueue],
+  [/^\/queues(\/[^/]+){0,2}$/, normalizeOldQueue],
   [/^\/consumers/, normalizeConsumer],
   [/^\/nodes\//, normalizeNode],
   [/^\/overview$/, normalizeOverview],

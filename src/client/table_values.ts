@@ -17,14 +17,14 @@ const listChildren = (value: Json) => (Array.isArray(value) || isObject(value) ?
  */
 const maxDepth = 100
 
-const isTooDeep = (value: Json = null, depth = 0): boolean =>
-  depth > maxDepth || listChildren(value).some((child) => isTooDeep(child, depth + 1))
+const isTableTooDeep = (value: Json = null, depth = 0): boolean =>
+  depth > maxDepth || listChildren(value).some((child) => isTableTooDeep(child, depth + 1))
 
 const contains = (value: Json, isMatch: (value: Json) => boolean): boolean =>
   isMatch(value) || listChildren(value).some((child) => contains(child, isMatch))
 
 const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): string | undefined =>
-  isTooDeep(table)
+  isTableTooDeep(table)
     ? undefined
     : Object.entries(table ?? {}).find(
         ([name, value]) => !isUndefinedType(name, value) && contains(value, isMatch),
@@ -46,7 +46,7 @@ export const isBinary = (value: Json) => typeof value === 'string' && value.star
 
 /** Returns, as a clause, why the API cannot write a table, or `undefined` if it can. */
 export function describeUnwritable(table: Json | undefined, noun = 'argument'): string | undefined {
-  if (isTooDeep(table)) return `the ${noun}s are nested more than ${maxDepth} levels deep`
+  if (isTableTooDeep(table)) return `the ${noun}s are nested more than ${maxDepth} levels deep`
   const nullName = findNullEntry(table)
   const name = nullName ?? findEntry(table, isBinary)
   if (name === undefined) return undefined
@@ -76,7 +76,7 @@ export function mapTables(value: Json, replace: (table: Json, owner: JsonObject)
   if (!isObject(value) || 'value' in value) return value
   const mapField = (name: string, field: Json) => {
     if (!tableFields.includes(name)) return mapTables(field, replace)
-    return isTooDeep(field) ? field : replace(field, value)
+    return isTableTooDeep(field) ? field : replace(field, value)
   }
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, mapField(name, field)]))
 }

@@ -23,10 +23,10 @@ const commonSecretNames = ['password', 'passphrase', 'secret', 'token']
 export const isSecretName = (name: string): boolean =>
   !nonSecretSuffixPattern.test(name) &&
   (secretNamePattern.test(name) ||
-    name.split(/[^a-z]+/i).some((part) => commonSecretNames.some((secretName) => isMisspelling(part, secretName))))
+    name.split(/[^a-z]+/i).some((part) => commonSecretNames.some((secretName) => hasSimilarLetters(part, secretName))))
 
 /** Detects misspellings such as `pasword`: the same first letter, and nearly the same letters in any order. */
-function isMisspelling(candidate: string, expected: string): boolean {
+function hasSimilarLetters(candidate: string, expected: string): boolean {
   const extraLetters = [...candidate.toLowerCase()]
   if (extraLetters[0] !== expected[0]) return false
   let missingCount = 0

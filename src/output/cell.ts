@@ -12,7 +12,7 @@ export function formatCell(term: Term): string {
   if (term instanceof TermMap)
     return `#{${term.entries.map(([key, value]) => `${key} => ${formatCell(value)}`).join(', ')}}`
   if (term instanceof Tuple) return formatTuple(term)
-  if (isList(term)) return formatList(term)
+  if (isList(term)) return formatListTerm(term)
   if (term instanceof Bytes) return formatOnOneLine(term)
   return term instanceof Atom && term.name === 'nil' ? '' : (atomName(term) ?? '')
 }
@@ -25,7 +25,7 @@ function formatTuple(term: Tuple): string {
   return `{${prettyPrint(key)}, ${formatCell(value)}}`
 }
 
-function formatList(terms: readonly Term[]): string {
+function formatListTerm(terms: readonly Term[]): string {
   const [first] = terms
   if (isAmqpField(first)) return formatOnOneLine(removeTypes(terms))
   const printsAsTerm = first === undefined || isNumber(first) || first instanceof TermMap

@@ -7,7 +7,6 @@ export type TextStyle = 'bold' | 'dim' | 'red' | 'yellow' | 'cyan' | 'inverse'
 
 export const applyStyle = (style: TextStyle, text: string) => chalk[style](text)
 
-export const bold = (text: string) => chalk.bold(text)
 export const green = (text: string) => chalk.green(text)
 export const yellow = (text: string) => chalk.yellow(text)
 export const red = (text: string) => chalk.red(text)

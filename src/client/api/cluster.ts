@@ -105,7 +105,7 @@ export async function findListener<K extends 'port' | 'protocol'>(
   // No listener has the port or protocol 0. It replaces a value that the broker or a reverse proxy might interpret.
   const check = `/${field}-listener/${/^\w+$/.test(`${value}`) ? value : 0}`
   const isServing = (await client.getServingNode()).node === node
-  const result = isServing ? await health.runCheckIfSupported(client, check) : undefined
+  const result = isServing ? await health.fetchCheckIfSupported(client, check) : undefined
   const values = (result?.passed ? [value] : result?.[`${field}s`]) as Listener[K][] | undefined
   if (values && (!needsDetails || values.includes(value))) return {values}
   try {

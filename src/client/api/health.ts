@@ -68,7 +68,7 @@ export type HealthCheckResult = ({passed: true} | {passed: false}) & HealthCheck
  * @throws HttpError for any other status but 200 and 503
  * @see https://www.rabbitmq.com/docs/http-api-reference#get-apihealthchecksalarms
  */
-export async function runCheck(client: HttpClient, check: string): Promise<HealthCheckResult> {
+export async function fetchCheck(client: HttpClient, check: string): Promise<HealthCheckResult> {
   try {
     return {...(await client.get<HealthCheckDetails>(`/health/checks${check}`, {}, detailsShape)), passed: true}
   } catch (error) {
@@ -78,16 +78,16 @@ export async function runCheck(client: HttpClient, check: string): Promise<Healt
   }
 }
 
-/** Like `runCheck` (`GET /api/health/checks{check}`), but returns `undefined` if the RabbitMQ version lacks the check. */
-export const runCheckIfSupported = (client: HttpClient, check: string) =>
-  runCheck(client, check).catch(ignoreError(UnsupportedFeature))
+/** Like `fetchCheck` (`GET /api/health/checks{check}`), but returns `undefined` if the RabbitMQ version lacks the check. */
+export const fetchCheckIfSupported = (client: HttpClient, check: string) =>
+  fetchCheck(client, check).catch(ignoreError(UnsupportedFeature))
 
 /**
  * Lists the alarms in the cluster: `GET /api/health/checks/alarms`, or `GET /api/nodes` on 3.8.9, which has no health
  * checks.
  */
 export async function listAlarms(client: HttpClient): Promise<Alarm[]> {
-  const result = await runCheckIfSupported(client, '/alarms')
+  const result = await fetchCheckIfSupported(client, '/alarms')
   return result ? readAlarms(result) : listNodeAlarms(client)
 }
 
@@ -97,7 +97,7 @@ export async function listAlarms(client: HttpClient): Promise<Alarm[]> {
  * @param node the name of the serving node, for the fallback
  */
 export async function listLocalAlarms(client: HttpClient, node: string | undefined): Promise<Alarm[]> {
-  const result = await runCheckIfSupported(client, '/local-alarms')
+  const result = await fetchCheckIfSupported(client, '/local-alarms')
   return result ? readAlarms(result) : (await listNodeAlarms(client)).filter((alarm) => alarm.node === node)
 }
 
@@ -111,7 +111,7 @@ export async function withAlarms<T extends {name: string; running?: boolean}>(
   listed: T[] | Promise<T[]>,
 ): Promise<T[]> {
   if (Array.isArray(listed) && listed.length === 0) return listed
-  const [members, result] = await Promise.all([listed, runCheckIfSupported(client, '/alarms')])
+  const [members, result] = await Promise.all([listed, fetchCheckIfSupported(client, '/alarms')])
   if (!result) return members
   const alarms = readAlarms(result)
   const hasAlarm = (name: string, kind: Alarm['resource']) =>
@@ -136,7 +136,7 @@ async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
  * @param node the name of the serving node, for the fallback
  */
 export async function listDownVhosts(client: HttpClient, node: string | undefined): Promise<string[]> {
-  const result = await runCheckIfSupported(client, '/virtual-hosts')
+  const result = await fetchCheckIfSupported(client, '/virtual-hosts')
   if (!result) return vhosts.listDownOn(client, `${node}`)
   return result.passed ? [] : result['virtual-hosts']
 }
@@ -147,7 +147,7 @@ export async function listDownVhosts(client: HttpClient, node: string | undefine
  * @throws ToolError (69) before 3.8.10
  */
 export const checkCertificates = (client: HttpClient, within: number | bigint, unit: string) =>
-  runCheck(client, path`/certificate-expiration/${`${within}`}/${unit}`)
+  fetchCheck(client, path`/certificate-expiration/${`${within}`}/${unit}`)
 
 /**
  * Checks whether stopping the serving node would cost a queue its quorum:
@@ -155,7 +155,7 @@ export const checkCertificates = (client: HttpClient, within: number | bigint, u
  *
  * @throws ToolError (69) before 3.8.10
  */
-export const checkQuorum = (client: HttpClient) => runCheck(client, '/node-is-quorum-critical')
+export const checkQuorum = (client: HttpClient) => fetchCheck(client, '/node-is-quorum-critical')
 
 /**
  * Checks whether stopping the serving node would leave a mirrored queue without a synchronised replica:
@@ -163,14 +163,14 @@ export const checkQuorum = (client: HttpClient) => runCheck(client, '/node-is-qu
  *
  * @throws ToolError (69) before 3.8.10
  */
-export const checkMirrors = (client: HttpClient) => runCheck(client, '/node-is-mirror-sync-critical')
+export const checkMirrors = (client: HttpClient) => fetchCheck(client, '/node-is-mirror-sync-critical')
 
 /**
  * Checks that the metadata store is initialized: `GET /api/health/checks/metadata-store/initialized` (since 4.0.6).
  *
  * @throws ToolError (69) on earlier versions
  */
-export const checkMetadataStore = (client: HttpClient) => runCheck(client, '/metadata-store/initialized')
+export const checkMetadataStore = (client: HttpClient) => fetchCheck(client, '/metadata-store/initialized')
 
 /**
  * Checks that the metadata store is initialized and has data:
@@ -179,7 +179,7 @@ export const checkMetadataStore = (client: HttpClient) => runCheck(client, '/met
  * @throws ToolError (69) on earlier versions
  */
 export const checkMetadataStoreWithData = (client: HttpClient) =>
-  runCheck(client, '/metadata-store/initialized/with-data')
+  fetchCheck(client, '/metadata-store/initialized/with-data')
 
 /**
  * Checks that the cluster has reached its target size: `GET /api/health/checks/reached-target-cluster-size` (since
@@ -187,7 +187,7 @@ export const checkMetadataStoreWithData = (client: HttpClient) =>
  *
  * @throws ToolError (69) on earlier versions
  */
-export const checkClusterSize = (client: HttpClient) => runCheck(client, '/reached-target-cluster-size')
+export const checkClusterSize = (client: HttpClient) => fetchCheck(client, '/reached-target-cluster-size')
 
 /**
  * Checks for quorum queues without an elected leader (since 4.1.0):
@@ -200,7 +200,7 @@ export function checkLeaders(client: HttpClient, pattern: string, vhost?: string
   // A path segment cannot be empty, `.` or `..`, so such a pattern is wrapped in a non-capturing group.
   const segment = /^\.{0,2}$/.test(pattern) ? `(?:${pattern})` : pattern
   const suffix = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
-  return runCheck(client, `/quorum-queues-without-elected-leaders${suffix}`)
+  return fetchCheck(client, `/quorum-queues-without-elected-leaders${suffix}`)
 }
 
 /**

@@ -72,7 +72,7 @@ export async function recoverChange(
       return await resend()
     } catch (retryError) {
       if (retryError instanceof AlreadyApplied) return 204
-      if (isTemporary(retryError)) continue
+      if (mayRetrySucceed(retryError)) continue
       // A 401 may mean that the first request changed or deleted the current user.
       if (!(retryError instanceof HttpError) || retryError.status === 401) break
       // The first request deleted the object.
@@ -84,7 +84,7 @@ export async function recoverChange(
 }
 
 /** Whether a retry may succeed, later or on another endpoint. */
-function isTemporary(error: unknown): boolean {
+function mayRetrySucceed(error: unknown): boolean {
   if (error instanceof UnknownOutcome) return error.isSettled
   if (error instanceof HttpError) return [429, 502, 503].includes(error.status)
   return isTransient(error) && !isTimeoutOrRateLimit(error)

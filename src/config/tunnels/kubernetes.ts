@@ -20,9 +20,9 @@ import {findExplicitConfig, locateConfig} from '../profiles.js'
 import {findKubernetesTarget, type KubernetesTarget} from '../target.js'
 import {getPort} from '../urls.js'
 import {PortForward} from './port_forward.js'
-import {type Program, ProgramRun} from './program.js'
+import {ProgramRun, type TunnelProgram} from './program.js'
 
-const toProgram = (source: string, timeout: number | undefined): Program => ({
+const describeKubectl = (source: string, timeout: number | undefined): TunnelProgram => ({
   name: 'kubectl',
   source,
   timeout,
@@ -50,7 +50,7 @@ export function readCurrentContext(context: Context, source: string, timeout?: n
       args: ['config', 'view', '--output=jsonpath={.current-context}'],
       purpose: 'read its configuration',
     }
-    const name = await new ProgramRun(context, toProgram(source, timeout), options).waitForOutput()
+    const name = await new ProgramRun(context, describeKubectl(source, timeout), options).waitForOutput()
     return name.trim() || undefined
   })
 }
@@ -82,7 +82,7 @@ export async function readClusterIdentity(
     ...toContextArgs(contextName),
     `--output=jsonpath=${fields.join(' ')}`,
   ]
-  const program = {...toProgram(source, timeout), misconfigured: /./}
+  const program = {...describeKubectl(source, timeout), misconfigured: /./}
   const output = await new ProgramRun(context, program, {args, purpose: 'read its configuration'}).waitForOutput()
   const [server = '', ...trustSettings] = output.trim().split(' ')
   const hash = createHash('sha256').update(trustSettings.join(' ')).digest('hex')
@@ -95,7 +95,7 @@ const toContextArgs = (name: string | undefined) => (name === undefined ? [] : [
 export class KubernetesCluster {
   readonly #context: Context
   readonly #target: KubernetesTarget
-  readonly #program: Program
+  readonly #program: TunnelProgram
   /** The `kube_cluster` settings that were saved for this context. */
   readonly #pins: readonly SourcedValue<string>[]
 
@@ -108,7 +108,7 @@ export class KubernetesCluster {
   ) {
     this.#context = context
     this.#target = target
-    this.#program = toProgram(target.source, findSetting(layers, 'timeout')?.value)
+    this.#program = describeKubectl(target.source, findSetting(layers, 'timeout')?.value)
     this.#pins = layers
       .filter(({values}) => (values.kube_context ?? contextName) === contextName)
       .flatMap((layer) => findSetting([layer], 'kube_cluster') ?? [])

@@ -8,7 +8,7 @@ import type {Context} from '../../output/context.js'
 import {checkExecutable, spawnProgram, withoutOwnVariables} from '../executables.js'
 
 /** A program that reaches the broker for rmqctl, and the meaning of the lines that it writes to stderr. */
-export interface Program {
+export interface TunnelProgram {
   name: string
   /** The setting that requires the program, such as `--ssh`. */
   source: string
@@ -60,7 +60,7 @@ export class ProgramRun {
   readonly #exit: Promise<number | null>
   readonly #child: ChildProcess
   readonly #context: Context
-  readonly #program: Program
+  readonly #program: TunnelProgram
   readonly #options: RunOptions
   #stdout = ''
   /** The latest lines on stderr. */
@@ -69,7 +69,7 @@ export class ProgramRun {
   #showsLines = false
 
   /** @throws ConfigError (78) if the program is not installed */
-  constructor(context: Context, program: Program, options: RunOptions) {
+  constructor(context: Context, program: TunnelProgram, options: RunOptions) {
     this.#context = context
     this.#program = program
     this.#options = options

@@ -6,7 +6,7 @@ import type {Context} from '../../output/context.js'
 import type {SourcedValue} from '../layers.js'
 import {getPort} from '../urls.js'
 import {PortForward} from './port_forward.js'
-import {type Program, ProgramRun} from './program.js'
+import {ProgramRun, type TunnelProgram} from './program.js'
 
 const readyMarker = 'rmqctl-tunnel-ready'
 
@@ -51,7 +51,7 @@ export async function createSshTunnel(
   const {value, source, layer} = setting
   const destination = parseDestination(setting)
   if (layer.file !== undefined) await assertTrusted(layer.file, `${source} is not used`)
-  const program: Program = {
+  const program: TunnelProgram = {
     name: 'ssh',
     source,
     timeout,

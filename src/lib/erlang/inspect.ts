@@ -1,4 +1,4 @@
-import {escapeString, formatAtomName, isAsciiPrintable, isPrintable} from './inspect_text.js'
+import {escapeString, formatAtomName, isAsciiPrintable, isElixirPrintable} from './inspect_text.js'
 import {atomName, Bytes, Float, getPairs, isFloat, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
 import {formatFloat} from './text.js'
 
@@ -60,7 +60,7 @@ const hasKeywordKeys = (pairs: TermMap['entries']) =>
 
 function inspectBinary(content: string, limit: number): string {
   const characters = Array.from(content)
-  if (characters.slice(0, printableLimit).every(isPrintable)) return inspectString('"', characters, ' <> ...')
+  if (characters.slice(0, printableLimit).every(isElixirPrintable)) return inspectString('"', characters, ' <> ...')
   return inspectBytes(Buffer.from(content), limit)
 }
 

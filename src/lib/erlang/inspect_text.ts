@@ -7,7 +7,7 @@ const isGraphic = (code: number) => (code >= 32 && code <= 126) || (code >= 160 
 const isControl = (code: number) => (code >= 7 && code <= 13) || code === 27
 
 /** Whether Elixir treats a character as printable. It prints a binary as a string if all of its characters are. */
-export function isPrintable(character: string): boolean {
+export function isElixirPrintable(character: string): boolean {
   const code = character.codePointAt(0) ?? 0
   return isGraphic(code) || isControl(code) || code === 127
 }

@@ -1,6 +1,6 @@
 import {getPairs, type Row, type Term} from '../../lib/erlang/term.js'
 import {formatCell} from '../cell.js'
-import {bold, colorizeCell} from '../colors.js'
+import {applyStyle, colorizeCell} from '../colors.js'
 import {type DisplayColumn, fitColumns, fitsEntirely, foldHeading, toDisplayColumns} from '../display_columns.js'
 import {alignColumns, truncateCells} from '../layout.js'
 import {escapeLineForTerminal} from '../terminal.js'
@@ -56,7 +56,7 @@ function formatTable(columns: DisplayColumn[], widths: number[], rowCount: numbe
     .map((line) => columns.map(({heading}, index) => toLines(heading, widths[index]).at(line) ?? ''))
     .filter((headings) => headings.some(Boolean))
   const style = (text: string, row: number, index: number) =>
-    row < headingRows.length ? text && bold(text) : colorizeCell(text, columns[index]?.name ?? '')
+    row < headingRows.length ? text && applyStyle('bold', text) : colorizeCell(text, columns[index]?.name ?? '')
   const isRightAligned = (index: number) => columns[index]?.isNumeric === true
   const lines = alignColumns([...headingRows, ...body], {widths, isRightAligned, ...(color && {style})})
   return lines.map((line) => `${line.trimEnd()}\n`).join('')
@@ -72,7 +72,7 @@ function formatBlocks(columns: DisplayColumn[], rowCount: number, {headers, colo
     const label = headers ? `${heading}:` : ''
     const padding = ' '.repeat(indent - measureWidth(label))
     const lines = wrapText(texts[row] || emptyCell, wrapWidth).map((text) => (color ? colorizeCell(text, name) : text))
-    return `${color ? bold(label) : label}${padding}${lines.join(`\n${' '.repeat(indent)}`)}\n`
+    return `${color ? applyStyle('bold', label) : label}${padding}${lines.join(`\n${' '.repeat(indent)}`)}\n`
   }
   return Array.from({length: rowCount}, (_, row) => {
     const nonEmptyColumns = list?.hasExplicitColumns ? columns : columns.filter(({texts}) => texts[row] !== '')

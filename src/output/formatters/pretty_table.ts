@@ -1,7 +1,7 @@
 import {prettyPrint} from '../../lib/erlang/print.js'
 import {atomName, Float, isFloat, isList, type Row, type Term} from '../../lib/erlang/term.js'
 import {drawBoxTable} from '../box.js'
-import {bold} from '../colors.js'
+import {applyStyle} from '../colors.js'
 import {escapeForTerminal, escapeLineForTerminal} from '../terminal.js'
 import type {FormatOptions} from './formatter.js'
 
@@ -18,19 +18,19 @@ export function formatRows(source: Iterable<Row>, options: FormatOptions): strin
   if (!firstRow) return ''
   const escapeCell = (text: string) => (options.terminal ? escapeLineForTerminal(text) : expandTabs(text))
   const headings = firstRow.map(([column]) => formatHeading(escapeCell(column), options))
-  return drawBoxTable([headings, ...tableRows.map((row) => row.map(([, term]) => escapeCell(formatCell(term))))])
+  return drawBoxTable([headings, ...tableRows.map((row) => row.map(([, term]) => escapeCell(formatBoxCell(term))))])
 }
 
-const formatHeading = (text: string, {color}: FormatOptions) => (color ? bold(text) : text)
+const formatHeading = (text: string, {color}: FormatOptions) => (color ? applyStyle('bold', text) : text)
 
 /**
  * Formats a term for a cell of a bordered table. rabbitmqctl prints the elements of a list without separators; rmqctl
  * adds commas.
  */
-function formatCell(term: Term): string {
+function formatBoxCell(term: Term): string {
   if (typeof term === 'string') return term
   if (isFloat(term)) return (term instanceof Float ? term.value : term).toFixed(6)
-  return isList(term) ? term.map(formatCell).join(', ') : (atomName(term) ?? prettyPrint(term))
+  return isList(term) ? term.map(formatBoxCell).join(', ') : (atomName(term) ?? prettyPrint(term))
 }
 
 /** Replaces each tab, which would break the box, with spaces up to the next multiple of eight columns. */

@@ -116,6 +116,6 @@ export async function findOtherProtocolPorts(client: HttpClient): Promise<number
   const amqpPorts = ['tcp_listeners', 'ssl_listeners']
     .flatMap((key) => getProplistValue(settings, 'rabbit', key) ?? [])
     .map((listener) => (listener instanceof Tuple ? listener.elements[1] : listener))
-  const {ports} = await health.runCheck(client, '/port-listener/0')
+  const {ports} = await health.fetchCheck(client, '/port-listener/0')
   return ports?.filter((port) => !amqpPorts.includes(port))
 }

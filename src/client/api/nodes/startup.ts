@@ -24,7 +24,7 @@ export async function findBlocker(client: HttpClient, name: string | undefined):
     const isUp = isOtherNode ? await isRunning(client, node, overview.node) : await isReady(client, overview.node)
     return isUp ? undefined : `${node ?? 'The node'} is still booting`
   } catch (error) {
-    if (!(error instanceof ToolError) || !isTemporary(error)) throw error
+    if (!(error instanceof ToolError) || !isExpectedDuringBoot(error)) throw error
     return error.summary
   }
 }
@@ -42,10 +42,10 @@ async function isRunning(client: HttpClient, node: string, servingNode: string |
 
 async function isReady(client: HttpClient, node: string | undefined): Promise<boolean> {
   // On 4.1.3 the check crashes if the AMQP listener is bound to one address.
-  const result = await health.runCheckIfSupported(client, '/ready-to-serve-clients').catch(ignoreStatus(500))
+  const result = await health.fetchCheckIfSupported(client, '/ready-to-serve-clients').catch(ignoreStatus(500))
   if (result) return result.passed
   // A failure lists the protocols of the serving node.
-  const amqp = await health.runCheckIfSupported(client, '/protocol-listener/amqp')
+  const amqp = await health.fetchCheckIfSupported(client, '/protocol-listener/amqp')
   if (amqp) return amqp.passed || amqp.protocols.some(isClientProtocol)
   const listeners = await findListeners(client)
   return listeners?.some((listener) => listener.node === node && isClientProtocol(listener.protocol)) ?? true
@@ -55,7 +55,7 @@ async function isReady(client: HttpClient, node: string | undefined): Promise<bo
 export const isClientProtocol = (protocol: string) => !/^(clustering|https?)\b/.test(protocol)
 
 /** Whether an error may be transient while the broker starts. */
-function isTemporary(error: ToolError): boolean {
+function isExpectedDuringBoot(error: ToolError): boolean {
   if (error instanceof NodeNotRunning) return false
   if (error instanceof TimedOut) return error.limit !== 'deadline'
   return isTransient(error)

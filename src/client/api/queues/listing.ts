@@ -13,7 +13,7 @@ import {
   createRequest,
   hasCounts,
   indexByKey,
-  isTemporary,
+  isTiedToClient,
   lifetimeFields,
   type NameFilter,
   type QueueRequest,
@@ -163,7 +163,7 @@ async function listWithStatistics(
 
   // Temporary queues are not waited for: if clients create them continuously, every listing would be delayed.
   const isPending = (queue: Queue) =>
-    queue.consumers === undefined ? isAvailable(queue) && !isTemporary(queue) : isIncomplete(queue)
+    queue.consumers === undefined ? isAvailable(queue) && !isTiedToClient(queue) : isIncomplete(queue)
   const dependent = prefetched ? current : current.filter(isIncomplete)
   const selectPending = (statistics: Map<string, Queue>) =>
     merge(dependent, statistics).filter((queue) => statistics.has(keyOf(queue)) && isPending(queue))

@@ -47,11 +47,11 @@ export const createRequest =
 /** What is validated in each queue of a response. */
 export const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 
-/** The fields that `isTemporary` reads. */
+/** The fields that `isTiedToClient` reads. */
 export const lifetimeFields = ['exclusive', 'auto_delete']
 
 /** Maps queues by `keyOf`. */
 export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 
 /** Whether an item of `GET /api/queues` is deleted when its client leaves. */
-export const isTemporary = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
+export const isTiedToClient = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)

@@ -9,7 +9,7 @@ import type {HttpClient} from '../../http/client.js'
 import {listStates} from '../nodes/index.js'
 import {noStatistics, queueTotalsOnly} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
-import {createRequest, hasCounts, indexByKey, isTemporary, lifetimeFields, type QueueRequest} from './request.js'
+import {createRequest, hasCounts, indexByKey, isTiedToClient, lifetimeFields, type QueueRequest} from './request.js'
 import {hasFoundUnresponsive, hasOwnCounts, queryQueue, queueTimeoutMs, recheckTimeoutMs} from './single.js'
 
 const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
@@ -38,8 +38,8 @@ export async function listWithTotals(
     if (!record) return queue
     return isAvailable(record) ? Object.assign(record, queue) : withOutageState(record)
   })
-  // Temporary queues come and go all the time, so the two responses often differ in those.
-  const omitted = [...remaining.values()].filter((record) => !isAvailable(record) || !isTemporary(record))
+  // Exclusive and auto-delete queues come and go all the time, so one response often lacks some of them.
+  const omitted = [...remaining.values()].filter((record) => !isAvailable(record) || !isTiedToClient(record))
   return queues.concat(await correctStates(client, request, omitted))
 }
 

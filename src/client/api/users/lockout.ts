@@ -24,12 +24,12 @@ export async function checkLockout(client: HttpClient, changes: UserChanges): Pr
   const listed = await client.list<JsonObject>('/users', {columns}, {name: 'string'})
   const state = new Map(listed.map((user) => [user.name, user]))
   const before = state.get(login.username)
-  if (!before || !isAdministrator(before)) return undefined
+  if (!before || !hasAdministratorTag(before)) return undefined
   for (const [name, fields] of changes) state.set(name, fields ? {...state.get(name), ...fields} : {})
   const after = state.get(login.username) ?? {}
   const subject = `rmqctl logs in as user '${login.username}'`
   // If the caller has no password now, another backend authenticates it, such as LDAP.
-  if (isAdministrator(after) && !hasPassword(before)) return undefined
+  if (hasAdministratorTag(after) && !hasPassword(before)) return undefined
   if (canAdminister(after))
     return accepts(after, login.password) ? undefined : `${subject}: give later commands the new password.`
   if (client.account.allowsLockout || [...state.values()].some(canAdminister))
@@ -66,10 +66,10 @@ const withDefaults = (user: JsonObject): JsonObject => ({
  * Whether a user has the administrator tag. Tags are a list or a comma-separated string. In a list, `administrator,x`
  * is one tag.
  */
-const isAdministrator = ({tags}: JsonObject) =>
+const hasAdministratorTag = ({tags}: JsonObject) =>
   Array.isArray(tags) ? tags.includes('administrator') : /(^|,) *administrator *(,|$)/.test(String(tags))
 
-const canAdminister = (user: JsonObject) => isAdministrator(user) && hasPassword(user)
+const canAdminister = (user: JsonObject) => hasAdministratorTag(user) && hasPassword(user)
 
 /**
  * Whether a user has a password with which it can log in. The broker refuses a login with an empty password. RabbitMQ
