@@ -4,6 +4,7 @@
  * and `to_amqp_table` in rabbit_misc.erl.
  */
 
+import {mapValues} from '../lib/collections.js'
 import {ToolError} from '../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../lib/json.js'
 
@@ -67,18 +68,18 @@ export function assertWritable(table: Json | undefined, noun?: string): void {
 export function replaceValue(value: Json, from: Json, to: Json): Json {
   if (Array.isArray(value)) return value.map((item) => replaceValue(item, from, to))
   if (!isObject(value)) return value === from ? to : value
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, replaceValue(item, from, to)]))
+  return mapValues(value, (item) => replaceValue(item, from, to))
 }
 
 /** Returns a copy of a response in which `replace` has replaced each AMQP table. Runtime parameters are skipped. */
 export function mapTables(value: Json, replace: (table: Json, owner: JsonObject) => Json): Json {
   if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))
   if (!isObject(value) || 'value' in value) return value
-  const mapField = (name: string, field: Json) => {
+  const mapField = (field: Json, name: string) => {
     if (!tableFields.includes(name)) return mapTables(field, replace)
     return isTableTooDeep(field) ? field : replace(field, value)
   }
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, mapField(name, field)]))
+  return mapValues(value, mapField)
 }
 
 /** Whether a response has an AMQP table with the string `undefined`, which may stand for null. */

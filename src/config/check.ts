@@ -30,6 +30,7 @@ import {findTlsFiles} from './sources.js'
 import {findKubernetesTarget, findUrls, hasAddress, isAddressKey, restrictToTarget, type UrlSource} from './target.js'
 import {loadTls} from './tls.js'
 import {isTable, type TomlTable} from './toml.js'
+import {parseDestination} from './tunnels/ssh.js'
 import {parseUrl} from './urls.js'
 import {parseTemplate} from './via_template.js'
 
@@ -169,8 +170,7 @@ const checkCredentials: SettingCheck = (layer, context) =>
 const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   url: (layer) => layer.values.url?.map((url) => parseUrl(url, layer)),
   kubernetes: (layer) => findKubernetesTarget([layer]),
-  ssh: async (layer) =>
-    (await import('./tunnels/ssh.js')).parseDestination(findSetting([layer], 'ssh') as SourcedValue<string>),
+  ssh: (layer) => parseDestination(findSetting([layer], 'ssh') as SourcedValue<string>),
   http_header: (layer) => parseHeaders(findSetting([layer], 'http_header') as SourcedValue<string[]>),
   tls_server_name: (layer, context) => loadTls(findTlsFiles([layer]), context),
   oauth_issuer: (layer) => parseIssuer(findSetting([layer], 'oauth_issuer') as SourcedValue<string>),

@@ -14,7 +14,10 @@ export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionL
   return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits, preventLockout)
 }
 
-/** Checks every request that can change a user, whichever command sends it, so that rmqctl does not lock itself out. */
+/**
+ * Checks every request that can change a user, whichever command sends it, so that rmqctl does not lock itself out. The
+ * check is loaded on demand, because it needs `node:crypto`.
+ */
 const preventLockout: ChangeCheck = async (client, request) =>
   /^\/(users\/[^/]+|definitions|all-configuration)$/.test(request.path)
     ? (await import('../client/api/users/lockout.js')).checkRequest(client, request)

@@ -2,6 +2,7 @@ import {validateToken} from '../client/http/auth.js'
 import {Login} from '../client/http/login.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
+import {promptForSecret} from '../output/prompt.js'
 import {findSetting, type SettingKey, type SettingsLayer} from './layers.js'
 import {type ExplicitValue, readSettingFile} from './profiles.js'
 import {findKubernetesTarget, type UrlSource} from './target.js'
@@ -90,7 +91,6 @@ export class CredentialResolver {
     const {origin} = address.url
     if (this.#isUnattended || !this.#context.io.canPrompt) throw missingPasswordError(username, origin)
     return new Login(async () => {
-      const {promptForSecret} = await import('../output/prompt.js')
       const password = await promptForSecret(this.#context, `Password for ${username} at ${origin}: `)
       if (password === undefined) throw missingPasswordError(username, origin)
       return {username, password}

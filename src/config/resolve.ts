@@ -4,6 +4,8 @@ import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {toConnectionArgs} from './connection_args.js'
 import {CredentialResolver} from './credentials.js'
+import {orderEndpoints} from './endpoint_order.js'
+import {parseHeaders} from './headers.js'
 import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
 import {localVia} from './local_via.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
@@ -83,9 +85,8 @@ export async function resolveSettings(
   const connectionArgs = toConnectionArgs(new Map(Object.entries(flags)))
   if (connectionArgs.length > 0) for (const target of targets) target.connectionArgs = connectionArgs
   const via = findSetting(layers, 'via')
-  const order = findSetting(layers, 'endpoint_order')
   return {
-    targets: order ? await (await import('./endpoint_order.js')).orderEndpoints(targets, order, env) : targets,
+    targets: await orderEndpoints(targets, findSetting(layers, 'endpoint_order'), env),
     ...(timeout !== undefined && {timeout}),
     retries: findSetting(layers, 'retries')?.value ?? 2,
     ...(findSetting(layers, 'wait_for_statistics')?.value && {waitsForStatistics: true}),
@@ -160,7 +161,7 @@ async function resolveTargets(
   if (files.serverName && !urlSources.some(isTls))
     throw new ConfigError(`${files.serverName.source} requires an https:// URL.`)
   const headerLines = findSetting(layers, 'http_header')
-  const headers = headerLines && (await import('./headers.js')).parseHeaders(headerLines)
+  const headers = headerLines && parseHeaders(headerLines)
   const loadProxyTls = (proxy?: ForwardProxy) =>
     proxy?.url.protocol === 'https:' ? loadTls({cacert: files.cacert, insecure: false}) : defaultTls
   const targets: Target[] = []

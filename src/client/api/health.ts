@@ -1,6 +1,6 @@
 import {HttpError, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
+import {isAddressable, path} from '../http/path.js'
 import * as nodes from './nodes/index.js'
 import * as vhosts from './vhosts.js'
 
@@ -198,7 +198,7 @@ export const checkClusterSize = (client: HttpClient) => fetchCheck(client, '/rea
  */
 export function checkLeaders(client: HttpClient, pattern: string, vhost?: string): Promise<HealthCheckResult> {
   // A path segment cannot be empty, `.` or `..`, so such a pattern is wrapped in a non-capturing group.
-  const segment = /^\.{0,2}$/.test(pattern) ? `(?:${pattern})` : pattern
+  const segment = isAddressable(pattern) ? pattern : `(?:${pattern})`
   const suffix = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
   return fetchCheck(client, `/quorum-queues-without-elected-leaders${suffix}`)
 }

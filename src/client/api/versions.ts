@@ -1,3 +1,4 @@
+import {getOrCompute} from '../../lib/collections.js'
 import {ignoreStatus} from '../../lib/errors.js'
 import {
   type Capability,
@@ -42,8 +43,7 @@ export async function mayRunPlugin(client: HttpClient, name: string): Promise<bo
 }
 
 function getClusterInfo(client: HttpClient): Promise<ClusterInfo> {
-  const info = cache.get(client.unguarded) ?? fetchClusterInfo(client)
-  cache.set(client.unguarded, info)
+  const info = getOrCompute(cache, client.unguarded, () => fetchClusterInfo(client))
   info.catch(() => cache.delete(client.unguarded))
   return info
 }

@@ -10,12 +10,14 @@ import {
   translateStatus,
   UnsupportedFeature,
 } from '../../lib/errors.js'
+import {findClosestMatch} from '../../lib/suggestion.js'
 import {listVhostFeatures} from '../../model/required_features.js'
 import {emptyIfUnsupported, VhostNotFound} from '../broker_errors.js'
 import type {HttpClient} from '../http/client.js'
 import {AlreadyApplied} from '../http/guards.js'
 import {path} from '../http/path.js'
 import {repeatAfterDelay} from '../http/revalidation.js'
+import {withoutCreatorPermissions} from './permissions/creators.js'
 import {readModifyWrite} from './read_modify_write.js'
 import * as session from './session/index.js'
 import {noStatistics} from './statistics.js'
@@ -127,7 +129,6 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   await assertSupported(client, listVhostFeatures(metadata, 'create'))
   // 4.2.5 stores tags inside `metadata` unparsed, and all versions read the queue type only from there.
   const definition = {name, description, tags, metadata: {default_queue_type: type}}
-  const {withoutCreatorPermissions} = await import('./permissions/creators.js')
   const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
   // An import into 3.8.19 would set the description to `undefined`.
   const isImportable = await nodeSupports(client, 'vhostMetadataUpdate')
@@ -322,7 +323,6 @@ export async function listContentsOrEmpty<T>(...args: Parameters<typeof listCont
  * name.
  */
 export async function withNameSuggestion(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
-  const {findClosestMatch} = await import('../../lib/suggestion.js')
   const similarName = findClosestMatch(name, await listNames(client).catch(() => []))
   if (similarName === undefined) return error
   const {message, exit, layout} = error

@@ -5,6 +5,7 @@ import {clock} from '../../lib/clock.js'
 import {NoResponse, ResponseOverdue, TimedOut} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
+import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
 import type {RetryDelays} from './delays.js'
 import {
@@ -254,13 +255,11 @@ export class Endpoint {
       })
       outcome = response.status
       const {proxy} = this.target
-      if (response.status === 407 && proxy)
-        return {error: (await import('./connection_errors.js')).proxyAuthError(proxy), wasSent: false}
+      if (response.status === 407 && proxy) return {error: proxyAuthError(proxy), wasSent: false}
       if (isGatewayError(response) && isOverdue()) return this.#toOverdueAttempt(request, sentAtMs)
       return {response}
     } catch (thrown) {
       const isTimedOut = deadline.isExpired
-      const {findErrorCode, translateConnectionError} = await import('./connection_errors.js')
       outcome = isTimedOut ? 'timeout' : (findErrorCode(thrown) ?? outcome)
       if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
       const context = {

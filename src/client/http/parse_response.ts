@@ -1,6 +1,7 @@
 import {ignoreStatus, TooLarge, UnexpectedResponse} from '../../lib/errors.js'
 import {type Json, parse, smallJsonLength} from '../../lib/json.js'
 import {hasAmbiguousTable} from '../table_values.js'
+import {restoreNulls} from './null_values.js'
 import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
 import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
 
@@ -33,7 +34,6 @@ export async function parseResponse(
     const body = (await parse(text)) as Json
     if (!text.includes('"undefined"') || !hasAmbiguousTable(body)) return body
     const terms = await fetchTerms().catch(ignoreStatus(406))
-    const {restoreNulls} = await import('./null_values.js')
     return restoreNulls(body, Buffer.from(terms?.text ?? '', 'latin1'), warn)
   } catch (error) {
     // Excessively nested JSON causes a RangeError.

@@ -1,4 +1,5 @@
 import type {ConnectionOptions as NodeOptions, PeerCertificate, SecureContext} from 'node:tls'
+import {getOrCompute} from '../../lib/collections.js'
 import type {TlsOptions} from './options.js'
 
 type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'checkServerIdentity'> &
@@ -26,8 +27,7 @@ export function toConnectionOptions({
   const ca = getSystemCa()
   const {createSecureContext} = loadTlsModule()
   if (options.cert) return {...options, secureContext: createSecureContext({...options, ca})}
-  const secureContext = cache.get(ca) ?? createSecureContext({ca})
-  cache.set(ca, secureContext)
+  const secureContext = getOrCompute(cache, ca, () => createSecureContext({ca}))
   return {...options, secureContext}
 }
 

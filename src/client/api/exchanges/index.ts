@@ -1,5 +1,6 @@
 import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {shellJoin} from '../../../lib/shell_quote.js'
+import {findClosestMatch} from '../../../lib/suggestion.js'
 import type {Exchange} from '../../../model/topology.js'
 import {ExchangeNotFound, ignoreNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
@@ -86,7 +87,6 @@ export function findInKnownVhost(client: HttpClient, vhost: string, name: string
 export async function get(client: HttpClient, vhost: string, name: string): Promise<Exchange> {
   const exchange = await find(client, vhost, name)
   if (exchange) return exchange
-  const {findClosestMatch} = await import('../../../lib/suggestion.js')
   const names = (await list(client, vhost, ['name'])).map((each) => each.name)
   const similarName = findClosestMatch(name, names)
   const advice = similarName ? `: did you mean '${similarName}'?` : '.'

@@ -1,4 +1,5 @@
 import {HttpError, ignoreStatus, NoSuchObject, ToolError} from '../../../lib/errors.js'
+import {findClosestMatch} from '../../../lib/suggestion.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import type {Queue} from '../../../model/queue.js'
 import {
@@ -176,7 +177,6 @@ export async function notFoundErrorWithHint(client: HttpClient, vhost: string, n
     const location = `${selectPlural(otherVhosts, 'vhost', 'vhosts')} ${formatList(otherVhosts, 3)}`
     return notFoundError(vhost, name, `, but there is one in ${location}.`)
   }
-  const {findClosestMatch} = await import('../../../lib/suggestion.js')
   const namesInVhost = (await list(client, vhost, ['name'])).map((queue) => queue.name)
   const similarName = findClosestMatch(name, namesInVhost)
   return notFoundError(vhost, name, similarName && `: did you mean '${similarName}'?`)

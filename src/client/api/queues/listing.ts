@@ -7,6 +7,7 @@ import {selectFields, statisticsDelayMs} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {awaitNewObjects} from '../new_objects.js'
+import {withEffectivePolicies} from '../policies/rules.js'
 import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 import {
@@ -148,7 +149,7 @@ async function listWithStatistics(
   const mayOmitRecords = options.isForDisplay && fields.every((field) => selfReportedFields.includes(field))
   const fetchCurrent = async () => {
     const queues = await listCurrent(client, request, currentFields, mayOmitRecords)
-    return hasPolicies ? (await import('../policies/rules.js')).withEffectivePolicies(client, queues) : queues
+    return hasPolicies ? withEffectivePolicies(client, queues) : queues
   }
   // A queue has a consumer count as soon as it has statistics.
   const statisticsColumns = [...fields, 'consumers', ...availabilityFields, ...lifetimeFields]

@@ -1,3 +1,4 @@
+import {getOrCompute} from '../../../lib/collections.js'
 import {HttpError, InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {find as findGrant} from '../permissions/grant.js'
@@ -14,8 +15,7 @@ const cache = new WeakMap<HttpClient, Promise<CurrentUser>>()
 
 /** Fetches the name and tags of the authenticated user: `GET /api/whoami`. Cached per client. */
 export function whoami(client: HttpClient): Promise<CurrentUser> {
-  const response = cache.get(client.unguarded) ?? client.get<CurrentUser>('/whoami', {}, {name: 'string'})
-  cache.set(client.unguarded, response)
+  const response = getOrCompute(cache, client.unguarded, () => client.get<CurrentUser>('/whoami', {}, {name: 'string'}))
   response.catch(() => cache.delete(client.unguarded))
   return response
 }

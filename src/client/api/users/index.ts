@@ -16,6 +16,7 @@ import {runCheck} from '../../http/revalidation.js'
 import {readModifyWrite} from '../read_modify_write.js'
 import {type CurrentUser, parseTags} from '../session/index.js'
 import {assertStorableTags} from '../tags.js'
+import {findRejectionMessage} from './credential_validator.js'
 
 /** A user without the password hash, which the API may omit. See `listWithHashes`. */
 export type User = CurrentUser
@@ -168,7 +169,6 @@ const explainRejectedPassword =
   (client: HttpClient) =>
   async (error: unknown): Promise<never> => {
     if (!HttpError.is(error, 400) || error.reason !== 'credential_validation_failed') throw error
-    const {findRejectionMessage} = await import('./credential_validator.js')
     // A request that only improves the text must not hide the rejection.
     const message = await findRejectionMessage(client).catch(() => undefined)
     throw rejectionError(message ?? "the broker's credential_validator rejects the password")
