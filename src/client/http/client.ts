@@ -1,66 +1,27 @@
-import {clock} from '../../lib/clock.js'
-import {getOrCompute} from '../../lib/collections.js'
-import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {HttpError, isTransient, ToolError} from '../../lib/errors.js'
 import {parse, stringify} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
-import {readsStatistics} from '../data_sources.js'
-import {normalizeResponse} from '../old_responses.js'
-import {type GuardState, observeAttempts} from './attempts.js'
 import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
 import type {RetryDelays} from './delays.js'
 import type {HttpRequest} from './endpoint.js'
 import {type ClientOptions, Failover, type SharedClientOptions} from './failover.js'
-import {avoidFixedRoutes} from './fixed_routes.js'
-import {type Guard, sendWithCurrentChecks} from './guards.js'
+import type {Guard} from './guards.js'
 import type {Login} from './login.js'
 import type {AccountSettings, ChangeRequest, ConnectionLimits, Tunnel} from './options.js'
-import {describeSource, parseResponse} from './parse_response.js'
-import {findDisabledPluginError} from './plugin_endpoints.js'
-import {
-  type HttpResponse,
-  hasBrokerHeaders,
-  isFailedLogin,
-  isGatewayError,
-  isHtml,
-  proxyBlockedError,
-  refusedWriteError,
-  toResponseError,
-} from './response.js'
+import type {ParsedBody} from './parse_response.js'
+import {Reader, type ReaderOptions} from './reader.js'
+import {toResponseError} from './response.js'
 import {runCheck} from './revalidation.js'
+import {Sender, type SenderOptions} from './sender.js'
 import {StatisticsWait} from './statistics_wait.js'
-import {type ChangeOutcome, recoverChange, toUnknownOutcome} from './unknown_outcomes.js'
 import {omitUnrequestedFields, type ResponseShape, validateList, validateObject} from './validate.js'
-
-/** A path that every management user may read. */
-const overviewPath = '/api/overview?columns=node&disable_stats=true'
-
-/**
- * The listings that can fail briefly with an empty 500 on a healthy node:
- * - when the node's first two requests race to start its cache (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19)
- * - while a stream is being declared and has no process yet (rabbit_amqqueue_process:format/1; seen on 3.10.8)
- * - while a user or virtual host is being deleted (seen on 4.2.5 for users)
- */
-const listingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhosts|users)(\/[^/]+)?$/
-
-/** The delay before the first retry of a listing, and its increase with each further retry. */
-const listingBackoffMs = 250
+import {type ChangeOptions, Writer, type WriterOptions} from './writer.js'
 
 /** The node that serves the requests. Users without the monitoring tag do not see its name. */
 export interface ServingNode {
   node: string
   rabbitmq_version: string
-}
-
-interface ChangeOptions {
-  /** Additional request headers. Values are sent as Latin-1, one byte per character. */
-  headers?: Record<string, string>
-  /**
-   * The outcome to assume if the response is lost, or a function that determines it. By default, PUT and DELETE are
-   * retried and POST is not.
-   */
-  outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
 }
 
 /**
@@ -71,19 +32,8 @@ interface ChangeOptions {
 export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promise<string | undefined>
 
 /** Settings that may differ between clients that share connections and a deadline. */
-interface ClientOverrides {
-  /** Overrides the credentials of all endpoints. */
-  credentials?: Credentials
-  /** The guards that are called before each attempt of a write. See `withGuard`. */
-  guards?: readonly GuardState[]
+interface ClientOverrides extends SenderOptions, ReaderOptions, WriterOptions {
   checkChange?: ChangeCheck | undefined
-  /**
-   * The wait of the setting `wait_for_statistics`. The clients of one command share it, so that the command waits once.
-   */
-  statisticsWait?: StatisticsWait | undefined
-  responseTimeoutMs?: HttpRequest['responseTimeoutMs']
-  /** The pattern of the paths to cache, and their responses. See `withCache`. */
-  cache?: {paths: RegExp; responses: Map<string, Promise<HttpResponse>>}
 }
 
 const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
@@ -95,18 +45,26 @@ const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
  * Every request method throws HttpError for an error status, LoginRefused (77) for wrong credentials, TimedOut (75) on
  * a timeout, and another ToolError if the connection fails or the server is not a management API. Mutating methods throw
  * UnknownOutcome if the response is lost and the change may have taken effect.
+ *
+ * A request passes through a Reader or a Writer, the Sender (errors), the Failover (retries) and an Endpoint (one URL).
  */
 export class HttpClient {
   /** The client from which `withGuard` has derived this one, or else itself. Caches use it as their key. */
   readonly unguarded: HttpClient
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
+  readonly #sender: Sender
+  readonly #reader: Reader
+  readonly #writer: Writer
   #servingNode: Promise<ServingNode> | undefined
 
   constructor(failover: Failover, overrides: ClientOverrides = {}, unguarded?: HttpClient) {
     this.unguarded = unguarded ?? this
     this.#failover = failover
     this.#overrides = overrides
+    this.#sender = new Sender(failover, overrides, async () => (await this.getServingNode()).rabbitmq_version)
+    this.#reader = new Reader(failover, this.#sender, overrides, this)
+    this.#writer = new Writer(failover, this.#sender, overrides)
   }
 
   /** Creates a client with its own connection pools. No connection is opened until the first request. */
@@ -235,7 +193,7 @@ export class HttpClient {
    * @throws UnexpectedResponse (69) if the body is not an object of that shape
    */
   async get<T>(path: string, query?: Record<string, string>, shape: ResponseShape<T> = {}): Promise<T> {
-    const {value, source} = await this.#getJson(path, query)
+    const {value, source} = await this.#reader.getJson(path, query)
     return validateObject(value, omitUnrequestedFields(shape, query), source)
   }
 
@@ -253,40 +211,9 @@ export class HttpClient {
     shape: ResponseShape<T> = {},
     isPlaceholder?: (item: unknown) => boolean,
   ): Promise<T[]> {
-    const {value, source} = await this.#getJson(path, query)
+    const {value, source} = await this.#reader.getJson(path, query)
     const items = isPlaceholder && Array.isArray(value) ? value.filter((item) => !isPlaceholder(item)) : value
     return validateList(items, omitUnrequestedFields(shape, query), source)
-  }
-
-  async #getJson(path: string, query?: Record<string, string>): Promise<{value: unknown; source: string}> {
-    const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
-    const {statisticsWait: wait, responseTimeoutMs} = this.#overrides
-    const request = {method: 'GET', path: `/api${path}${search}`, responseTimeoutMs} as const
-    if (wait && readsStatistics(path, query)) await this.awaitStatistics()
-    const precedesWait = !wait?.isOver && path !== '/overview'
-    const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#send(request))
-    // If a parallel request waits or has waited, this response is stale by the time that the caller has both. The wait
-    // itself may need the overview.
-    if (precedesWait && wait?.hasStarted && (wait.isOver || (await this.awaitStatistics())))
-      return this.#getJson(path, query)
-    const fetchTerms = () => this.#sendListing({...request, headers: {accept: 'application/bert'}})
-    const value = await parseResponse(request, response, {fetchTerms, warn: (warning) => this.warn(warning)})
-    this.#failover.checkDeadline()
-    return {value: normalizeResponse(path, query?.columns, value), source: describeSource(request, response)}
-  }
-
-  async #sendListing(request: HttpRequest): Promise<HttpResponse> {
-    for (let attempt = 1; ; attempt++) {
-      const startMs = clock.now()
-      try {
-        return await this.#send(request)
-      } catch (error) {
-        const isCrash = HttpError.is(error, 500) && error.reason === ''
-        if (!isCrash || attempt > this.#failover.retries) throw error
-        await this.#failover.backOff(attempt * listingBackoffMs)
-        this.delays.add(startMs)
-      }
-    }
   }
 
   /**
@@ -296,14 +223,14 @@ export class HttpClient {
    */
   async getText(path: string): Promise<string> {
     const request = {method: 'GET', path: `/api${path}`} as const
-    const response = await this.#send(request)
+    const response = await this.#sender.send(request)
     if (!/^text\/plain/i.test(response.contentType)) throw toResponseError(request, response)
     return response.text
   }
 
   /** Sends a GET request for a file of the management UI, whose path is not relative to `/api`, and returns its text. */
   async getUiFile(path: string): Promise<string> {
-    return (await this.#send({method: 'GET', path})).text
+    return (await this.#sender.send({method: 'GET', path})).text
   }
 
   /**
@@ -325,22 +252,16 @@ export class HttpClient {
    * @returns the body as `value`, which is `undefined` if it is empty, and a `source` that identifies the request in
    *   error messages
    */
-  async postAndRead(path: string, body: unknown): Promise<{value: unknown; source: string}> {
-    const request = this.#toChange({method: 'POST', path: `/api${path}`, body: await stringify(body)})
-    return this.changes.track(request, () => this.#sendAndParse(request))
+  async postAndRead(path: string, body: unknown): Promise<ParsedBody> {
+    return this.#writer.sendChangeAndRead({method: 'POST', path: `/api${path}`, body: await stringify(body)})
   }
 
   /**
    * Like `postAndRead`, for a POST request without side effects. It is not counted as a change, and a lost response
    * throws the underlying error instead of UnknownOutcome.
    */
-  async postReadOnly(path: string, body: unknown): Promise<{value: unknown; source: string}> {
-    const request = {method: 'POST', path: `/api${path}`, body: await stringify(body)} as const
-    try {
-      return await this.#sendAndParse(observeAttempts(request, {delays: this.delays, guards: this.#overrides.guards}))
-    } catch (error) {
-      throw error instanceof UnknownOutcome ? error.cause : error
-    }
+  async postReadOnly(path: string, body: unknown): Promise<ParsedBody> {
+    return this.#writer.sendReadOnly({method: 'POST', path: `/api${path}`, body: await stringify(body)})
   }
 
   /**
@@ -358,15 +279,9 @@ export class HttpClient {
     onRawBody: (bytes: Buffer) => void,
   ): Promise<void> {
     const request = {method, path: `/api${path}`, body: json, onRawBody}
-    if (method === 'GET') return void (await this.#sendUncached(request))
+    if (method === 'GET') return void (await this.#sender.sendUncached(request))
     const change = {method, path: path.replace(/\?.*/, ''), body: json && (await parse(json))}
     await this.#sendChecked(request, change, 'unknown')
-  }
-
-  async #sendAndParse(request: HttpRequest): Promise<{value: unknown; source: string}> {
-    const response = await this.#send(request)
-    const source = describeSource(request, response)
-    return {value: response.text === '' ? undefined : await parse(response.text), source}
   }
 
   /** Returns a client that authenticates as another user. It shares this client's connections and deadline. */
@@ -461,80 +376,15 @@ export class HttpClient {
     return this.#sendChecked(request, {method, path, body}, outcomeIfLost)
   }
 
-  async #sendChecked(original: HttpRequest, change: ChangeRequest, outcomeIfLost: ChangeOptions['outcomeIfLost']) {
+  /** Runs the ChangeCheck, sends the change, and then shows any warning of the check. */
+  async #sendChecked(request: HttpRequest, change: ChangeRequest, outcomeIfLost: ChangeOptions['outcomeIfLost']) {
     let warning: string | undefined
     const guard = await runCheck(this, async () => {
       warning = await this.#overrides.checkChange?.(this, change)
     })
-    // A change without a warning is harmless whatever other clients do.
-    const sender = warning ? this.withGuard(guard) : this
-    const request = sender.#toChange(original)
-    const send = async () => (await this.#send(request)).status
-    const status = await this.changes.track(request, async () => {
-      try {
-        return await send()
-      } catch (error) {
-        if (!(error instanceof UnknownOutcome) || this.#failover.retries === 0) throw error
-        const backOff = (ms: number) => this.#failover.backOff(ms)
-        return recoverChange(error, {method: change.method, outcomeIfLost, resend: send, backOff})
-      }
-    })
+    // A change without a warning is harmless whatever other clients do, so its check is not repeated after a delay.
+    const status = await this.#writer.sendChange(request, outcomeIfLost, warning ? guard : undefined)
     if (warning) this.warn(warning)
     return status
   }
-
-  #toChange = (request: HttpRequest): HttpRequest =>
-    observeAttempts(request, {delays: this.delays, guards: this.#overrides.guards, inFlight: this.changes.inFlight})
-
-  #send(request: HttpRequest): Promise<HttpResponse> {
-    const {cache} = this.#overrides
-    if (request.method !== 'GET' || !cache?.paths.test(request.path)) return this.#sendUncached(request)
-    const response = getOrCompute(cache.responses, request.path, () => this.#sendUncached(request))
-    response.catch(() => cache.responses.delete(request.path))
-    return response
-  }
-
-  async #sendUncached(request: HttpRequest): Promise<HttpResponse> {
-    if (request.method !== 'GET') this.#failover.hooks.onWrite?.()
-    const {onRawBody} = request
-    const send = () => this.#failover.send(onRawBody ? request : avoidFixedRoutes(request), this.#overrides.credentials)
-    const response = await sendWithCurrentChecks(this.delays, this.url, send)
-    if (response.bytes) onRawBody?.(response.bytes)
-    // 3.6 labels an empty response as HTML.
-    if (response.status < 300 && (!isHtml(response) || (response.status === 204 && hasBrokerHeaders(response)))) {
-      this.#failover.recordSuccess(request)
-      return response
-    }
-    if (request.method !== 'GET' && isFailedLogin(response)) throw refusedWriteError(request, response)
-    if ([400, 404, 405].includes(response.status)) await this.#assertEndpointExists(request)
-    const error = findDisabledPluginError(request.path, response) ?? toResponseError(request, response)
-    const mayHaveWrongPrefix = this.#failover.current.hasPrefix && this.#failover.recentRequests.length === 0
-    // A 404 may also mean that the path prefix is wrong or that the node is shutting down. In both cases the overview
-    // fails too.
-    const isAmbiguous = response.status === 404 && (mayHaveWrongPrefix || !hasBrokerHeaders(response))
-    if (isAmbiguous && !request.path.startsWith(overviewPath)) {
-      const overviewResponse = await this.#send({method: 'GET', path: overviewPath}).catch((overviewError) => {
-        throw error instanceof HttpError ? overviewError : error
-      })
-      const isUnmarked = !hasBrokerHeaders(response) && hasBrokerHeaders(overviewResponse)
-      if (isUnmarked && supports(await this.#findVersion(), 'markedUnknownPaths'))
-        throw proxyBlockedError(request, response)
-    }
-    const isOutcomeUnknown = request.method !== 'GET' && isGatewayError(response)
-    throw isOutcomeUnknown ? toUnknownOutcome(error, request, response.status !== 504) : error
-  }
-
-  /** @throws UnsupportedFeature or MissingFromApi (69) if the version of the serving node lacks the endpoint */
-  async #assertEndpointExists({path}: HttpRequest): Promise<void> {
-    const names = listFeaturesOfPath(path)
-    const error = names.length > 0 && findUnsupportedError(await this.#findVersion(), names)
-    if (error) throw error
-  }
-
-  /** For explaining an error, which must not be replaced by another. @returns no version if the request fails */
-  #findVersion = (): Promise<string[]> =>
-    this.getServingNode().then(
-      ({rabbitmq_version: version}) => [version],
-      () => [],
-    )
 }

@@ -5,6 +5,13 @@ import {restoreNulls} from './null_values.js'
 import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
 import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
 
+/** The parsed body of a response. */
+export interface ParsedBody {
+  value: unknown
+  /** Identifies the response in error messages; see `describeSource`. */
+  source: string
+}
+
 interface ParseOptions {
   /** Repeats the request for Erlang terms, which unlike the API's JSON distinguish null from the text `undefined`. */
   fetchTerms: () => Promise<HttpResponse>

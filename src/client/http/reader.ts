@@ -1,0 +1,96 @@
+import {clock} from '../../lib/clock.js'
+import {HttpError} from '../../lib/errors.js'
+import {readsStatistics} from '../data_sources.js'
+import {normalizeResponse} from '../old_responses.js'
+import type {HttpRequest} from './endpoint.js'
+import type {Failover} from './failover.js'
+import {describeSource, type ParsedBody, parseResponse} from './parse_response.js'
+import type {HttpResponse} from './response.js'
+import type {Sender} from './sender.js'
+import type {StatisticsWait} from './statistics_wait.js'
+
+/**
+ * The listings that can fail briefly with an empty 500 on a healthy node:
+ * - when the node's first two requests race to start its cache (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19)
+ * - while a stream is being declared and has no process yet (rabbit_amqqueue_process:format/1; seen on 3.10.8)
+ * - while a user or virtual host is being deleted (seen on 4.2.5 for users)
+ */
+const listingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhosts|users)(\/[^/]+)?$/
+
+/** The delay before the first retry of a listing, and its increase with each further retry. */
+const listingBackoffMs = 250
+
+export interface ReaderOptions {
+  /** The wait of the setting `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
+  statisticsWait?: StatisticsWait | undefined
+  responseTimeoutMs?: HttpRequest['responseTimeoutMs']
+}
+
+/** The part of HttpClient that a Reader uses. Importing HttpClient would create a cycle. */
+interface ReadingClient {
+  awaitStatistics(): Promise<boolean>
+  warn(warning: string): void
+}
+
+/** Reads JSON for one HttpClient: waits for the statistics, retries crashed listings, and parses the responses. */
+export class Reader {
+  readonly #failover: Failover
+  readonly #sender: Sender
+  readonly #options: ReaderOptions
+  readonly #client: ReadingClient
+
+  constructor(failover: Failover, sender: Sender, options: ReaderOptions, client: ReadingClient) {
+    this.#failover = failover
+    this.#sender = sender
+    this.#options = options
+    this.#client = client
+  }
+
+  /**
+   * Sends a GET request, and returns its JSON in the shape that current RabbitMQ versions use.
+   *
+   * @param path relative to `/api`
+   */
+  async getJson(path: string, query?: Record<string, string>): Promise<ParsedBody> {
+    const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
+    const {statisticsWait, responseTimeoutMs} = this.#options
+    const request = {method: 'GET', path: `/api${path}${search}`, responseTimeoutMs} as const
+    if (statisticsWait && readsStatistics(path, query)) await this.#client.awaitStatistics()
+
+    // The overview is exempt, because the wait itself may need it.
+    const mayBecomeStale = statisticsWait && !statisticsWait.isOver && path !== '/overview'
+    const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#sender.send(request))
+    if (mayBecomeStale && (await this.#joinParallelWait(statisticsWait))) return this.getJson(path, query)
+
+    const value = await parseResponse(request, response, {
+      fetchTerms: () => this.#sendListing({...request, headers: {accept: 'application/bert'}}),
+      warn: (warning) => this.#client.warn(warning),
+    })
+    this.#failover.checkDeadline()
+    return {value: normalizeResponse(path, query?.columns, value), source: describeSource(request, response)}
+  }
+
+  /**
+   * Joins the wait for statistics, if a parallel request has started it.
+   *
+   * @returns whether there was a wait. An earlier response is then stale by the time that the caller has both.
+   */
+  async #joinParallelWait(wait: StatisticsWait): Promise<boolean> {
+    return wait.hasStarted && (wait.isOver || this.#client.awaitStatistics())
+  }
+
+  /** Sends a request, and retries it after an empty 500; see `listingPattern`. */
+  async #sendListing(request: HttpRequest): Promise<HttpResponse> {
+    for (let attempt = 1; ; attempt++) {
+      const startMs = clock.now()
+      try {
+        return await this.#sender.send(request)
+      } catch (error) {
+        const isCrash = HttpError.is(error, 500) && error.reason === ''
+        if (!isCrash || attempt > this.#failover.retries) throw error
+        await this.#failover.backOff(attempt * listingBackoffMs)
+        this.#failover.delays.add(startMs)
+      }
+    }
+  }
+}

@@ -1,0 +1,127 @@
+import {getOrCompute} from '../../lib/collections.js'
+import {HttpError, type ToolError} from '../../lib/errors.js'
+import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
+import type {Credentials} from './auth.js'
+import type {HttpRequest} from './endpoint.js'
+import type {Failover} from './failover.js'
+import {avoidFixedRoutes} from './fixed_routes.js'
+import {sendWithCurrentChecks} from './guards.js'
+import {findDisabledPluginError} from './plugin_endpoints.js'
+import {
+  type HttpResponse,
+  hasBrokerHeaders,
+  isFailedLogin,
+  isGatewayError,
+  isHtml,
+  proxyBlockedError,
+  refusedWriteError,
+  toResponseError,
+} from './response.js'
+import {toUnknownOutcome} from './unknown_outcomes.js'
+
+/** A path that every management user may read. */
+const overviewPath = '/api/overview?columns=node&disable_stats=true'
+
+export interface SenderOptions {
+  /** Overrides the credentials of all endpoints. */
+  credentials?: Credentials
+  /** The pattern of the paths to cache, and their responses. See `HttpClient.withCache`. */
+  cache?: {paths: RegExp; responses: Map<string, Promise<HttpResponse>>}
+}
+
+/** Sends the requests of one HttpClient, and turns every unsuccessful response into an error that names its cause. */
+export class Sender {
+  readonly #failover: Failover
+  readonly #options: SenderOptions
+  readonly #fetchVersion: () => Promise<string>
+
+  /** @param fetchVersion returns the RabbitMQ version of the serving node. It is called only to explain an error. */
+  constructor(failover: Failover, options: SenderOptions, fetchVersion: () => Promise<string>) {
+    this.#failover = failover
+    this.#options = options
+    this.#fetchVersion = fetchVersion
+  }
+
+  /** Returns the successful response to a request, from the cache if it is a GET of a cached path. */
+  send(request: HttpRequest): Promise<HttpResponse> {
+    const {cache} = this.#options
+    if (request.method !== 'GET' || !cache?.paths.test(request.path)) return this.sendUncached(request)
+    const response = getOrCompute(cache.responses, request.path, () => this.sendUncached(request))
+    response.catch(() => cache.responses.delete(request.path))
+    return response
+  }
+
+  /** Like `send`, but bypasses the cache. */
+  async sendUncached(request: HttpRequest): Promise<HttpResponse> {
+    const failover = this.#failover
+    if (request.method !== 'GET') failover.hooks.onWrite?.()
+    const {onRawBody} = request
+    // A request that the user has written may be meant for a fixed route.
+    const send = () => failover.send(onRawBody ? request : avoidFixedRoutes(request), this.#options.credentials)
+    const response = await sendWithCurrentChecks(failover.delays, failover.current.url, send)
+    if (response.bytes) onRawBody?.(response.bytes)
+    if (!isSuccessful(response)) return this.#throwResponseError(request, response)
+    failover.recordSuccess(request)
+    return response
+  }
+
+  /** Throws the error for an unsuccessful response. Finding its cause may take further requests. */
+  async #throwResponseError(request: HttpRequest, response: HttpResponse): Promise<never> {
+    const isWrite = request.method !== 'GET'
+    if (isWrite && isFailedLogin(response)) throw refusedWriteError(request, response)
+    if ([400, 404, 405].includes(response.status)) await this.#assertEndpointExists(request)
+    const error = findDisabledPluginError(request.path, response) ?? toResponseError(request, response)
+    if (this.#isAmbiguousNotFound(request, response)) await this.#assertApiReached(request, response, error)
+    if (isWrite && isGatewayError(response)) throw toUnknownOutcome(error, request, response.status !== 504)
+    throw error
+  }
+
+  /**
+   * Checks that the RabbitMQ version of the serving node has the endpoint of a request.
+   *
+   * @throws UnsupportedFeature or MissingFromApi (69)
+   */
+  async #assertEndpointExists({path}: HttpRequest): Promise<void> {
+    const names = listFeaturesOfPath(path)
+    const error = names.length > 0 && findUnsupportedError(await this.#listKnownVersions(), names)
+    if (error) throw error
+  }
+
+  /** Whether a 404 may be due to a wrong path prefix, a stopping node or a reverse proxy, instead of a missing object. */
+  #isAmbiguousNotFound(request: HttpRequest, response: HttpResponse): boolean {
+    if (response.status !== 404 || request.path.startsWith(overviewPath)) return false
+    const mayHaveWrongPrefix = this.#failover.current.hasPrefix && this.#failover.recentRequests.length === 0
+    return mayHaveWrongPrefix || !hasBrokerHeaders(response)
+  }
+
+  /**
+   * Checks that a 404 has come from the management API, by requesting the overview. That request fails too if the path
+   * prefix is wrong or the node is stopping. If only the overview has the broker's headers, a proxy blocks the path.
+   *
+   * @param error the error for the 404
+   */
+  async #assertApiReached(request: HttpRequest, response: HttpResponse, error: ToolError): Promise<void> {
+    const overviewResponse = await this.send({method: 'GET', path: overviewPath}).catch((overviewError) => {
+      throw error instanceof HttpError ? overviewError : error
+    })
+    const isUnmarked = !hasBrokerHeaders(response) && hasBrokerHeaders(overviewResponse)
+    if (isUnmarked && supports(await this.#listKnownVersions(), 'markedUnknownPaths'))
+      throw proxyBlockedError(request, response)
+  }
+
+  /** Lists the version of the serving node, or none if that request fails, so that the original error is reported. */
+  async #listKnownVersions(): Promise<string[]> {
+    try {
+      return [await this.#fetchVersion()]
+    } catch {
+      return []
+    }
+  }
+}
+
+/** Whether a response reports success and is not a web page, such as the login page of a gateway. */
+function isSuccessful(response: HttpResponse): boolean {
+  if (response.status >= 300) return false
+  // 3.6 labels an empty response as HTML.
+  return !isHtml(response) || (response.status === 204 && hasBrokerHeaders(response))
+}

@@ -1,0 +1,85 @@
+import {UnknownOutcome} from '../../lib/errors.js'
+import {parse} from '../../lib/json.js'
+import {type GuardState, observeAttempts} from './attempts.js'
+import type {HttpRequest} from './endpoint.js'
+import type {Failover} from './failover.js'
+import type {Guard} from './guards.js'
+import {describeSource, type ParsedBody} from './parse_response.js'
+import type {Sender} from './sender.js'
+import {type ChangeOutcome, recoverChange} from './unknown_outcomes.js'
+
+export interface ChangeOptions {
+  /** Additional request headers. Values are sent as Latin-1, one byte per character. */
+  headers?: Record<string, string>
+  /**
+   * The outcome to assume if the response is lost, or a function that determines it. By default, PUT and DELETE are
+   * retried and POST is not.
+   */
+  outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
+}
+
+export interface WriterOptions {
+  /** The guards that are called before each attempt of a write. See `HttpClient.withGuard`. */
+  guards?: readonly GuardState[]
+}
+
+/** Sends the writes of one HttpClient: calls their guards, counts them as changes, and recovers lost responses. */
+export class Writer {
+  readonly #failover: Failover
+  readonly #sender: Sender
+  readonly #guards: readonly GuardState[]
+
+  constructor(failover: Failover, sender: Sender, {guards = []}: WriterOptions) {
+    this.#failover = failover
+    this.#sender = sender
+    this.#guards = guards
+  }
+
+  /**
+   * Sends a change, and returns its status. If the response is lost, `recoverChange` decides whether to send it again.
+   *
+   * @param guard called for this change only, after the guards of the client
+   */
+  sendChange(original: HttpRequest, outcomeIfLost: ChangeOptions['outcomeIfLost'], guard?: Guard): Promise<number> {
+    const request = this.#observeChange(original, guard ? [...this.#guards, {guard}] : this.#guards)
+    return this.#failover.changes.track(request, () => this.#sendWithRecovery(request, outcomeIfLost))
+  }
+
+  /** Sends a change, and parses the response. The change is not sent again if the response is lost. */
+  sendChangeAndRead(original: HttpRequest): Promise<ParsedBody> {
+    const request = this.#observeChange(original, this.#guards)
+    return this.#failover.changes.track(request, () => this.#sendAndParse(request))
+  }
+
+  /** Sends a POST without side effects, and parses the response. The request is guarded, but not counted as a change. */
+  async sendReadOnly(original: HttpRequest): Promise<ParsedBody> {
+    try {
+      return await this.#sendAndParse(observeAttempts(original, {delays: this.#failover.delays, guards: this.#guards}))
+    } catch (error) {
+      throw error instanceof UnknownOutcome ? error.cause : error
+    }
+  }
+
+  /** Returns a copy of a change that calls the guards before each attempt, and is tracked while it is in flight. */
+  #observeChange(request: HttpRequest, guards: readonly GuardState[]): HttpRequest {
+    const {delays, changes} = this.#failover
+    return observeAttempts(request, {delays, guards, inFlight: changes.inFlight})
+  }
+
+  async #sendWithRecovery(request: HttpRequest, outcomeIfLost: ChangeOptions['outcomeIfLost']): Promise<number> {
+    const send = async () => (await this.#sender.send(request)).status
+    try {
+      return await send()
+    } catch (error) {
+      if (!(error instanceof UnknownOutcome) || this.#failover.retries === 0) throw error
+      const backOff = (ms: number) => this.#failover.backOff(ms)
+      return recoverChange(error, {method: request.method, outcomeIfLost, resend: send, backOff})
+    }
+  }
+
+  async #sendAndParse(request: HttpRequest): Promise<ParsedBody> {
+    const response = await this.#sender.send(request)
+    const source = describeSource(request, response)
+    return {value: response.text === '' ? undefined : await parse(response.text), source}
+  }
+}
