@@ -1,8 +1,16 @@
 import {ConfigError} from '../../lib/errors.js'
-import {type HttpResponse, hasBrokerHeaders, isHtml, type RequestLine} from './response.js'
+import {
+  type HttpResponse,
+  hasBrokerHeaders,
+  isFromStoppingNode,
+  isHtml,
+  type RequestAttempt,
+  type RequestLine,
+  toResponseError,
+} from './response.js'
 
 /** A side-effect-free request whose response has the given status only if its path reached the broker unaltered. */
-export interface Probe extends RequestLine {
+interface Probe extends RequestLine {
   method: 'GET'
   status: number
 }
@@ -28,27 +36,50 @@ export function findProbes({path}: RequestLine): Probe[] {
   return probes.filter(([pattern]) => pattern.test(pathname)).map(([, probe]) => probe)
 }
 
-type ProbeResult = 'kept' | 'altered' | 'refused' | 'failed'
+type SendProbe = (request: Omit<Probe, 'status'>) => Promise<RequestAttempt>
 
 /**
- * Classifies the response to a probe: `kept` if the path reached the broker unaltered, `refused` for 401, 403 or 407,
- * `failed` for 408 or 5xx, and otherwise `altered`.
+ * Sends a probe, and any further requests that are needed to interpret its response.
+ *
+ * @param label the URL and any proxy, for error messages
+ * @returns `undefined` if the path has reached the broker unaltered, or else the attempt to report in place of the request
  */
-export function classifyProbeResponse({status}: Probe, response: HttpResponse): ProbeResult {
-  if (response.status === status && !isHtml(response)) return 'kept'
-  if ([401, 403, 407].includes(response.status)) return 'refused'
-  return response.status === 408 || response.status >= 500 ? 'failed' : 'altered'
+export async function runProbe(probe: Probe, send: SendProbe, label: string): Promise<RequestAttempt | undefined> {
+  const {response, error} = await send(probe)
+  if (!response) return notSent(error)
+  if (isFromStoppingNode(response) || response.status === 403) {
+    const diagnosis = await diagnoseProbeFailure(probe, async (request) => (await send(request)).response)
+    if (diagnosis === 'stopping') return {response}
+    return diagnosis === 'blocked' ? notSent(blockedPathError(label, probe, response)) : undefined
+  }
+  if (probe.status === 400 && mayBeRejection(response)) {
+    const control = await send(amqDirectRequest)
+    if (!control.response) return notSent(control.error)
+    if (mayBeRejection(control.response)) return notSent(rejectedPathError(label))
+  }
+  return findProbeFailure(probe, response, label)
 }
 
+/** Returns the attempt to report for an unexpected response to a probe, or `undefined` for the expected response. */
+function findProbeFailure(probe: Probe, response: HttpResponse, label: string): RequestAttempt | undefined {
+  const {status} = response
+  if (status === probe.status && !isHtml(response)) return undefined
+  // The request itself would be refused in the same way.
+  if ([401, 407, 429].includes(status)) return {response}
+  if (status === 408 || status >= 500) return notSent(toResponseError(probe, response))
+  return notSent(alteredPathError(label))
+}
+
+const notSent = (error: unknown): RequestAttempt => ({error, wasSent: false})
+
 /** Requests an exchange that every broker predeclares in the virtual host `/`. */
-export const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
+const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
 
 /**
  * Whether a 400 may come from a reverse proxy that rejects encoded slashes, such as Traefik. It may also be the broker's
  * response to the probe, without its headers. The broker never responds like this to `amqDirectRequest`.
  */
-export const mayBeRejection = (response: HttpResponse): boolean =>
-  response.status === 400 && !hasBrokerHeaders(response)
+const mayBeRejection = (response: HttpResponse): boolean => response.status === 400 && !hasBrokerHeaders(response)
 
 /**
  * Determines why the response to a probe did not come from RabbitMQ, using `GET /api/whoami` and
@@ -59,7 +90,7 @@ export const mayBeRejection = (response: HttpResponse): boolean =>
  *   the broker has a different management API (LavinMQ) that still handles encoded slashes, or if a reverse proxy only
  *   hides the headers of the broker
  */
-export async function diagnoseProbeFailure(
+async function diagnoseProbeFailure(
   probe: Probe,
   send: (request: Probe | typeof amqDirectRequest) => Promise<HttpResponse | undefined>,
 ): Promise<'stopping' | 'blocked' | 'kept'> {
@@ -77,7 +108,7 @@ export async function diagnoseProbeFailure(
 }
 
 /** Creates the error for a reverse proxy that rejects paths with an encoded slash. */
-export const blockedPathError = (label: string, {path}: Probe, {status}: HttpResponse): ConfigError =>
+const blockedPathError = (label: string, {path}: Probe, {status}: HttpResponse): ConfigError =>
   new ConfigError({
     summary: `${label} returned ${status} for GET ${path}, so paths with an encoded slash do not reach the broker, and nothing in the virtual host "/" can be read`,
     detail:
@@ -85,7 +116,7 @@ export const blockedPathError = (label: string, {path}: Probe, {status}: HttpRes
   })
 
 /** Creates the error for a reverse proxy that responds to every encoded slash with 400. */
-export const rejectedPathError = (label: string): ConfigError =>
+const rejectedPathError = (label: string): ConfigError =>
   new ConfigError({
     summary: `the reverse proxy at ${label} rejects encoded slashes in paths (400), so nothing in the virtual host "/" and no name with a slash can be reached`,
     detail:
@@ -94,7 +125,7 @@ export const rejectedPathError = (label: string): ConfigError =>
   })
 
 /** Creates the error for a reverse proxy that decodes or merges encoded slashes. */
-export const alteredPathError = (label: string): ConfigError =>
+const alteredPathError = (label: string): ConfigError =>
   new ConfigError({
     summary: `the reverse proxy at ${label} alters encoded slashes in paths, so nothing in the virtual host "/" and no name with a slash can be reached`,
     detail:

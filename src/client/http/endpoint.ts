@@ -8,27 +8,10 @@ import {authorizationHeader, type Credentials, describeCredentials} from './auth
 import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
 import type {RetryDelays} from './delays.js'
-import {
-  alteredPathError,
-  amqDirectRequest,
-  blockedPathError,
-  classifyProbeResponse,
-  diagnoseProbeFailure,
-  findProbes,
-  mayBeRejection,
-  rejectedPathError,
-} from './encoded_slashes.js'
+import {findProbes, runProbe} from './encoded_slashes.js'
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
 import {RateLimitQueue} from './rate_limit.js'
-import {
-  formatRequest,
-  type HttpResponse,
-  isFailedLogin,
-  isFromStoppingNode,
-  isGatewayError,
-  type RequestAttempt,
-  toResponseError,
-} from './response.js'
+import {formatRequest, type HttpResponse, isFailedLogin, isGatewayError, type RequestAttempt} from './response.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 
@@ -72,6 +55,45 @@ export interface HttpRequest {
   refusingUrls?: ReadonlySet<string>
   /** Wraps each attempt to send the request. It is called after any wait for a rate limiter. */
   intercept?: (attempt: () => Promise<RequestAttempt>) => Promise<RequestAttempt>
+}
+
+/** How far one attempt to send a request has got. Times are by `clock.now`. */
+class AttemptProgress {
+  readonly startMs = clock.now()
+  readonly deadline: Deadline
+  sentAtMs = Number.POSITIVE_INFINITY
+  hasHeaders = false
+
+  /** @param hasRespondedBefore whether the endpoint has responded to an earlier request */
+  constructor(
+    readonly request: HttpRequest,
+    budget: TimeBudget | undefined,
+    readonly hasRespondedBefore: boolean,
+  ) {
+    this.deadline = new Deadline(budget)
+  }
+
+  get wasSent(): boolean {
+    return Number.isFinite(this.sentAtMs)
+  }
+
+  get isOverdue(): boolean {
+    return clock.now() - this.sentAtMs >= overdueMs
+  }
+
+  recordSend(): void {
+    const {method, responseTimeoutMs} = this.request
+    this.sentAtMs = clock.now()
+    // A change that has been sent never fails over, so this endpoint may use all the remaining time.
+    if (method !== 'GET') this.deadline.extend()
+    if (responseTimeoutMs) void this.deadline.limitResponse(responseTimeoutMs)
+  }
+
+  recordHeaders(): void {
+    this.hasHeaders = true
+    this.deadline.extend()
+    this.deadline.endResponseLimit()
+  }
 }
 
 /** One management API URL and its connection pool. */
@@ -183,26 +205,8 @@ export class Endpoint {
       this.#sendOnce({...probe, retries: request.retries}, subtractElapsed(startMs, budget), credentials)
     for (const probe of findProbes(request)) {
       if (this.#unalteredPaths.has(probe.path)) continue
-      const attempt = await sendProbe(probe)
-      if (!attempt.response) return {...attempt, wasSent: false}
-      if (attempt.response.status === 429) return attempt
-      if (isFromStoppingNode(attempt.response) || attempt.response.status === 403) {
-        const diagnosis = await diagnoseProbeFailure(probe, async (followUp) => (await sendProbe(followUp)).response)
-        if (diagnosis === 'stopping') return attempt
-        if (diagnosis === 'blocked')
-          return {error: blockedPathError(this.#label, probe, attempt.response), wasSent: false}
-        this.#unalteredPaths.add(probe.path)
-        continue
-      }
-      if (probe.status === 400 && mayBeRejection(attempt.response)) {
-        const {response, error} = await sendProbe(amqDirectRequest)
-        if (!response) return {error, wasSent: false}
-        if (mayBeRejection(response)) return {error: rejectedPathError(this.#label), wasSent: false}
-      }
-      const probeResult = classifyProbeResponse(probe, attempt.response)
-      if (probeResult === 'refused') return attempt
-      const error = probeResult === 'altered' ? alteredPathError(this.#label) : toResponseError(probe, attempt.response)
-      if (probeResult !== 'kept') return {error, wasSent: false}
+      const failure = await runProbe(probe, sendProbe, this.#label)
+      if (failure) return failure
       this.#unalteredPaths.add(probe.path)
     }
     return undefined
@@ -229,67 +233,64 @@ export class Endpoint {
     budget: TimeBudget | undefined,
     credentials: Credentials,
   ): Promise<RequestAttempt> {
-    const startMs = clock.now()
-    const deadline = new Deadline(budget)
-    const progress = {wasSent: false, hasHeaders: false}
-    const hasRespondedBefore = this.hasResponded
-    let sentAtMs = Number.POSITIVE_INFINITY
-    const isOverdue = () => clock.now() - sentAtMs >= overdueMs
+    const progress = new AttemptProgress(request, budget, this.hasResponded)
+    const {deadline, startMs} = progress
     let outcome: string | number = 'failed'
     try {
       const response = await this.#dispatch(request, credentials, deadline, {
-        onSend: () => {
-          progress.wasSent = true
-          sentAtMs = clock.now()
-          // A change that has been sent never fails over, so this endpoint may use all the remaining time.
-          if (request.method !== 'GET') deadline.extend()
-          if (request.responseTimeoutMs) void deadline.limitResponse(request.responseTimeoutMs)
-        },
+        onSend: () => progress.recordSend(),
         onHeaders: () => {
-          progress.hasHeaders = true
           this.hasResponded = true
-          this.latencyMs = Math.min(this.latencyMs, clock.now() - sentAtMs)
-          deadline.extend()
-          deadline.endResponseLimit()
+          this.latencyMs = Math.min(this.latencyMs, clock.now() - progress.sentAtMs)
+          progress.recordHeaders()
         },
       })
       outcome = response.status
       const {proxy} = this.target
       if (response.status === 407 && proxy) return {error: proxyAuthError(proxy), wasSent: false}
-      if (isGatewayError(response) && isOverdue()) return this.#toOverdueAttempt(request, sentAtMs)
+      if (isGatewayError(response) && progress.isOverdue) return this.#toOverdueAttempt(progress)
       return {response}
     } catch (thrown) {
-      const isTimedOut = deadline.isExpired
-      outcome = isTimedOut ? 'timeout' : (findErrorCode(thrown) ?? outcome)
-      if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
-      const context = {
-        ...this.target,
-        label: this.#label,
-        limits: this.#limits,
-        requestLine: formatRequest(request),
-        hasRespondedBefore,
-        tunnelFailure: await this.target.tunnel?.findFailureSince?.(startMs),
-        ...progress,
-      }
-      const overdue = !progress.hasHeaders && isOverdue() ? this.#toOverdueAttempt(request, sentAtMs) : undefined
-      if (overdue && !isTimedOut) return overdue
-      const error = isTimedOut
-        ? new TimedOut(
-            'deadline',
-            describeTimeout(this.#label, deadline.limitMs, hasRespondedBefore),
-            overdue && {cause: overdue.error},
-          )
-        : translateConnectionError(thrown, context)
-      return {error, wasSent: progress.wasSent}
+      outcome = deadline.isExpired ? 'timeout' : (findErrorCode(thrown) ?? outcome)
+      return await this.#toFailedAttempt(thrown, progress)
     } finally {
       deadline.stop()
-      this.#hooks.onResponse?.(
-        `${request.method} ${this.url}${request.path} ${outcome} ${Math.round(clock.now() - startMs)} ms`,
-      )
+      const durationMs = Math.round(clock.now() - startMs)
+      this.#hooks.onResponse?.(`${request.method} ${this.url}${request.path} ${outcome} ${durationMs} ms`)
     }
   }
 
-  #toOverdueAttempt(request: HttpRequest, sentAtMs: number): RequestAttempt {
+  /**
+   * Explains why an attempt has got no complete response.
+   *
+   * @throws NoResponse (75) if the `responseTimeoutMs` of the request has expired
+   */
+  async #toFailedAttempt(thrown: unknown, progress: AttemptProgress): Promise<RequestAttempt> {
+    const {request, deadline, hasRespondedBefore} = progress
+    if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
+    const isTimedOut = deadline.isExpired
+    const tunnelFailure = await this.target.tunnel?.findFailureSince?.(progress.startMs)
+    const {wasSent, hasHeaders} = progress
+    const overdue = !hasHeaders && progress.isOverdue ? this.#toOverdueAttempt(progress) : undefined
+    if (isTimedOut) {
+      const message = describeTimeout(this.#label, deadline.limitMs, hasRespondedBefore)
+      return {error: new TimedOut('deadline', message, overdue && {cause: overdue.error}), wasSent}
+    }
+    if (overdue) return overdue
+    const error = translateConnectionError(thrown, {
+      ...this.target,
+      label: this.#label,
+      limits: this.#limits,
+      requestLine: formatRequest(request),
+      hasRespondedBefore,
+      tunnelFailure,
+      wasSent,
+      hasHeaders,
+    })
+    return {error, wasSent}
+  }
+
+  #toOverdueAttempt({request, sentAtMs}: AttemptProgress): RequestAttempt {
     const seconds = Math.round((clock.now() - sentAtMs) / 1000)
     const summary = `${this.#label} did not respond to ${formatRequest(request)} within ${pluralize(seconds, 'second')}`
     const detail =

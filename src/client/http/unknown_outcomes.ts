@@ -58,28 +58,43 @@ export interface RecoveryOptions {
  * @throws UnknownOutcome if the outcome cannot be determined
  * @throws HttpError if the broker rejects the retry
  */
-export async function recoverChange(
-  error: UnknownOutcome,
-  {method, outcomeIfLost, resend, backOff}: RecoveryOptions,
-): Promise<number> {
-  const outcomeSource = outcomeIfLost ?? (method === 'POST' ? 'unknown' : 'undone')
-  for (const delayMs of error.isSettled ? backoffDelaysMs : []) {
-    try {
-      await backOff(delayMs)
-      const outcome = typeof outcomeSource === 'string' ? outcomeSource : await outcomeSource()
-      if (outcome === 'done') return 201
-      if (outcome === 'unknown') break
-      return await resend()
-    } catch (retryError) {
-      if (retryError instanceof AlreadyApplied) return 204
-      if (mayRetrySucceed(retryError)) continue
-      // A 401 may mean that the first request changed or deleted the current user.
-      if (!(retryError instanceof HttpError) || retryError.status === 401) break
-      // The first request deleted the object.
-      if (method === 'DELETE' && retryError.status === 404) return 204
-      throw retryError
-    }
+export async function recoverChange(error: UnknownOutcome, options: RecoveryOptions): Promise<number> {
+  if (!error.isSettled) throw error
+  for (const delayMs of backoffDelaysMs) {
+    const result = await attemptRecovery(delayMs, options).catch((retryError) =>
+      interpretRetryError(retryError, options.method),
+    )
+    if (result === 'unknown') break
+    if (result !== 'tryAgain') return result
   }
+  throw error
+}
+
+/** The result of one attempt to recover a change. A number is the status of the change, which has then taken effect. */
+type RecoveryResult = number | 'unknown' | 'tryAgain'
+
+/** Waits, determines the outcome of a change, and sends the change again if it has not taken effect. */
+async function attemptRecovery(delayMs: number, options: RecoveryOptions): Promise<RecoveryResult> {
+  const {method, outcomeIfLost = method === 'POST' ? 'unknown' : 'undone', resend, backOff} = options
+  await backOff(delayMs)
+  const outcome = typeof outcomeIfLost === 'string' ? outcomeIfLost : await outcomeIfLost()
+  if (outcome === 'done') return 201
+  if (outcome === 'unknown') return 'unknown'
+  return resend()
+}
+
+/**
+ * Returns what an error of `attemptRecovery` means for the change.
+ *
+ * @throws the same error, if the broker has rejected the retry
+ */
+function interpretRetryError(error: unknown, method: string): RecoveryResult {
+  if (error instanceof AlreadyApplied) return 204
+  if (mayRetrySucceed(error)) return 'tryAgain'
+  // A 401 may mean that the first request changed or deleted the current user.
+  if (!(error instanceof HttpError) || error.status === 401) return 'unknown'
+  // The first request deleted the object.
+  if (method === 'DELETE' && error.status === 404) return 204
   throw error
 }
 
