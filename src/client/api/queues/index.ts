@@ -60,13 +60,8 @@ export async function find(
   findElsewhere?: () => Promise<Queue | undefined>,
 ): Promise<Queue | undefined> {
   const usesStatistics = selectFields('queues', fields, 'statistics').length > 0
-  if (usesStatistics || !hasCounts(fields)) {
-    const query = {columns: fields.join(), ...(!usesStatistics && noStatistics)}
-    const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).then(normalizeQueue, ignoreStatus(404))
-    const record = queue ? undefined : await findAfterNotFound(client, vhost, name)
-    if (record && !isAvailable(record)) throw new QueueUnavailable(record)
-    return queue
-  }
+  if (usesStatistics) return findByQuery(client, vhost, name, {columns: fields.join()})
+  if (!hasCounts(fields)) return findByQuery(client, vhost, name, {columns: fields.join(), ...noStatistics})
   const columns = ['vhost', 'name', ...fields]
   const queue = await queryQueue(client, {vhost, name}, columns)
   if (!queue && !(await findAfterNotFound(client, vhost, name))) return undefined
@@ -75,6 +70,15 @@ export async function find(
   if (queue && (await awaitCounts(client, [queue], fields))) return find(client, vhost, name, fields, findElsewhere)
   if (queue && (await hasOwnCounts(client, queue, countField))) return queue
   return (await findElsewhere?.()) ?? (await list(client, vhost, columns, {name, source: 'queue'}))[0]
+}
+
+/** Like `find`, for fields from the metadata store or the statistics, for which the queue itself is not asked. */
+async function findByQuery(client: HttpClient, vhost: string, name: string, query: Record<string, string>) {
+  const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).then(normalizeQueue, ignoreStatus(404))
+  if (queue) return queue
+  const record = await findAfterNotFound(client, vhost, name)
+  if (record && !isAvailable(record)) throw new QueueUnavailable(record)
+  return undefined
 }
 
 const findAfterNotFound = async (client: HttpClient, vhost: string, name: string) =>

@@ -1,21 +1,16 @@
-import {InvalidName, ignoreError, ignoreStatus, TimedOut} from '../../../lib/errors.js'
+import {InvalidName, ignoreError, ignoreStatus} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {countsFromStatistics, type Queue} from '../../../model/queue.js'
-import {availabilityFields, isAvailable, totalFields, withOutageState} from '../../../model/queue_counts.js'
-import {keyOf} from '../../../model/topology.js'
-import {selectFields, statisticsDelayMs} from '../../data_sources.js'
+import {isAvailable, totalFields} from '../../../model/queue_counts.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
-import {awaitNewObjects} from '../new_objects.js'
-import {withEffectivePolicies} from '../policies/rules.js'
-import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
+import {noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
+import {addPolicyFields, listOptionalFields, listWithStatistics, mergeStatistics} from './merged_listing.js'
 import {
   createRequest,
   hasCounts,
   indexByKey,
-  isTiedToClient,
-  lifetimeFields,
   type NameFilter,
   type QueueRequest,
   queueShape,
@@ -119,131 +114,10 @@ export function listAtPath(client: HttpClient, path: string, fields: readonly st
 }
 
 /**
- * Returns the availability fields, which are added to every request for a count. They need no statistics, and may be
- * absent.
- */
-const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
-
-const policyFields = ['operator_policy', 'effective_policy_definition']
-/** The fields that a running queue reports on every version. */
-const selfReportedFields = ['vhost', 'name', 'type', 'state', 'durable', ...totalFields]
-const pollIntervalMs = 500
-
-const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
-
-/** Adds the fields from which `withEffectivePolicies` derives the requested policy fields. */
-const addPolicyFields = (fields: readonly string[]) =>
-  hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
-
-/** @param options without a `listPath`, `request` is for a single queue */
-async function listWithStatistics(
-  client: HttpClient,
-  request: QueueRequest,
-  requestedFields: readonly string[],
-  options: ListOptions & {listPath?: string},
-): Promise<Queue[]> {
-  const hasPolicies = hasPolicyFields(requestedFields)
-  const fields = addPolicyFields(requestedFields)
-  const statisticsFields = selectFields('queues', fields, 'statistics')
-  const currentFields = [...selectFields('queues', fields, 'metadata', 'queue'), ...listOptionalFields(fields)]
-  const mayOmitRecords = options.isForDisplay && fields.every((field) => selfReportedFields.includes(field))
-  const fetchCurrent = async () => {
-    const queues = await listCurrent(client, request, currentFields, mayOmitRecords)
-    return hasPolicies ? withEffectivePolicies(client, queues) : queues
-  }
-  // A queue has a consumer count as soon as it has statistics.
-  const statisticsColumns = [...fields, 'consumers', ...availabilityFields, ...lifetimeFields]
-  const fetchStatistics = async () => indexByKey(await request(statisticsColumns, {}))
-  const isIncomplete = createCompletenessTest(fields)
-
-  const [current, prefetched] = await Promise.all([fetchCurrent(), statisticsFields[0] && fetchStatistics()])
-  if (current.some(isIncomplete) && (await client.awaitStatistics()))
-    return listWithStatistics(client, request, requestedFields, options)
-  if (!prefetched && !current.some(isIncomplete)) return current
-  const initial = prefetched || (await fetchStatistics())
-
-  // Temporary queues are not waited for: if clients create them continuously, every listing would be delayed.
-  const isPending = (queue: Queue) =>
-    queue.consumers === undefined ? isAvailable(queue) && !isTiedToClient(queue) : isIncomplete(queue)
-  const dependent = prefetched ? current : current.filter(isIncomplete)
-  const selectPending = (statistics: Map<string, Queue>) =>
-    merge(dependent, statistics).filter((queue) => statistics.has(keyOf(queue)) && isPending(queue))
-  const isStillPending = async (queue: Queue) => {
-    const {listPath} = options
-    if (listPath === undefined) return false
-    const suffix = listPath === '/queues' ? path`/${queue.vhost}/${queue.name}` : path`/${queue.name}`
-    const reported = normalizeQueue(await client.get<Queue>(listPath + suffix, toQuery(statisticsColumns, {})))
-    return isAvailable(reported) && isPending({...reported, ...queue})
-  }
-  const merged = merge(current, initial)
-  if (prefetched && merged.length > 0 && merged.every(({consumers}) => consumers === undefined))
-    await assertStatistics(client, `the field ${statisticsFields[0]} of queues`)
-  if (selectPending(initial).length === 0 || !(await hasStatistics(client))) return merged
-  const refetch = async () => {
-    const statistics = await awaitNewObjects({
-      initial,
-      list: fetchStatistics,
-      selectPending,
-      isPending: isStillPending,
-      intervalMs: pollIntervalMs,
-      timeoutMs: statisticsDelayMs,
-    })
-    // Queues that were declared during the wait would have no statistics either.
-    const known = indexByKey(current)
-    return merge(
-      (await fetchCurrent()).filter((queue) => known.has(keyOf(queue))),
-      statistics,
-    )
-  }
-  // When --timeout expires, an incomplete list is better than none.
-  return (await client.waitFor('the statistics of new queues', refetch).catch(ignoreError(TimedOut))) ?? merged
-}
-
-/**
- * Creates a test for the queues that have a requested field only in their statistics, unlike other queues: the counts of
- * a stream, its members before 3.13, and policies that could not be resolved.
- */
-function createCompletenessTest(fields: readonly string[]): (queue: Queue) => boolean {
-  const expected = [...totalFields, 'effective_policy_definition' as const].filter((field) => fields.includes(field))
-  const expectedOfStreams = fields.includes('members') ? [...expected, 'members' as const] : expected
-  return (queue) =>
-    (queue.type === 'stream' ? expectedOfStreams : expected).some((field) => queue[field] === undefined) &&
-    isAvailable(queue)
-}
-
-/** Adds statistics to queues, except to those that are unavailable, whose statistics are from before the outage. */
-function merge(queues: readonly Queue[], statisticsByKey: Map<string, Queue>): Queue[] {
-  return queues.map((queue) => {
-    const reported = statisticsByKey.get(keyOf(queue))
-    if (!reported) return queue
-    // The statistics may still have a policy or mirrors that the queue has lost.
-    const {policy: _policy, slave_nodes: _mirrors, synchronised_slave_nodes: _synchronised, ...statistics} = reported
-    const merged = {...statistics, ...queue}
-    if (isAvailable(merged)) return merged
-    const availability = Object.fromEntries(availabilityFields.map((field) => [field, merged[field]]))
-    return withOutageState({...availability, ...queue})
-  })
-}
-
-/**
- * Lists the fields that need no statistics, and queries the queues only if a field requires that. Reading the metadata
- * store alone is about four times faster than querying the queues (3.10.8 to 4.3.6).
- */
-const listCurrent = (
-  client: HttpClient,
-  request: QueueRequest,
-  fields: readonly string[],
-  mayOmitRecords = false,
-): Promise<Queue[]> =>
-  selectFields('queues', fields, 'queue').length > 0
-    ? listWithTotals(client, request, fields, mayOmitRecords)
-    : request(fields, noStatistics)
-
-/**
  * Adds counts from the statistics to the queues whose current counts could not be read, because an unresponsive queue
  * blocked the listing: `GET /api/queues[/{vhost}]`.
  */
 export async function addBlockedCounts(client: HttpClient, path: string, queues: Queue[]): Promise<Queue[]> {
   if (!queues.some((queue) => queue[countsFromStatistics] === 'blocked')) return queues
-  return merge(queues, indexByKey(await createRequest(client, path)(['vhost', 'name', ...totalFields], {})))
+  return mergeStatistics(queues, indexByKey(await createRequest(client, path)(['vhost', 'name', ...totalFields], {})))
 }

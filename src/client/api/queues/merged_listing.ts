@@ -1,0 +1,187 @@
+/** Merges the current fields of queues with the fields that only their statistics have. */
+
+import {ignoreError, TimedOut} from '../../../lib/errors.js'
+import type {Queue} from '../../../model/queue.js'
+import {availabilityFields, isAvailable, totalFields, withOutageState} from '../../../model/queue_counts.js'
+import {keyOf} from '../../../model/topology.js'
+import {selectFields, statisticsDelayMs} from '../../data_sources.js'
+import type {HttpClient} from '../../http/client.js'
+import {path} from '../../http/path.js'
+import {awaitNewObjects} from '../new_objects.js'
+import {withEffectivePolicies} from '../policies/rules.js'
+import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
+import {hasCounts, indexByKey, isTiedToClient, lifetimeFields, type QueueRequest, toQuery} from './request.js'
+import {normalizeQueue} from './single.js'
+import {listWithTotals} from './totals.js'
+
+/**
+ * Returns the availability fields, which are added to every request for a count. They need no statistics, and may be
+ * absent.
+ */
+export const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
+
+const policyFields = ['operator_policy', 'effective_policy_definition']
+/** The fields that a running queue reports on every version. */
+const selfReportedFields = ['vhost', 'name', 'type', 'state', 'durable', ...totalFields]
+const pollIntervalMs = 500
+
+const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
+
+/** Adds the fields from which `withEffectivePolicies` derives the requested policy fields. */
+export const addPolicyFields = (fields: readonly string[]) =>
+  hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
+
+interface SourceOptions {
+  /** Whether the list is only printed. See `ListOptions` in listing.ts. */
+  isForDisplay?: boolean
+  /** The path of the listing, such as `/queues`. It is absent if the request is for a single queue. */
+  listPath?: string
+}
+
+/** The statistics of queues, indexed by `keyOf`. */
+type StatisticsByKey = Map<string, Queue>
+
+/**
+ * Lists queues with each field from its most current source: `GET /api/queues[/{vhost}[/{name}]]` with and without
+ * statistics. The statistics are read only if a field needs them. For new queues, it waits about ten seconds for them.
+ *
+ * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ */
+export async function listWithStatistics(
+  client: HttpClient,
+  request: QueueRequest,
+  fields: readonly string[],
+  options: SourceOptions,
+): Promise<Queue[]> {
+  const sources = new QueueSources(client, request, fields, options)
+  const {statisticsField} = sources
+  const [current, prefetched] = await Promise.all([
+    sources.fetchCurrent(),
+    statisticsField ? sources.fetchStatistics() : undefined,
+  ])
+  const hasIncompleteQueue = current.some(sources.isIncomplete)
+  // After the wait of `wait_for_statistics`, both responses are outdated.
+  if (hasIncompleteQueue && (await client.awaitStatistics()))
+    return listWithStatistics(client, request, fields, options)
+  if (!statisticsField && !hasIncompleteQueue) return current
+
+  const statistics = prefetched ?? (await sources.fetchStatistics())
+  const merged = mergeStatistics(current, statistics)
+  if (statisticsField && merged.length > 0 && !merged.some(hasFirstStatistics))
+    await assertStatistics(client, `the field ${statisticsField} of queues`)
+  if (sources.selectPending(current, statistics).length === 0 || !(await hasStatistics(client))) return merged
+
+  const completed = client.waitFor('the statistics of new queues', () => sources.awaitPending(current, statistics))
+  // When --timeout expires, an incomplete list is better than none.
+  return (await completed.catch(ignoreError(TimedOut))) ?? merged
+}
+
+/** Whether a queue has statistics yet. As soon as it does, it has a consumer count. */
+const hasFirstStatistics = ({consumers}: Queue) => consumers !== undefined
+
+/** The two sources of the requested fields of some queues: their current values, and their statistics. */
+class QueueSources {
+  /** The first requested field that only the statistics have, if any. */
+  readonly statisticsField: string | undefined
+  /** Whether a queue needs the statistics for a field that is usually current; see `createCompletenessTest`. */
+  readonly isIncomplete: (queue: Queue) => boolean
+  readonly #client: HttpClient
+  readonly #request: QueueRequest
+  readonly #options: SourceOptions
+  readonly #fields: readonly string[]
+  readonly #statisticsColumns: readonly string[]
+
+  constructor(client: HttpClient, request: QueueRequest, requestedFields: readonly string[], options: SourceOptions) {
+    const fields = addPolicyFields(requestedFields)
+    this.statisticsField = selectFields('queues', fields, 'statistics')[0]
+    this.isIncomplete = createCompletenessTest(fields)
+    this.#client = client
+    this.#request = request
+    this.#options = options
+    this.#fields = fields
+    this.#statisticsColumns = [...fields, 'consumers', ...availabilityFields, ...lifetimeFields]
+  }
+
+  /** Lists the queues with the fields that need no statistics. */
+  async fetchCurrent(): Promise<Queue[]> {
+    const fields = this.#fields
+    const columns = [...selectFields('queues', fields, 'metadata', 'queue'), ...listOptionalFields(fields)]
+    const mayOmitRecords = this.#options.isForDisplay && fields.every((field) => selfReportedFields.includes(field))
+    // Reading the metadata store alone is about four times faster than querying the queues (3.10.8 to 4.3.6).
+    const mustQueryQueues = selectFields('queues', columns, 'queue').length > 0
+    const queues = mustQueryQueues
+      ? await listWithTotals(this.#client, this.#request, columns, mayOmitRecords)
+      : await this.#request(columns, noStatistics)
+    return hasPolicyFields(fields) ? withEffectivePolicies(this.#client, queues) : queues
+  }
+
+  async fetchStatistics(): Promise<StatisticsByKey> {
+    return indexByKey(await this.#request(this.#statisticsColumns, {}))
+  }
+
+  /** Selects the pending queues: those that still exist, and need statistics that have not appeared yet. */
+  selectPending(current: readonly Queue[], statistics: StatisticsByKey): Queue[] {
+    const dependent = this.statisticsField ? current : current.filter(this.isIncomplete)
+    return mergeStatistics(dependent, statistics).filter(
+      (queue) => statistics.has(keyOf(queue)) && this.#isPending(queue),
+    )
+  }
+
+  /** Waits for the statistics of the pending queues, and then lists the queues of `current` again with all fields. */
+  async awaitPending(current: readonly Queue[], initial: StatisticsByKey): Promise<Queue[]> {
+    const statistics = await awaitNewObjects({
+      initial,
+      list: () => this.fetchStatistics(),
+      selectPending: (latest) => this.selectPending(current, latest),
+      isPending: (queue: Queue) => this.#isStillPending(queue),
+      intervalMs: pollIntervalMs,
+      timeoutMs: statisticsDelayMs,
+    })
+    // Queues that were declared during the wait would have no statistics either.
+    const known = indexByKey(current)
+    const refreshed = (await this.fetchCurrent()).filter((queue) => known.has(keyOf(queue)))
+    return mergeStatistics(refreshed, statistics)
+  }
+
+  #isPending(queue: Queue): boolean {
+    if (hasFirstStatistics(queue)) return this.isIncomplete(queue)
+    // Clients may declare exclusive and auto-delete queues continuously, so waiting for them would delay every listing.
+    return isAvailable(queue) && !isTiedToClient(queue)
+  }
+
+  /** Requests the statistics of one queue, to tell whether it is too early to repeat the whole listing. */
+  async #isStillPending(queue: Queue): Promise<boolean> {
+    const {listPath} = this.#options
+    if (listPath === undefined) return false
+    const suffix = listPath === '/queues' ? path`/${queue.vhost}/${queue.name}` : path`/${queue.name}`
+    const query = toQuery(this.#statisticsColumns, {})
+    const reported = normalizeQueue(await this.#client.get<Queue>(listPath + suffix, query))
+    return isAvailable(reported) && this.#isPending({...reported, ...queue})
+  }
+}
+
+/**
+ * Creates a test for the queues that have a requested field only in their statistics, unlike other queues: the counts of
+ * a stream, its members before 3.13, and policies that could not be resolved.
+ */
+function createCompletenessTest(fields: readonly string[]): (queue: Queue) => boolean {
+  const expected = [...totalFields, 'effective_policy_definition' as const].filter((field) => fields.includes(field))
+  const expectedOfStreams = fields.includes('members') ? [...expected, 'members' as const] : expected
+  return (queue) =>
+    (queue.type === 'stream' ? expectedOfStreams : expected).some((field) => queue[field] === undefined) &&
+    isAvailable(queue)
+}
+
+/** Adds statistics to queues, except to those that are unavailable, whose statistics are from before the outage. */
+export function mergeStatistics(queues: readonly Queue[], statisticsByKey: StatisticsByKey): Queue[] {
+  return queues.map((queue) => {
+    const reported = statisticsByKey.get(keyOf(queue))
+    if (!reported) return queue
+    // The statistics may still have a policy or mirrors that the queue has lost.
+    const {policy: _policy, slave_nodes: _mirrors, synchronised_slave_nodes: _synchronised, ...statistics} = reported
+    const merged = {...statistics, ...queue}
+    if (isAvailable(merged)) return merged
+    const availability = Object.fromEntries(availabilityFields.map((field) => [field, merged[field]]))
+    return withOutageState({...availability, ...queue})
+  })
+}
