@@ -105,10 +105,14 @@ async function listGrants<G extends Grantee>(
   } catch (error) {
     if (HttpError.is(error, 404)) throw isUser ? new UserNotFound(name) : await vhosts.explainNotFound(client, name)
     if (!(error instanceof InvalidName || error instanceof UnsupportedFeature)) throw error
-    if (isUser && !(await users.exists(client, name))) throw new UserNotFound(name)
-    if (!isUser && !(await vhosts.exists(client, name))) throw new VhostNotFound(name)
+    await assertOwnerExists(client, owner, name)
     return (await emptyIfUnsupported(client.list<G>(`/${resource}`))).filter((grant) => grant[owner] === name)
   }
+}
+
+async function assertOwnerExists(client: HttpClient, owner: keyof Grantee, name: string): Promise<void> {
+  if (owner === 'user' && !(await users.exists(client, name))) throw new UserNotFound(name)
+  if (owner === 'vhost' && !(await vhosts.exists(client, name))) throw new VhostNotFound(name)
 }
 
 /**

@@ -22,21 +22,27 @@ export async function checkLockout(client: HttpClient, changes: UserChanges): Pr
   if ((await client.get<CurrentUser>('/whoami')).is_internal_user === false) return undefined
   const columns = 'name,tags,password_hash,hashing_algorithm,has_password'
   const listed = await client.list<JsonObject>('/users', {columns}, {name: 'string'})
-  const state = new Map(listed.map((user) => [user.name, user]))
-  const before = state.get(login.username)
+  const before = listed.find(({name}) => name === login.username)
   if (!before || !hasAdministratorTag(before)) return undefined
-  for (const [name, fields] of changes) state.set(name, fields ? {...state.get(name), ...fields} : {})
-  const after = state.get(login.username) ?? {}
+  const usersAfter = predictUsers(listed, changes)
+  const after = usersAfter.get(login.username) ?? {}
   const subject = `rmqctl logs in as user '${login.username}'`
   // If the caller has no password now, another backend authenticates it, such as LDAP.
   if (hasAdministratorTag(after) && !hasPassword(before)) return undefined
   if (canAdminister(after))
     return accepts(after, login.password) ? undefined : `${subject}: give later commands the new password.`
-  if (client.account.allowsLockout || [...state.values()].some(canAdminister))
+  if (client.account.allowsLockout || [...usersAfter.values()].some(canAdminister))
     return `${subject}, which has lost its administrator access: give later commands other credentials.`
   throw new NothingChanged(
     `${subject}, and no administrator could log in afterwards: first create another with add_user and set_user_tags, or set allow_lockout (RMQCTL_ALLOW_LOCKOUT=1).`,
   )
+}
+
+/** Returns the users as they will be after the changes, by name. A deleted user has no fields. */
+function predictUsers(listed: readonly JsonObject[], changes: UserChanges) {
+  const users = new Map(listed.map((user) => [user.name, user]))
+  for (const [name, fields] of changes) users.set(name, fields ? {...users.get(name), ...fields} : {})
+  return users
 }
 
 /** Like `checkLockout`, for a write to `/api/users/{name}`, `/api/users/bulk-delete`, or `/api/definitions` and its alias. */
