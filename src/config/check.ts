@@ -82,18 +82,8 @@ export async function checkProfile(
   file: string,
 ): Promise<ConfigFinding[]> {
   const findings: ConfigFinding[] = []
-  for (const [key, value] of Object.entries(table)) {
-    const location = {profile, setting: key}
-    let layer: SettingsLayer | undefined
-    const problem = await findProblem(() => {
-      layer = createProfileLayer({[key]: value}, profile, file)
-      return errorChecks[key as SettingKey]?.(layer, context)
-    })
-    const isMalformed = !layer || machineIndependentKeys.has(key)
-    const warning = layer && problem === '' ? warningChecks[key as SettingKey]?.(layer) : undefined
-    if (problem !== '') findings.push({...location, status: 'failed', message: problem, isMalformed})
-    else findings.push({...location, status: warning ? 'warning' : 'ok', message: warning ?? ''})
-  }
+  for (const [key, value] of Object.entries(table))
+    findings.push(await checkSetting(context, {profile, setting: key, file}, value))
   const wellFormed = Object.entries(table).filter(
     ([key]) => !findings.some(({setting, isMalformed}) => isMalformed && setting === key),
   )
@@ -105,19 +95,38 @@ export async function checkProfile(
   if (findings.some(({status}) => status === 'failed')) return findings
   const layer = createProfileLayer(table, profile, file)
   const combinationProblem = await findProblem(() => checkCombination(layer, context))
-  if (combinationProblem !== '') findings.push({profile, status: 'failed', message: combinationProblem})
-  else if (!hasAddress(layer) && credentialKeys.some((key) => layer.values[key] !== undefined)) {
-    const message = 'Without a url, its credentials are only for http://localhost:15672.'
-    findings.push({profile, status: 'warning', message})
-  } else if (layer.values.kubernetes !== undefined && layer.values.kube_context === undefined) {
-    const message = "Without a kube_context, it follows kubectl's current context."
-    findings.push({profile, status: 'warning', message})
-  } else if (layer.values.kubernetes !== undefined && layer.values.kube_cluster === undefined) {
-    const command = shellJoin(['rmqctl', 'config', 'edit', profile, `kube_context=${layer.values.kube_context}`])
-    const message = `Without a kube_cluster, it follows KUBECONFIG. Where kubectl has that context, pin its cluster with: ${command}`
-    findings.push({profile, status: 'warning', message})
-  }
-  return findings
+  if (combinationProblem !== '') return [...findings, {profile, status: 'failed', message: combinationProblem}]
+  const warning = findImplicitTargetWarning(layer, profile)
+  return warning ? [...findings, {profile, status: 'warning', message: warning}] : findings
+}
+
+/** Checks the value of one setting, regardless of the other settings of its profile. */
+async function checkSetting(
+  context: Context,
+  {profile, setting, file}: {profile: string; setting: string; file: string},
+  value: unknown,
+): Promise<ConfigFinding> {
+  const createLayer = () => createProfileLayer({[setting]: value}, profile, file)
+  const typeProblem = await findProblem(createLayer)
+  if (typeProblem !== '') return {profile, setting, status: 'failed', message: typeProblem, isMalformed: true}
+  const layer = createLayer()
+  const problem = await findProblem(() => errorChecks[setting as SettingKey]?.(layer, context))
+  if (problem !== '')
+    return {profile, setting, status: 'failed', message: problem, isMalformed: machineIndependentKeys.has(setting)}
+  const warning = warningChecks[setting as SettingKey]?.(layer)
+  return {profile, setting, status: warning ? 'warning' : 'ok', message: warning ?? ''}
+}
+
+/** Returns a warning if a profile leaves the choice of its broker to a default or to kubectl's configuration. */
+function findImplicitTargetWarning(layer: SettingsLayer, profile: string): string | undefined {
+  const {values} = layer
+  if (!hasAddress(layer) && credentialKeys.some((key) => values[key] !== undefined))
+    return 'Without a url, its credentials are only for http://localhost:15672.'
+  if (values.kubernetes === undefined) return undefined
+  if (values.kube_context === undefined) return "Without a kube_context, it follows kubectl's current context."
+  if (values.kube_cluster !== undefined) return undefined
+  const command = shellJoin(['rmqctl', 'config', 'edit', profile, `kube_context=${values.kube_context}`])
+  return `Without a kube_cluster, it follows KUBECONFIG. Where kubectl has that context, pin its cluster with: ${command}`
 }
 
 /** Warns about the profiles that cannot use the API, because they do not inherit the URL of the default profile. */

@@ -106,12 +106,7 @@ export class CredentialResolver {
     const {password} = address
     if (isUrlLayer && password !== undefined) return toPassword(layer.source('url'), async () => password)
     const hasUrlUsername = isUrlLayer && address.username !== undefined
-    const presentKeys = [...passwordKeys, ...(hasUrlUsername ? [] : tokenKeys)].filter(
-      (key) => layer.values[key] !== undefined,
-    )
-    if (presentKeys.length > 1)
-      throw layer.createError(`Only one of ${presentKeys.map(layer.source).join(' and ')} can be given.`)
-    const [key] = presentKeys
+    const key = findLoginKey(layer, hasUrlUsername ? passwordKeys : loginKeys)
     if (key === undefined) return undefined
     if (key === 'kube_secret') return this.#findKubernetesSecret(layers)
     const source = layer.source(key)
@@ -151,6 +146,18 @@ export class CredentialResolver {
 const passwordKeys: readonly SettingKey[] = ['password', 'password_file', 'password_command', 'kube_secret']
 export const tokenKeys: readonly SettingKey[] = ['token', 'token_command', 'oauth_issuer']
 export const loginKeys: readonly SettingKey[] = [...passwordKeys, ...tokenKeys]
+
+/**
+ * Returns which of the given password or token settings a layer has, if any.
+ *
+ * @throws UsageError (64) or ConfigError (78) if the layer has several
+ */
+function findLoginKey(layer: SettingsLayer, keys: readonly SettingKey[]): SettingKey | undefined {
+  const presentKeys = keys.filter((key) => layer.values[key] !== undefined)
+  if (presentKeys.length > 1)
+    throw layer.createError(`Only one of ${presentKeys.map(layer.source).join(' and ')} can be given.`)
+  return presentKeys[0]
+}
 
 const toPassword = (source: string, read: () => Promise<string>): Secret => ({
   kind: 'password',

@@ -216,13 +216,10 @@ function validateTomlValue(key: SettingKey, source: string, value: unknown): unk
   const {kind} = settingSpecs[key]
   switch (kind) {
     case 'words':
+      return isString(value) ? value : toStringList(source, value)
     case 'lines':
-    case 'texts': {
-      if (kind === 'words' && isString(value)) return value
-      const list = isString(value) ? [value] : value
-      if (Array.isArray(list) && list.length > 0 && list.every(isString)) return list
-      throw new ConfigError(`${source} must be a string or a list of strings.`)
-    }
+    case 'texts':
+      return toStringList(source, value)
     case 'switch':
       if (typeof value === 'boolean') return value
       throw new ConfigError(`${source} must be true or false.`)
@@ -234,6 +231,12 @@ function validateTomlValue(key: SettingKey, source: string, value: unknown): unk
       if (isString(value)) return value
       throw new ConfigError(`${source} must be a string.`)
   }
+}
+
+function toStringList(source: string, value: unknown): string[] {
+  const list = isString(value) ? [value] : value
+  if (Array.isArray(list) && list.length > 0 && list.every(isString)) return list
+  throw new ConfigError(`${source} must be a string or a list of strings.`)
 }
 
 /**

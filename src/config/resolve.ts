@@ -87,17 +87,27 @@ export async function resolveSettings(
   const via = findSetting(layers, 'via')
   return {
     targets: await orderEndpoints(targets, findSetting(layers, 'endpoint_order'), env),
-    ...(timeout !== undefined && {timeout}),
-    retries: findSetting(layers, 'retries')?.value ?? 2,
-    ...(findSetting(layers, 'wait_for_statistics')?.value && {waitsForStatistics: true}),
-    vhost: findSetting(layers, 'vhost')?.value ?? '/',
-    ...(findSetting(layers, 'vhost') && {hasVhost: true}),
+    ...findGeneralSettings(layers),
     ...address,
     ...(profile !== undefined && {profile}),
     ...(node && {node}),
     ...(findSetting(layers, 'via_always')?.value && {isViaAlways: true}),
     ...(via && {via: describeVia(via, layers)}),
     traceHttp: flags['trace-http'] ?? parseBoolean('RMQCTL_TRACE_HTTP', env.RMQCTL_TRACE_HTTP ?? ''),
+  }
+}
+
+/** Returns the settings that do not depend on the target, with their defaults. */
+function findGeneralSettings(
+  layers: readonly SettingsLayer[],
+): Pick<Settings, 'timeout' | 'retries' | 'waitsForStatistics' | 'vhost' | 'hasVhost'> {
+  const timeout = findSetting(layers, 'timeout')?.value
+  return {
+    ...(timeout !== undefined && {timeout}),
+    retries: findSetting(layers, 'retries')?.value ?? 2,
+    ...(findSetting(layers, 'wait_for_statistics')?.value && {waitsForStatistics: true}),
+    vhost: findSetting(layers, 'vhost')?.value ?? '/',
+    ...(findSetting(layers, 'vhost') && {hasVhost: true}),
   }
 }
 

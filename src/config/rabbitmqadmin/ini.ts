@@ -1,3 +1,5 @@
+import {getOrCompute} from '../../lib/collections.js'
+
 /** Options by section. The options of `DEFAULT` apply to all sections. */
 export type IniDocument = ReadonlyMap<string, ReadonlyMap<string, string>>
 
@@ -28,34 +30,47 @@ const measureIndent = (line: string) => indentPattern.exec(line)?.[0].length ?? 
  * @throws IniError for input that ConfigParser rejects, such as a duplicate option
  */
 export function parseIni(text: string): IniDocument {
-  const sections = new Map<string, Map<string, string[]>>()
-  let options: Map<string, string[]> | undefined
-  // The lines of the option that a continuation line would extend. There is none directly after a section header.
-  let valueLines: string[] | undefined
-  let indent = 0
-  for (const [index, line] of text.split(/\r\n|\r|\n/).entries()) {
+  const parser = new IniParser()
+  for (const line of text.split(/\r\n|\r|\n/)) parser.readLine(line)
+  return new Map([...parser.sections].map(([name, options]) => [name, joinLines(options)]))
+}
+
+class IniParser {
+  /** The lines of each value, by section and option. */
+  readonly sections = new Map<string, Map<string, string[]>>()
+  #currentSection: Map<string, string[]> | undefined
+  /** The lines of the option that a continuation line would extend. There is none directly after a section header. */
+  #valueLines: string[] | undefined
+  #indent = 0
+  #lineNumber = 0
+
+  readLine(line: string): void {
+    this.#lineNumber++
     const content = strip(line)
-    if (/^[#;]/.test(content)) continue
-    if (content === '' || (valueLines && measureIndent(line) > indent)) {
-      valueLines?.push(content)
-      continue
+    if (/^[#;]/.test(content)) return
+    if (content === '' || (this.#valueLines && measureIndent(line) > this.#indent)) {
+      this.#valueLines?.push(content)
+      return
     }
-    indent = measureIndent(line)
+    this.#indent = measureIndent(line)
     const [, section] = headerPattern.exec(content) ?? []
-    if (section === undefined) {
-      const [, name = '', value = ''] = optionPattern.exec(content) ?? []
-      const key = strip(name).toLowerCase()
-      if (!options || key === '' || options.has(key)) throw new IniError(index + 1)
-      valueLines = [value]
-      options.set(key, valueLines)
-    } else {
-      if (sections.has(section) && section !== 'DEFAULT') throw new IniError(index + 1)
-      valueLines = undefined
-      options = sections.get(section) ?? new Map<string, string[]>()
-      sections.set(section, options)
-    }
+    if (section === undefined) this.#startOption(content)
+    else this.#startSection(section)
   }
-  return new Map([...sections].map(([name, sectionOptions]) => [name, joinLines(sectionOptions)]))
+
+  #startOption(content: string): void {
+    const [, name = '', value = ''] = optionPattern.exec(content) ?? []
+    const key = strip(name).toLowerCase()
+    if (!this.#currentSection || key === '' || this.#currentSection.has(key)) throw new IniError(this.#lineNumber)
+    this.#valueLines = [value]
+    this.#currentSection.set(key, this.#valueLines)
+  }
+
+  #startSection(name: string): void {
+    if (this.sections.has(name) && name !== 'DEFAULT') throw new IniError(this.#lineNumber)
+    this.#valueLines = undefined
+    this.#currentSection = getOrCompute(this.sections, name, () => new Map())
+  }
 }
 
 const joinLines = (options: ReadonlyMap<string, string[]>) =>
