@@ -23,28 +23,40 @@ const maxSymlinks = 40
 export async function findOwnershipProblem(file: string): Promise<OwnershipProblem | undefined> {
   const uid = process.getuid?.()
   if (uid === undefined) return undefined
-  let remainingSegments = ['/', ...splitPath(resolve(file))]
-  let linkCount = 0
-  for (let path = '/', name = remainingSegments.shift(); name !== undefined; name = remainingSegments.shift()) {
-    const nextPath = join(path, name)
-    const stats = await lstat(nextPath).catch(() => undefined)
-    if (!stats) return undefined
+  for await (const {path, stats, isLast} of walkPath(file)) {
     if (stats.uid !== uid && stats.uid !== 0)
-      return {reason: `${nextPath} belongs to another user`, remedy: 'use a file that you own'}
-    if (stats.isSymbolicLink()) {
-      if (++linkCount > maxSymlinks) return undefined
-      const target = await readlink(nextPath)
-      remainingSegments = [...splitPath(target), ...remainingSegments]
-      path = target.startsWith('/') ? '/' : path
-      continue
-    }
+      return {reason: `${path} belongs to another user`, remedy: 'use a file that you own'}
+    if (stats.isSymbolicLink()) continue
     // This is not a directory, so the rest of the path cannot exist.
-    if (!stats.isDirectory() && remainingSegments.length > 0) return undefined
-    if (await isWritableByOthers(nextPath, stats))
-      return {reason: `others can write to ${nextPath}`, remedy: suggestProtection(nextPath, stats, uid)}
-    path = nextPath
+    if (!stats.isDirectory() && !isLast) return undefined
+    if (await isWritableByOthers(path, stats))
+      return {reason: `others can write to ${path}`, remedy: suggestProtection(path, stats, uid)}
   }
   return undefined
+}
+
+/**
+ * Yields each directory and symbolic link on the way from the root to a file, and then the file. It ends early at a path
+ * that does not exist, or after too many links.
+ */
+async function* walkPath(file: string): AsyncGenerator<{path: string; stats: Stats; isLast: boolean}> {
+  const remainingSegments = ['/', ...splitPath(resolve(file))]
+  let directory = '/'
+  let linkCount = 0
+  while (remainingSegments.length > 0) {
+    const path = join(directory, remainingSegments.shift() as string)
+    const stats = await lstat(path).catch(() => undefined)
+    if (!stats) return
+    yield {path, stats, isLast: remainingSegments.length === 0}
+    if (!stats.isSymbolicLink()) {
+      directory = path
+      continue
+    }
+    if (++linkCount > maxSymlinks) return
+    const target = await readlink(path)
+    remainingSegments.unshift(...splitPath(target))
+    if (target.startsWith('/')) directory = '/'
+  }
 }
 
 /**

@@ -149,31 +149,50 @@ const tokenPattern = /\\.|\[(?:\\.|[^\]\\])*\]|\(\??|(?:([*+?])|\{(\d+)(,\d*)?\}
 
 /** Returns an upper bound for the ways through a valid pattern, if each loop has up to `maxRepeats` optional rounds. */
 function countPaths(source: string, maxRepeats: number): number {
-  const openGroup = () => ({alternatives: 0, sequence: 1, lastAtom: 1})
-  let group = openGroup()
-  const parents: (typeof group)[] = []
-  const countGroup = () => group.alternatives + group.sequence * group.lastAtom
+  let group = new GroupPaths()
+  const parents: GroupPaths[] = []
   for (const [token, symbol, min, range] of source.matchAll(tokenPattern)) {
     if (symbol) {
-      const optional = symbol === '?' ? 1 : maxRepeats
-      group.lastAtom = group.lastAtom ** (optional + Number(symbol === '+')) * (optional + 1)
+      group.repeatLastAtom(Number(symbol === '+'), symbol === '?' ? 1 : maxRepeats)
     } else if (min) {
       // V8 unrolls up to three optional rounds.
-      const optional = range ? Math.max(maxRepeats, 3) : 0
-      group.lastAtom = group.lastAtom ** (optional + Math.min(Number(min), 1000)) * (optional + 1)
+      group.repeatLastAtom(Math.min(Number(min), 1000), range ? Math.max(maxRepeats, 3) : 0)
     } else if (token === '|') {
-      group = {...openGroup(), alternatives: countGroup()}
+      group = new GroupPaths(group.count)
     } else if (token.startsWith('(')) {
       parents.push(group)
-      group = openGroup()
+      group = new GroupPaths()
+    } else if (token === ')') {
+      const {count} = group
+      group = parents.pop() ?? group
+      group.addAtom(count)
     } else {
-      const atom = token === ')' ? countGroup() : 1
-      if (token === ')') group = parents.pop() ?? group
-      group.sequence *= group.lastAtom
-      group.lastAtom = atom
+      group.addAtom(1)
     }
   }
-  return countGroup()
+  return group.count
+}
+
+/** Counts the ways through one group of a pattern while the group is being read. */
+class GroupPaths {
+  #beforeLastAtom = 1
+  #lastAtom = 1
+
+  /** @param earlierAlternatives the number of ways through the part of the group before its last `|` */
+  constructor(readonly earlierAlternatives = 0) {}
+
+  get count(): number {
+    return this.earlierAlternatives + this.#beforeLastAtom * this.#lastAtom
+  }
+
+  addAtom(pathCount: number): void {
+    this.#beforeLastAtom *= this.#lastAtom
+    this.#lastAtom = pathCount
+  }
+
+  repeatLastAtom(requiredRounds: number, optionalRounds: number): void {
+    this.#lastAtom = this.#lastAtom ** (requiredRounds + optionalRounds) * (optionalRounds + 1)
+  }
 }
 
 /**

@@ -107,30 +107,54 @@ interface JsonField {
  * error messages show that too.
  */
 function redactJson(json: string, replacer: SecretReplacer): string {
-  const isJwk = /\bkty\b/.test(json)
-  const cache = new Map<string, boolean>()
-  const isSecret = (name: string) =>
-    getOrCompute(cache, name, () => isSecretName(name) || (isJwk && /^(?:k|d|p|q|dp|dq|qi)$/.test(name)))
-  const ancestors: JsonField[] = []
-  let field: JsonField = {name: '', secretName: undefined}
-  let isValue = false
+  const tracker = new JsonFieldTracker(/\bkty\b/.test(json))
   const parts: string[] = []
   let end = 0
   // `replace` with a callback is ten times slower, and a body may have millions of tokens.
   for (const {0: token, 1: colon, index} of json.matchAll(jsonTokenPattern)) {
-    const name: string | undefined =
-      colon === undefined || isValue ? undefined : decodeToken(token.slice(0, -colon.length))
-    isValue = name !== undefined
-    if (token === '{' || token === '[') ancestors.push(field)
-    else if (token === '}' || token === ']') field = ancestors.pop() ?? field
-    else if (name !== undefined) {
-      field = {name, secretName: ancestors.at(-1)?.secretName ?? (isSecret(name) ? name : undefined)}
-    } else {
-      parts.push(json.slice(end, index), redactJsonValue(token, field, replacer))
-      end = index + token.length
-    }
+    const field = tracker.read(token, colon)
+    if (!field) continue
+    parts.push(json.slice(end, index), redactJsonValue(token, field, replacer))
+    end = index + token.length
   }
   return parts.join('') + json.slice(end)
+}
+
+/** Follows the tokens of a JSON text, to tell which field each value belongs to. */
+class JsonFieldTracker {
+  readonly #ancestors: JsonField[] = []
+  readonly #isSecretByName = new Map<string, boolean>()
+  #field: JsonField = {name: '', secretName: undefined}
+  #followsName = false
+
+  /** @param isJwk whether the text may have a JSON Web Key, whose secret fields have names such as `d` (RFC 7518) */
+  constructor(readonly isJwk: boolean) {}
+
+  /**
+   * Reads the next token.
+   *
+   * @param colon the colon at the end of the token, with any whitespace before it
+   * @returns the field of a value, or `undefined` for a bracket or a field name
+   */
+  read(token: string, colon: string | undefined): JsonField | undefined {
+    const isName = colon !== undefined && !this.#followsName
+    this.#followsName = isName
+    if (token === '{' || token === '[') this.#ancestors.push(this.#field)
+    else if (token === '}' || token === ']') this.#field = this.#ancestors.pop() ?? this.#field
+    else if (isName) this.#startField(decodeToken(token.slice(0, -colon.length)))
+    else return this.#field
+    return undefined
+  }
+
+  #startField(name: string): void {
+    const enclosingSecretName = this.#ancestors.at(-1)?.secretName
+    this.#field = {name, secretName: enclosingSecretName ?? (this.#isSecret(name) ? name : undefined)}
+  }
+
+  #isSecret(name: string): boolean {
+    const isSecret = () => isSecretName(name) || (this.isJwk && /^(?:k|d|p|q|dp|dq|qi)$/.test(name))
+    return getOrCompute(this.#isSecretByName, name, isSecret)
+  }
 }
 
 function redactJsonValue(token: string, {name, secretName}: JsonField, replacer: SecretReplacer): string {

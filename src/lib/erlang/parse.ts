@@ -23,7 +23,7 @@ const tokenPattern = new RegExp(
  *
  * @throws SyntaxError if the text is not a term
  */
-export const parseTerm = (text: string): Term => parseWith(text, (printed) => new Atom(printed))
+export const parseTerm = (text: string): Term => new TermParser(text, (printed) => new Atom(printed)).parse()
 
 /**
  * Parses a term supplied by the user. Expressions are not evaluated.
@@ -31,53 +31,73 @@ export const parseTerm = (text: string): Term => parseWith(text, (printed) => ne
  * @throws SyntaxError if the text is not a literal term
  */
 export const parseLiteralTerm = (text: string): Term =>
-  parseWith(text, () => {
+  new TermParser(text, () => {
     throw new SyntaxError('not an Erlang value')
-  })
+  }).parse()
 
-function parseWith(text: string, toOpaqueTerm: (printed: string) => Term): Term {
-  const nextToken = createTokenizer(text)
-  let token = nextToken()
+/** A recursive descent parser for one term. */
+class TermParser {
+  readonly #readToken: () => Token
+  readonly #toOpaqueTerm: (printed: string) => Term
+  #nextToken: Token
 
-  const shift = () => {
-    const current = token
-    token = nextToken()
-    return current
+  /** @param toOpaqueTerm converts a term that has no literal, such as a pid */
+  constructor(text: string, toOpaqueTerm: (printed: string) => Term) {
+    this.#readToken = createTokenizer(text)
+    this.#toOpaqueTerm = toOpaqueTerm
+    this.#nextToken = this.#readToken()
   }
-  const consume = (mark: string) => {
-    if (shift().mark !== mark) throw new SyntaxError(`missing ${mark} in an Erlang term`)
+
+  parse(): Term {
+    const term = this.#parseTerm()
+    if (Object.values(this.#nextToken).some((part) => part !== undefined))
+      throw new SyntaxError('text after an Erlang term')
+    return term
   }
-  const parseSequence = <T>(close: string, parseItem: () => T): T[] => {
+
+  #parseTerm(): Term {
+    const token = this.#shift()
+    if (token.mark === '[') return this.#parseSequence(']', () => this.#parseTerm())
+    if (token.mark === '{') return new Tuple(this.#parseSequence('}', () => this.#parseTerm()))
+    if (token.mark === '#{') return new TermMap(this.#parseSequence('}', () => this.#parseAssociation()))
+    return token.opaque === undefined ? parseScalar(token) : this.#toOpaqueTerm(token.opaque)
+  }
+
+  #parseSequence<T>(close: string, parseItem: () => T): T[] {
     const items: T[] = []
-    while (token.mark !== close) {
-      if (items.length > 0) consume(',')
+    while (this.#nextToken.mark !== close) {
+      if (items.length > 0) this.#consume(',')
       items.push(parseItem())
     }
-    shift()
+    this.#shift()
     return items
   }
-  const parseNext = (): Term => {
-    const {string, binary, number, name, opaque, word, mark} = shift()
-    if (string !== undefined) return parseCharlist(string)
-    if (binary !== undefined) return parseBinary(binary)
-    if (number !== undefined) return /\./.test(number) ? new Float(Number(number)) : parseNumber(number)
-    if (word === 'true' || word === 'false') return word === 'true'
-    if (opaque !== undefined) return toOpaqueTerm(opaque)
-    const atom = name === undefined ? word : unescapeString(name)
-    if (atom !== undefined) return new Atom(atom)
-    if (mark === '[') return parseSequence(']', parseNext)
-    if (mark === '{') return new Tuple(parseSequence('}', parseNext))
-    if (mark === '#{') return new TermMap(parseSequence('}', parseAssociation))
-    throw new SyntaxError('not an Erlang term')
+
+  #parseAssociation(): [Term, Term] {
+    const key = this.#parseTerm()
+    this.#consume('=>')
+    return [key, this.#parseTerm()]
   }
-  const parseAssociation = (): [Term, Term] => {
-    const key = parseNext()
-    consume('=>')
-    return [key, parseNext()]
+
+  #consume(mark: string): void {
+    if (this.#shift().mark !== mark) throw new SyntaxError(`missing ${mark} in an Erlang term`)
   }
-  const result = parseNext()
-  if (Object.values(token).some((part) => part !== undefined)) throw new SyntaxError('text after an Erlang term')
-  return result
+
+  #shift(): Token {
+    const token = this.#nextToken
+    this.#nextToken = this.#readToken()
+    return token
+  }
+}
+
+function parseScalar({string, binary, number, name, word}: Token): Term {
+  if (string !== undefined) return parseCharlist(string)
+  if (binary !== undefined) return parseBinary(binary)
+  if (number !== undefined) return /\./.test(number) ? new Float(Number(number)) : parseNumber(number)
+  if (word === 'true' || word === 'false') return word === 'true'
+  if (word !== undefined) return new Atom(word)
+  if (name !== undefined) return new Atom(unescapeString(name))
+  throw new SyntaxError('not an Erlang term')
 }
 
 /** Looks up a path of atom keys in nested property lists. Returns `undefined` if a key is missing. */
