@@ -28,22 +28,27 @@ export async function watch(
   if (isTerminal) io.root.liveView = region
   for (let isFirst = true; ; isFirst = false) {
     const capture = new Capture(context, {target: io.stdout})
-    let errorMessage = ''
-    try {
-      await task(capture.context)
-    } catch (error) {
-      if (isFirst || error instanceof LoginRefused || !(error instanceof ToolError)) throw error
-      errorMessage = error.message
-    }
+    const errorMessage = await task(capture.context).then(
+      () => '',
+      (error) => tolerateError(error, isFirst),
+    )
     // Warnings go above the region, where it does not overwrite them.
     if (isFirst && capture.stderr !== '') io.stderr.write(capture.stderr)
-    if (isTerminal) region.update(errorMessage === '' ? capture.stdout : undefined, errorMessage)
+    if (isTerminal) region.update(capture.stdout, errorMessage)
     else if (errorMessage !== '') io.alert(`Error: ${errorMessage}`)
-    // A JSON string never contains a literal newline.
-    else io.print(isJson ? `${capture.stdout.replaceAll('\n', '')}\n` : capture.stdout)
+    else io.print(isJson ? toJsonLine(capture.stdout) : capture.stdout)
     await clock.sleep(interval * 1000)
   }
 }
+
+/** Returns the message of an error after which watching continues, and throws any other error. */
+function tolerateError(error: unknown, isFirstRun: boolean): string {
+  if (isFirstRun || error instanceof LoginRefused || !(error instanceof ToolError)) throw error
+  return error.message
+}
+
+/** Puts a JSON text on one line. A JSON string never contains a literal newline. */
+const toJsonLine = (json: string) => `${json.replaceAll('\n', '')}\n`
 
 /** The last lines of a terminal, which are redrawn in place. */
 class LiveRegion implements LiveView {
@@ -60,11 +65,11 @@ class LiveRegion implements LiveView {
   /**
    * Redraws the region with the output of a run, and highlights what has changed.
    *
-   * @param text `undefined` keeps the previous output, after an error
+   * @param errorMessage '' if the run has succeeded. Otherwise it is shown below the previous output.
    */
-  update(text: string | undefined, errorMessage: string): void {
+  update(text: string, errorMessage: string): void {
     const {rows} = getScreenSize(this.#io.stdout)
-    const outputLines = text === undefined ? this.#previousLines : text.trimEnd().split('\n')
+    const outputLines = errorMessage === '' ? text.trimEnd().split('\n') : this.#previousLines
     this.#failingSince = errorMessage === '' ? undefined : (this.#failingSince ?? new Date())
     const maxLines = rows - 2
     const lines: ScreenLine[] = outputLines
