@@ -152,11 +152,8 @@ function countPaths(source: string, maxRepeats: number): number {
   let group = new GroupPaths()
   const parents: GroupPaths[] = []
   for (const [token, symbol, min, range] of source.matchAll(tokenPattern)) {
-    if (symbol) {
-      group.repeatLastAtom(Number(symbol === '+'), symbol === '?' ? 1 : maxRepeats)
-    } else if (min) {
-      // V8 unrolls up to three optional rounds.
-      group.repeatLastAtom(Math.min(Number(min), 1000), range ? Math.max(maxRepeats, 3) : 0)
+    if (symbol || min) {
+      group.repeatLastAtom(countRounds({symbol, min, range}, maxRepeats))
     } else if (token === '|') {
       group = new GroupPaths(group.count)
     } else if (token.startsWith('(')) {
@@ -171,6 +168,23 @@ function countPaths(source: string, maxRepeats: number): number {
     }
   }
   return group.count
+}
+
+/** How often a quantifier must and may repeat its atom. */
+interface Rounds {
+  required: number
+  optional: number
+}
+
+/** The parts of a quantifier: either a `symbol` such as `+`, or the `2` and the `,5` of `{2,5}`. */
+type Quantifier = Record<'symbol' | 'min' | 'range', string | undefined>
+
+function countRounds({symbol, min, range}: Quantifier, maxRepeats: number): Rounds {
+  if (symbol === '?') return {required: 0, optional: 1}
+  if (symbol === '*') return {required: 0, optional: maxRepeats}
+  if (symbol === '+') return {required: 1, optional: maxRepeats}
+  // V8 unrolls up to three optional rounds.
+  return {required: Math.min(Number(min), 1000), optional: range ? Math.max(maxRepeats, 3) : 0}
 }
 
 /** Counts the ways through one group of a pattern while the group is being read. */
@@ -190,8 +204,8 @@ class GroupPaths {
     this.#lastAtom = pathCount
   }
 
-  repeatLastAtom(requiredRounds: number, optionalRounds: number): void {
-    this.#lastAtom = this.#lastAtom ** (requiredRounds + optionalRounds) * (optionalRounds + 1)
+  repeatLastAtom({required, optional}: Rounds): void {
+    this.#lastAtom = this.#lastAtom ** (required + optional) * (optional + 1)
   }
 }
 
