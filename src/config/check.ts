@@ -121,19 +121,20 @@ async function checkSetting(
 function findImplicitTargetWarning(layer: SettingsLayer, profile: string): string | undefined {
   const {values} = layer
   if (!hasAddress(layer) && credentialKeys.some((key) => values[key] !== undefined))
-    return 'Without a url, its credentials are only for http://localhost:15672.'
+    return 'Without a url, the credentials of the profile are only for http://localhost:15672.'
   if (values.kubernetes === undefined) return undefined
-  if (values.kube_context === undefined) return "Without a kube_context, it follows kubectl's current context."
+  if (values.kube_context === undefined) return "Without a kube_context, the profile follows kubectl's current context."
   if (values.kube_cluster !== undefined) return undefined
   const command = shellJoin(['rmqctl', 'config', 'edit', profile, `kube_context=${values.kube_context}`])
-  return `Without a kube_cluster, it follows KUBECONFIG. Where kubectl has that context, pin its cluster with: ${command}`
+  return `Without a kube_cluster, the profile follows KUBECONFIG. Where kubectl has that context, pin its cluster with: ${command}`
 }
 
 /** Warns about the profiles that cannot use the API, because they do not inherit the URL of the default profile. */
 function checkInheritedUrl({tables}: Profiles): ConfigFinding[] {
   const defaults = tables.get('default')
   if (!isTable(defaults) || !Object.keys(defaults).some(isAddressKey)) return []
-  const message = 'It sets via or node, so it does not inherit the url of the default profile: add a url to it.'
+  const message =
+    'The profile sets via or node, so it does not inherit the url of the default profile: add a url to it.'
   return [...tables]
     .filter(
       ([, table]) =>

@@ -36,7 +36,7 @@ export async function prepareSecretCommand(
     runSecretCommand(context, path, args, source, Math.min(timeout, maxTimeout)).catch((error) => {
       const {code} = error as NodeJS.ErrnoException
       if (code === undefined) throw error
-      const hint = program.startsWith('.') ? ' Its path is relative to that file.' : ''
+      const hint = program.startsWith('.') ? ' Its path is relative to the configuration file.' : ''
       throw new ConfigError(`The command of ${source} cannot be run (${basename(program)}: ${code}).${hint}`)
     })
   return () => context.io.root.liveView?.shareTerminal(run) ?? run()

@@ -124,7 +124,7 @@ describe('shovel_status', () => {
 
   it('explains why the broker responds with 500', async () => {
     get().reply(500, '')
-    const stderr = expect.stringContaining('one has probably crashed on a message with binary properties')
+    const stderr = expect.stringContaining('a shovel has probably crashed on a message with binary properties')
     expect(await run('-q', 'shovel_status')).toMatchObject({exitCode: 69, stdout: '', stderr})
   })
 

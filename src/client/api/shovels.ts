@@ -65,7 +65,7 @@ export function parseTermination(reason: string): Termination {
  */
 export class ShovelStatesUnavailable extends ToolError {
   constructor() {
-    const detail = 'one has probably crashed on a message with binary properties. The log of the broker names it.'
+    const detail = 'a shovel has probably crashed on a message with binary properties. The log of the broker names it.'
     super({summary: 'the broker fails to list the states of shovels (500)', detail}, 'unavailable')
   }
 }

@@ -72,7 +72,7 @@ export function describeCredentials(credentials: Credentials): CredentialsDescri
         advice: `${renewal}.`,
       }
     const expiryAdvice = Number.isFinite(expiry) ? '' : 'that it has not expired, '
-    const advice = `check ${expiryAdvice}that the broker accepts its issuer and audience, and that ${source} has the right one.`
+    const advice = `check ${expiryAdvice}that the broker accepts its issuer and audience, and that ${source} has the right token.`
     return {...identity, secret: 'the token', advice}
   }
   const name = `the user ${JSON.stringify(credentials.username)}`

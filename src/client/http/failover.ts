@@ -85,7 +85,7 @@ export class Failover {
     const delays = new RetryDelays()
     const endpoints = targets.map((target) => new Endpoint(target, effectiveLimits, hooks, delays))
     const [current] = endpoints
-    if (!current) throw new TypeError('Settings name at least one target.')
+    if (!current) throw new TypeError('A client needs at least one target.')
     const cluster = {allEndpoints: endpoints, endpoints, delays, current, hasWarned: false}
     return new Failover(cluster, options, effectiveLimits.idleMs, true)
   }
@@ -217,7 +217,7 @@ export class Failover {
       else this.#cluster.current = endpoint
       if (!shouldFailOver || isLast) return attempt
     }
-    throw new TypeError('There is always a last endpoint.')
+    throw new TypeError('No endpoint was left to try.')
   }
 
   /** Returns all endpoints, starting with the given one. */

@@ -241,7 +241,7 @@ function suggestCause(request: RequestLine, response: HttpResponse): string | un
   const {status} = response
   if (status === 400 && !hasBrokerHeaders(response) && formatRequest(request).includes('%'))
     return 'a reverse proxy may reject an encoded character in the path (Traefik: see encodedCharacters).'
-  if (status === 405) return 'this RabbitMQ version may not support it.'
+  if (status === 405) return 'this RabbitMQ version may not support the request.'
   if (status === 429) return 'the rate limit is exceeded. To wait longer, raise --retries or --timeout.'
   return status >= 500 ? 'see its log.' : undefined
 }

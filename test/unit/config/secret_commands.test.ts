@@ -116,7 +116,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
     ['that is killed', script('dies', 'echo s3cret; kill -9 $$'), /failed \(SIGKILL\)\.$/],
     ['that prints nothing', script('empty', 'echo; echo s3cret'), /printed nothing on its first line\.$/],
     ['that floods', script('floods', 'yes s3cret'), /failed \(SIGKILL\)\.$/],
-    ['that is not next to the file', './nope', /\(nope: ENOENT\)\. Its path is relative to that file\.$/],
+    ['that is not next to the file', './nope', /\(nope: ENOENT\)\. Its path is relative to the configuration file\.$/],
     ['that does not exist', '/nope/pass', /cannot be run \(\w+: ENOENT\)\.$/],
   ]
   for (const [name, path, message] of failing) {

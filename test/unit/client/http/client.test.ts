@@ -81,7 +81,7 @@ describe('requests', () => {
     expect(seen.map(({authorization}) => authorization)).toEqual(['Bearer s3cret'])
     expect(exit).toBe('noPermission')
     expect(message).toMatch(
-      / refused the token \(401\): check that it has not expired.* and that --token has the right one\.$/,
+      / refused the token \(401\): check that it has not expired.* and that --token has the right token\.$/,
     )
   })
 
