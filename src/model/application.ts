@@ -8,7 +8,7 @@ export interface ClientApplication {
   product: string
   user: string
   host: string
-  /** The names of its connections. */
+  /** The names of the application's connections. */
   connections: string[]
 }
 

@@ -8,9 +8,9 @@ export type Certainty = 'certainly' | 'possibly' | 'never'
 /** What is known about some messages. `{}` stands for any message. `CC` and `BCC` headers are not considered. */
 export interface Messages {
   routingKey?: string | undefined
-  /** A topic pattern that their routing keys match, if there is no single `routingKey`. */
+  /** A topic pattern that the routing keys of the messages match, if there is no single `routingKey`. */
   keyPattern?: string
-  /** All their headers. */
+  /** The complete headers of the messages, if known. */
   headers?: JsonObject
 }
 
@@ -31,7 +31,10 @@ export function toBoundMessages(type: string | undefined, key: string): Messages
   return hasWildcard ? {keyPattern: key} : {routingKey: key}
 }
 
-/** How many more pairs of words may be compared for unusually long keys. It is shared by a virtual host. */
+/**
+ * Creates the limit on the work of matching unusually long topic keys in one virtual host, in pairs of words to
+ * compare.
+ */
 export const createTopicBudget = () => ({pairs: 2_000_000})
 
 type TopicBudget = ReturnType<typeof createTopicBudget>

@@ -18,7 +18,10 @@ export function compileBytePattern(pattern: string, budget?: MatchBudget): (name
   }
 }
 
-/** Like `compileBytePattern`, for patterns with one time limit. Where that would throw, the result is unknown. */
+/**
+ * Like `compileBytePattern`, for several patterns that share a time limit. A pattern that cannot be evaluated yields
+ * `undefined` instead of an error.
+ */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
   const compiled = new PatternSet(patterns.map(tryCompile))
   return (name) => compiled.match(toByteString(name))
@@ -52,5 +55,5 @@ export const toPrefixPattern = (prefix: string) => `^${prefix.replaceAll(/[\\^$.
 const toByteString = (text: string) =>
   /[\x80-\uffff]/.test(text) ? Buffer.from(text, 'utf8').toString('latin1') : text
 
-/** JavaScript's error message repeats the pattern before the reason. */
+/** Extracts the reason from the error of a regular expression, whose message begins by repeating the pattern. */
 const getReason = (error: unknown) => (error as Error).message.split(': ').at(-1)

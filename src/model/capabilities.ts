@@ -1,13 +1,16 @@
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {MissingFromApi, type ToolError, UnsupportedFeature} from '../lib/errors.js'
 
-/** The versions of RabbitMQ that have something. */
+/** The versions of RabbitMQ that have a capability. */
 interface VersionRange {
-  /** The first version that has it. A list names the first version of each series that it was backported to. */
+  /** The first version that has the capability. A list names the first version of each series that it was backported to. */
   since?: string | readonly string[]
-  /** The first version that no longer has it. */
+  /** The first version that no longer has the capability. */
   before?: string
-  /** A file of rabbitmq/rabbitmq-server, release notes, or the versions on which it was observed. */
+  /**
+   * The evidence for the range: a file of rabbitmq/rabbitmq-server, release notes, or the versions on which it was
+   * observed.
+   */
   source: string
 }
 
@@ -15,9 +18,12 @@ interface VersionRange {
 export interface Feature extends VersionRange {
   /** A noun phrase that completes "RabbitMQ 3.8.19 does not have …". */
   description: string
-  /** The paths that exist only with it. If a request for one fails, the client checks the version. */
+  /**
+   * Matches the API paths that exist only with the feature. If a request for such a path fails, the client checks the
+   * version.
+   */
   endpoint?: RegExp
-  /** Whether only the API lacks it, so that the node's CLI tool can take over. */
+  /** Whether only the API lacks the feature, so that the node's CLI tool can take over. */
   isApiOnly?: true
 }
 
@@ -35,7 +41,10 @@ export const testedVersions = [
   '4.3',
 ]
 
-/** What a version either has or refuses, ordered by first version. docs/reference/compatibility.md is generated from it. */
+/**
+ * The features that some versions lack, ordered by first version. docs/reference/compatibility.md is generated from
+ * this table.
+ */
 export const features = {
   operatorPolicies: {
     description: 'operator policies',
@@ -219,7 +228,7 @@ export const features = {
     endpoint: /^\/api\/queues\/quorum\/[^/]+\/[^/]+\/status/,
     source: 'rabbit_mgmt_dispatcher.erl',
   },
-  /** Earlier versions report every replica as a voter (seen on 3.13.7). */
+  /** The API tells voters from non-voters. Earlier versions report every replica as a voter (seen on 3.13.7). */
   reportedMembership: {
     description: 'the membership of quorum queue replicas in its API',
     since: '4.0.3',
@@ -344,7 +353,7 @@ const capabilities = {
   channelsNeedStatistics: {before: '4.3', source: 'seen on 4.3.6'},
   /** Requeueing a message does not count toward its delivery limit. */
   uncountedRequeues: {since: '4.3', source: 'release notes of 4.3.0'},
-  /** Replica changes are worded for all Raft-based queue types, and need a stable membership. */
+  /** The messages about replica changes name all Raft-based queue types, and such changes need a stable membership. */
   raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
   /** A binding key of a topic exchange can have at most two `#` wildcards. */
   topicWildcardLimit: {since: '4.3.5', source: 'release notes of 4.3.5'},
@@ -444,7 +453,7 @@ function isInRange(version: string, {since, before}: VersionRange): boolean {
 /**
  * Explains why a feature is missing, such as `RabbitMQ 3.8.19 does not have streams, added in 3.9`.
  *
- * @returns `undefined` if every one of the versions has it
+ * @returns `undefined` if every one of the versions has the feature
  */
 export function describeMissing(versions: Versions, name: FeatureName): string | undefined {
   const version = [versions].flat().find((each) => !supports(each, name))
@@ -481,5 +490,5 @@ export const sortVersions = (versions: Iterable<string>): string[] =>
 /** Whether a version is at least another: `isAtLeast('4.0.5', '3.12')` is true. For the upgrade rules only. */
 export const isAtLeast = (version: string, minVersion: string): boolean => toSortKey(version) >= toSortKey(minVersion)
 
-/** Ignores pre-release suffixes: `4.3.0-rc.1` counts as 4.3.0. */
+/** Returns a key by which versions sort. It ignores pre-release suffixes: `4.3.0-rc.1` counts as 4.3.0. */
 const toSortKey = (version: string) => toNaturalSortKey(/^[\d.]*/.exec(version)?.[0] ?? '')

@@ -44,7 +44,10 @@ export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): Nam
   findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
   findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
 
-/** Callers compare every pair of possible policies for every queue. */
+/**
+ * The most policies with a pattern that cannot be evaluated that may apply to one object. The limit is low, because
+ * callers compare every pair of possible policies for every queue.
+ */
 const maxUnknownPolicies = 5
 
 /**
@@ -205,7 +208,10 @@ export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinitio
   return {...policyDefinition, ...Object.fromEntries(mergedEntries)}
 }
 
-/** Any count outranks a list of nodes, and a longer list a shorter one (rabbit_mirror_queue_misc.erl). */
+/**
+ * Ranks a value of `ha-params`. Any count outranks a list of nodes, and a longer list a shorter one
+ * (rabbit_mirror_queue_misc.erl).
+ */
 const rankMirrors = (params: Json) => (Array.isArray(params) ? -1 / params.length : Number(params))
 
 const isNegative = (value: Json) => Number(value) < 0
@@ -233,7 +239,7 @@ interface UnsupportedSettings {
   without?: Capability
 }
 
-/** Taken from `capabilities` in the Erlang module of each type. */
+/** The policy keys that each queue type does not support, from `capabilities` in the Erlang module of the type. */
 const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSettings[]>> = {
   classic: [
     {keys: 'max-age stream-max-segment-size-bytes initial-cluster-size delivery-limit dead-letter-strategy'},
@@ -260,7 +266,10 @@ const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSetting
 
 const unsupportedSettingsCache = new Map<string, Set<string>>()
 
-/** A policy with one of these settings does not apply to the queue at all. */
+/**
+ * Lists the policy keys that a queue type does not support on a version. A policy with such a key does not apply at
+ * all.
+ */
 const listUnsupportedSettings = (type: string, version: string): Set<string> =>
   getOrCompute(unsupportedSettingsCache, `${type} ${version}`, () => {
     const groups = (unsupportedByQueueType[type] ?? []).filter(

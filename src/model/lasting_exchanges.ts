@@ -6,8 +6,9 @@ import type {Binding, Exchange} from './topology.js'
 // a task. rmqctl therefore delivers messages to a queue through its lasting exchange, which it does not delete.
 
 /**
- * A fanout exchange keeps routing keys, and sends no copies for a `CC` header. It is auto-deleted with its queue, so that a
- * shovel then fails and its messages stay in the source.
+ * The properties of a lasting exchange, through which rmqctl delivers messages to one queue. A fanout exchange keeps
+ * routing keys, and sends no copies for a `CC` header. It is auto-deleted with its queue, so that a shovel then fails
+ * and its messages stay in the source.
  */
 export const lastingExchangeProperties = {
   type: 'fanout',
@@ -21,7 +22,7 @@ export const lastingSuffix = '.rmqctl'
 
 const maxNameBytes = 255
 
-/** So many characters of four bytes leave room for a hash and the suffix. */
+/** The most characters of a queue name in a hashed exchange name. Even at four bytes each, the hash and the suffix fit. */
 const maxPrefixLength = 50
 
 type BindingEnds = Pick<Binding, 'source' | 'destination' | 'destination_type'>

@@ -40,8 +40,8 @@ export function findCurrentWatermark(
 }
 
 /**
- * The API does not report the memory of a node. It is that of this machine if the limit is a round fraction of that, and in any
- * case a whole number of pages.
+ * Infers the total memory of a node, which the API does not report. It is this machine's memory if the limit is a round
+ * fraction of that, and otherwise a whole number of pages.
  *
  * @returns one size, or none if the limit is so round that it was probably set in bytes
  */

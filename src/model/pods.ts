@@ -1,6 +1,9 @@
 /** How Kubernetes pods relate to node names. The operator and the Helm charts all begin a node's host with its pod. */
 
-/** The fields that rmqctl reads. Source: https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/ */
+/**
+ * The fields of a Kubernetes pod that rmqctl reads. Source:
+ * https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/
+ */
 export interface Pod {
   metadata: {name: string; namespace: string}
   spec: {containers: Array<{name: string; env?: Variable[]}>}
@@ -18,7 +21,7 @@ export const mayNamePod = (node: string): boolean => node !== 'rabbit' && /^(rab
 /** Returns `mq-0` for `mq-0`, `rabbit@mq-0` and `rabbit@mq-0.mq-headless.prod`. */
 export const toPodName = (node: string): string => node.replace(/^.*@|\..*$/g, '')
 
-/** The operator, Bitnami and CloudPirates all call the broker's container `rabbitmq`. */
+/** Finds the broker's container in a pod. The operator and the Bitnami and CloudPirates charts all call it `rabbitmq`. */
 export const findBrokerContainer = ({spec}: Pod) => spec.containers.find(({name}) => name === 'rabbitmq')
 
 /**

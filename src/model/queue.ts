@@ -40,7 +40,7 @@ export interface Queue {
   consumer_capacity?: number
   consumer_utilisation?: number
   memory?: number
-  /** Keyed by node. Only a running quorum queue reports it. */
+  /** The number of open files on each node. Only a running quorum queue reports it. */
   open_files?: Record<string, number>
   leader?: string
   members?: string[]

@@ -41,7 +41,10 @@ export const isElecting = (queue: Availability): boolean =>
 export const hasNoReplica = ({type, state, online}: Availability): boolean =>
   type === 'quorum' && state === 'down' && online?.length === 0
 
-/** For a queue of `hasNoReplica`, without a full stop. The API does not tell whether it has ever had messages. */
+/**
+ * The advice for a quorum queue without a running replica, without a full stop. The API does not tell whether the queue
+ * has ever had messages.
+ */
 export const noReplicaAdvice =
   'If its declaration was interrupted, delete it and declare it again; otherwise restart its nodes'
 

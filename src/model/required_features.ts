@@ -1,7 +1,8 @@
 import {isObject, type Json, type JsonObject} from '../lib/json.js'
 import type {FeatureName} from './capabilities.js'
 
-// An older broker accepts most of these settings and ignores them, so they have to be checked before the request.
+// Finds the features that the settings of an object need. An older broker accepts and ignores most settings that it
+// does not know, so they have to be checked before the request.
 
 /** The feature that each value of a queue argument needs. */
 const featuresByArgument: Partial<Record<string, Partial<Record<string, FeatureName>>>> = {

@@ -111,7 +111,10 @@ export class Retention {
     return this.mayReject && this.get('overflow') === 'reject-publish-dlx' && this.deadLetterExchange !== undefined
   }
 
-  /** Whether the queue holds dead-lettered messages until a target confirms them. It discards them when this ends. */
+  /**
+   * Whether the queue holds dead-lettered messages until a target confirms them. It discards them if the strategy
+   * changes.
+   */
   get deadLettersAtLeastOnce(): boolean {
     const isRequested = this.#queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
     return isRequested && !this.dropsOldest && this.deadLetterExchange !== undefined
@@ -136,7 +139,10 @@ export class Retention {
   }
 }
 
-/** Also converts ages such as `7D`, to milliseconds. A negative limit means unlimited. */
+/**
+ * Converts a limit to a number, and an age such as `7D` to milliseconds. An absent or negative limit becomes
+ * `Infinity`.
+ */
 function toNumber(value: Json | undefined): number {
   const [, count, unit = ''] = /^(\d+)([YMDhms])$/.exec(String(value)) ?? []
   const unitMs = (secondsPerAgeUnit[unit] ?? 0) * 1000

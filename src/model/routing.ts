@@ -23,16 +23,16 @@ export const bindingFields = ['source', 'destination', 'destination_type', 'rout
 /** The objects of one virtual host that decide where messages go. */
 export interface Topology {
   exchanges: readonly Exchange[]
-  /** Without the implicit bindings of the default exchange. */
+  /** The bindings, without the implicit bindings of the default exchange. */
   bindings: readonly Binding[]
   policies: readonly Pick<NamedPolicy, 'name' | 'definition'>[]
-  /** Assumed to be possibly bound to every exchange. */
+  /** The queues whose bindings the broker does not list, as while their node is down. They may be bound to any exchange. */
   queuesWithUnknownBindings?: readonly string[]
   /** The names that were looked up, if not all exchanges were loaded. Following any other throws NotLoaded. */
   loadedExchanges?: ReadonlySet<string>
 }
 
-/** A question about a part of a virtual host that has not been read. */
+/** Thrown when code asks for a part of a virtual host that has not been loaded. */
 export class NotLoaded extends Error {}
 
 /** A step from an exchange to a queue or another exchange, with the steps that follow. */
@@ -40,7 +40,7 @@ export interface Route {
   kind: 'queue' | 'exchange'
   name: string
   via: 'binding' | 'alternate-exchange'
-  /** Absent for an alternate exchange, and for a queue whose bindings are unknown. */
+  /** The binding that the step follows. Absent for an alternate exchange, and for a queue whose bindings are unknown. */
   binding?: Pick<Binding, 'routing_key' | 'arguments'> | undefined
   /** The policy that sets the alternate exchange. */
   policy?: string | undefined
@@ -73,7 +73,7 @@ const toBindingKey = (binding: JsonObject) =>
 /** Comparing up to this many bindings is cheaper than searching a trie. */
 const maxUnindexedBindings = 4
 
-/** Each takes about a kilobyte, and there may be one for every binding. */
+/** The most routes that `Routing` caches. A route takes about a kilobyte, and there may be one for every binding. */
 const maxCachedRoutes = 500
 
 /**
@@ -94,7 +94,7 @@ export class Routing {
   readonly #byQueue: ReadonlyMap<string, Binding[]>
   readonly #loadedExchanges: ReadonlySet<string> | undefined
   readonly #hops = new Map<string, Map<string, Hop>>()
-  /** The hop of each exchange for messages of which nothing is known. All routes through it share that. */
+  /** Caches the hop of each exchange for messages with any key and headers, which all routes through the exchange share. */
   readonly #generalHops = new Map<string, Hop>()
   readonly #queuesByHops = new WeakMap<Map<string, Hop>, Set<string>>()
   readonly #lostBindings = new Map<Routing, Map<string, Binding[]>>()
@@ -113,7 +113,7 @@ export class Routing {
     this.#byQueue = groupBy(queueBindings, ({destination}) => destination)
   }
 
-  /** Returns `undefined` if the exchange does not exist. */
+  /** Returns an exchange by name, or `undefined` if it does not exist. */
   findExchange(name: string): Exchange | undefined {
     if (this.#loadedExchanges?.has(name) === false) throw new NotLoaded(`not loaded: exchange '${name}'`)
     return this.#exchanges.get(name)
@@ -125,7 +125,10 @@ export class Routing {
     return (args?.['alternate-exchange'] ?? this.#policies.get(policy ?? '')?.['alternate-exchange'])?.toString()
   }
 
-  /** Whether an exchange, and all behind it, have the same types, alternate exchanges and binding objects in another routing. */
+  /**
+   * Whether an exchange, and all exchanges that it leads to, have the same types, alternate exchanges and binding
+   * objects in another routing.
+   */
   hasRoutesOf(other: Routing, exchange: string): boolean {
     const isSame = (name: string) =>
       this.findExchange(name)?.type === other.findExchange(name)?.type &&
@@ -134,7 +137,7 @@ export class Routing {
     return [this, other].every((routing) => routing.findReachableExchanges(exchange).every(isSame))
   }
 
-  /** Lists the bindings that messages published to an exchange may pass, but not those published to another one. */
+  /** Lists the bindings that messages may pass from `exchange` in this routing, but not from `otherExchange` in `other`. */
   listLostBindings(exchange: string, other: Routing, otherExchange: string): readonly Binding[] {
     const cache = getOrCompute(this.#lostBindings, other, () => new Map())
     return getOrCompute(cache, JSON.stringify([exchange, otherExchange]), () => {
@@ -194,7 +197,8 @@ export class Routing {
   }
 
   /**
-   * Returns whether messages published to an exchange reach a queue. `certainly` does not mean that all reach the same.
+   * Returns whether messages published to an exchange reach a queue. `certainly` does not mean that all reach the same
+   * queue.
    *
    * @param counts selects the queues that count; defaults to all
    */

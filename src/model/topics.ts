@@ -66,7 +66,7 @@ function walk(left: Words, right: Words, listSteps: (left?: string, right?: stri
   return false
 }
 
-/** Longer keys are indexed as if they ended with `#` here, which bounds the cost of a search. */
+/** The most words of a key that the trie indexes. The rest counts as `#`, which bounds the cost of a search. */
 const maxIndexedWords = 8
 
 const toIndexedWords = (key: string): Words => {

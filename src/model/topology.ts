@@ -1,7 +1,7 @@
 import type {JsonObject} from '../lib/json.js'
 
 export interface Exchange {
-  /** The default exchange has an empty name. */
+  /** The name, which is empty for the default exchange. */
   name: string
   type: string
   durable: boolean
@@ -13,7 +13,7 @@ export interface Exchange {
 }
 
 export type Binding = {
-  /** The default exchange has an empty name. */
+  /** The name of the source exchange, which is empty for the default exchange. */
   source: string
   destination: string
   destination_type: 'queue' | 'exchange'

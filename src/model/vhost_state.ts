@@ -31,7 +31,7 @@ export type QueueRecord = QueueDefinition & Partial<Queue>
 export interface VhostFacts {
   vhost: string
   rules: PolicyRules
-  /** The value is `undefined` for a queue that is known not to exist. */
+  /** The loaded queues, by name. The value is `undefined` for a queue that is known not to exist. */
   queues: ReadonlyMap<string, QueueRecord | undefined>
   hasAllQueues: boolean
   /** The effective policy definitions of queues, where they are known better than from `rules`. */
@@ -49,7 +49,7 @@ export interface VhostFacts {
 /** What an operation does to a virtual host. An absent field stays as it is. */
 interface VhostChanges extends Partial<Pick<Topology, 'exchanges' | 'bindings'>> {
   rules?: PolicyRules
-  /** They are empty and have no consumers. One that replaces a queue gets its bindings. */
+  /** The queues to declare, which start empty and without consumers. A queue that replaces another gets its bindings. */
   declaredQueues?: readonly QueueDefinition[]
   deletedQueues?: readonly string[]
 }
@@ -103,7 +103,10 @@ export class VhostState {
     })
   }
 
-  /** Returns `undefined` if the queue does not exist. Two states return the same record unless it is another queue. */
+  /**
+   * Returns a queue, or `undefined` if it does not exist. A predicted state has the same record object unless the queue
+   * is replaced.
+   */
   findQueue(name: string): QueueRecord | undefined {
     const {queues, hasAllQueues} = this.facts
     return hasAllQueues || name === '' || queues.has(name) ? queues.get(name) : this.#throwNotLoaded(`queue '${name}'`)
@@ -193,7 +196,7 @@ export class VhostState {
     return next
   }
 
-  /** Returns the same virtual host, in which other clients count as consumers, such as those that poll. */
+  /** Returns a state whose consumer counts come from `listClients`, so that polling clients can count as consumers. */
   withConsumers(listClients: (queue: string) => readonly unknown[] | undefined): VhostState {
     return this.withFacts({consumers: new Map(this.queues.map(({name}) => [name, listClients(name)?.length ?? 0]))})
   }

@@ -26,19 +26,25 @@ function withoutUndefined(value: unknown): Json {
 
 /** A temporary object that has the name of a journal, and holds its checksums. */
 export interface ChecksumStore {
-  /** Returns an empty array if the object does not exist, or if the user may not read it. */
+  /** Returns the stored checksums, or an empty array if the object does not exist or the user may not read it. */
   read(): Promise<string[]>
   write(checksums: readonly string[]): Promise<void>
 }
 
-/** For what only an administrator may do: the tags of a user without a password or permissions (`/api/users/{name}`). */
+/**
+ * Creates the checksum store for a journal whose changes need an administrator: the tags of a user without a password
+ * or permissions (`/api/users/{name}`).
+ */
 export const createUserStore = (client: HttpClient, name: string): ChecksumStore & {remove(): Promise<void>} => ({
   read: async () => session.parseTags((await findIfVisible(users.get(client, name)))?.tags ?? []),
   write: (checksums) => users.put(client, name, {password_hash: ''}, checksums.join()),
   remove: () => ignoreNotFound(users.remove(client, name)),
 })
 
-/** For changes within a virtual host: the pattern of a policy that matches no queue (`/api/policies/{vhost}`). */
+/**
+ * Creates the checksum store for a journal whose changes stay within a virtual host: the pattern of a policy that
+ * matches no queue (`/api/policies/{vhost}`).
+ */
 export const createPolicyStore = (client: HttpClient, vhost: string, name: string): ChecksumStore => ({
   async read() {
     const vhostPolicies = await findIfVisible(policies.listInVhost(client, 'policies', vhost))
@@ -62,7 +68,7 @@ const findIfVisible = <T>(request: Promise<T>): Promise<T | undefined> =>
  * Earlier checksums are removed, because a policymaker could write their versions again.
  */
 export class ChecksumWriter {
-  /** The checksums of the versions that the broker may have. */
+  /** The checksums of the journal versions that the broker may have. */
   #candidates: string[]
   #lastStored: string | undefined
 

@@ -10,8 +10,8 @@ import type {Queue} from '../model/queue.js'
 const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
 
 /**
- * Chooses the `node` of a queue declaration: the one with the fewest leaders in the virtual host, or else in the cluster.
- * It counts the new leader. A classic queue stays on its previous node.
+ * Chooses the `node` of a queue declaration: the one with the fewest leaders in the virtual host, or else in the
+ * cluster. Each choice counts toward the following ones. A classic queue stays on its previous node.
  *
  * By default, the broker puts every queue that is declared over HTTP on the serving node. Unlike
  * `x-queue-leader-locator`, the field is not stored, so clients need not repeat it.

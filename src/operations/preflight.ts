@@ -31,26 +31,29 @@ export interface Requirements {
   purpose: string
   features?: readonly FeatureName[]
   tag?: AccessLevel
-  /** Checked only for internal administrators, because the API does not reveal the permissions of other users. */
+  /**
+   * The resource permissions that the operation needs. Checked only for internal administrators, because the API does
+   * not reveal the permissions of other users.
+   */
   permissions?: readonly ResourceAccess[]
-  /** The virtual hosts that it creates and then fills. */
+  /** The virtual hosts that the operation creates and then fills. */
   newVhosts?: readonly string[]
   /** The user's permissions that the operation itself sets before it needs them. */
   plannedGrants?: readonly permissions.Grant[]
   plugins?: readonly plugins.RequiredPlugin[]
-  /** Whether it has to see consumers or clients. */
+  /** Whether the operation has to see consumers or clients. */
   needsStatistics?: boolean
-  /** Whether it creates replicated objects, for which a majority of the nodes must be in service. */
+  /** Whether the operation creates replicated objects, for which a majority of the nodes must be in service. */
   needsMajority?: boolean
-  /** Whether it relies on defaults that differ between release series, such as the delivery limit. */
+  /** Whether the operation relies on defaults that differ between release series, such as the delivery limit. */
   needsOneVersion?: boolean
-  /** Whether it publishes messages, which a resource alarm would block. */
+  /** Whether the operation publishes messages, which a resource alarm would block. */
   publishes?: boolean
-  /** How many queues it adds at most, by virtual host. */
+  /** How many queues the operation adds at most, by virtual host. */
   additionalQueues?: ReadonlyMap<string, number>
-  /** The limits that it raises before it adds them, by virtual host. They replace the current ones. */
+  /** The limits that the operation raises before it adds queues, by virtual host. They replace the current limits. */
   raisedLimits?: ReadonlyMap<string, limits.Limits>
-  /** The users whose connections it closes and blocks. */
+  /** The users whose connections the operation closes and blocks. */
   blockedUsers?: readonly string[]
 }
 
@@ -85,7 +88,7 @@ export async function assertRequirements(client: HttpClient, requirements: Requi
   if (unmet) throw new ToolError(unmet.text, unmet.exit)
 }
 
-/** The checks are independent, so they run at the same time. The first in the list that fails or throws counts. */
+/** Runs the checks concurrently, and returns the first unmet requirement in their order, or `undefined`. */
 async function findUnmet(client: HttpClient, requirements: Requirements, selectedChecks = checks) {
   const results = selectedChecks.map(([check, exit]) => ({result: check(client, requirements), exit}))
   await Promise.allSettled(results.map(({result}) => result))
@@ -98,7 +101,10 @@ async function findUnmet(client: HttpClient, requirements: Requirements, selecte
   return undefined
 }
 
-/** How long a token must remain valid, in seconds. Both are below the five minutes for which many providers issue one. */
+/**
+ * How long a token must remain valid, in seconds. `long` applies to operations that publish or block users. Many
+ * providers issue tokens for only five minutes.
+ */
 const minTokenValidity = {default: 30, long: 120}
 
 const checkToken: Check = async (client, {purpose, publishes, blockedUsers = []}) => {
@@ -115,7 +121,11 @@ const checkFeatures: Check = async (client, {purpose, features = [], blockedUser
   return reason && `${reason}, so rmqctl cannot ${purpose}`
 }
 
-/** @see https://www.rabbitmq.com/docs/management#permissions */
+/**
+ * The user tags that grant each access level.
+ *
+ * @see https://www.rabbitmq.com/docs/management#permissions
+ */
 const tagsByAccessLevel: Readonly<Record<AccessLevel, readonly string[]>> = {
   administrator: ['administrator'],
   policymaker: ['administrator', 'policymaker'],
@@ -182,7 +192,10 @@ const checkStatistics: Check = async (client, {purpose, needsStatistics}) =>
     ? `rmqctl must list clients to ${purpose}, but ${statisticsDisabledReason}`
     : undefined
 
-/** Only users with the monitoring tag see the nodes. For others, the broker rejects what it cannot do. */
+/**
+ * Checks that a majority of the nodes is in service. Only users with the monitoring tag see the nodes. For others, the
+ * broker rejects what it cannot do.
+ */
 const checkNodes: Check = async (client, {purpose, needsMajority}) => {
   if (!needsMajority) return undefined
   const members = (await nodes.listStates(client)) ?? []
@@ -208,7 +221,11 @@ const checkAlarms: Check = async (client, {purpose, publishes}) => {
   )
 }
 
-/** @see https://www.rabbitmq.com/docs/vhosts#limits */
+/**
+ * Checks that `max-queues` leaves room for the additional queues.
+ *
+ * @see https://www.rabbitmq.com/docs/vhosts#limits
+ */
 const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raisedLimits}) => {
   const vhosts = [...(additionalQueues?.keys() ?? [])]
   const vhostLimits = await limits.listForVhosts(client, vhosts).catch(ignoreStatus(401, 403))
@@ -223,7 +240,7 @@ const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raise
   return undefined
 }
 
-/** A connection limit can be set only for a user in the internal database. */
+/** Checks that the users to block are in the internal database, since only those can get a connection limit. */
 const checkBlockedUsers: Check = async (client, {blockedUsers = []}) => {
   for (const name of blockedUsers)
     if (!(await users.exists(client, name)))
@@ -231,7 +248,7 @@ const checkBlockedUsers: Check = async (client, {blockedUsers = []}) => {
   return undefined
 }
 
-/** What cannot be remedied comes first. */
+/** The preflight checks with their exit codes, in reporting order: problems that the user cannot remedy come first. */
 const checks: readonly (readonly [Check, ExitName])[] = [
   [checkFeatures, 'unavailable'],
   [checkTag, 'noPermission'],

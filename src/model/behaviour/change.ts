@@ -3,10 +3,12 @@ export interface BehaviourChange {
   /** A key of `EffectiveSettings`, or the name of a feature, such as `global-qos`. */
   feature: string
   /**
+   * How serious the change is:
+   *
    * - `clients`: clients stop working correctly. Requires `--ignore-clients`.
    * - `notice`: any other difference.
    */
   impact: 'clients' | 'notice'
-  /** A clause that is true for one queue and for several. */
+  /** Describes the change, as a clause that fits one queue or several. */
   message: string
 }

@@ -9,25 +9,28 @@ import type {QueueDefinition, QueueState} from './settings.js'
 /** What the API shows about the use of a queue. */
 export interface QueueActivity {
   messages: Count
-  /** The applications that consume from it or may poll it. */
+  /** The applications that consume from the queue or may poll it. */
   clients: ClientApplication[]
-  /** Those whose consumers may use global QoS: see `listWithGlobalPrefetch`. */
+  /** The applications whose consumers may use global QoS: see `listWithGlobalPrefetch`. */
   globalQosClients: ClientApplication[]
-  /** Those with an exclusive consumer. */
+  /** The applications that have an exclusive consumer on the queue. */
   exclusiveClients: ClientApplication[]
-  /** Those that may poll it. */
+  /** The applications that may poll the queue with `basic.get`. */
   pollingClients: ClientApplication[]
-  /** The exchanges that route to it by a hash of the message. */
+  /** The exchanges that route to the queue by a hash of the message. */
   hashExchanges: string[]
-  /** Whether it has the bindings of a Celery task queue, whose workers use global QoS unless they expect quorum queues. */
+  /**
+   * Whether the queue has the bindings of a Celery task queue, whose workers use global QoS unless they expect quorum
+   * queues.
+   */
   isCeleryQueue?: boolean
 }
 
 /** How a broker treats a declaration of an existing queue, before and after the change, and who may send one. */
 export interface DeclarationRules {
-  /** The results of `resolveDefaultType`. */
+  /** The type that the broker adds to a declaration without one, before and after the change: see `resolveDefaultType`. */
   defaultType: {before: string | undefined; after: string | undefined}
-  /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set afterwards. */
+  /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set after the change. */
   hasRelaxedChecks: boolean
   /** The applications that may declare any queue of the virtual host, as publishers do. Unknown without statistics. */
   vhostClients: readonly ClientApplication[] | 'unknown'

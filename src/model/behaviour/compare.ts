@@ -34,22 +34,25 @@ export const compareBehaviour = (
   ...listMoveEffects(before, activity),
 ]
 
-/** Predicts the behaviour of a replaced queue. What the desired state asks for is no side effect, and needs no flag. */
+/**
+ * Predicts the behaviour of a replaced queue. A change that the desired state asks for is not a side effect, and needs
+ * no `--ignore-clients`.
+ */
 export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
   const [before, after] = args
   const requestedFeatures = listRequestedFeatures(before, after)
   const behaviour = compareBehaviour(...args).flatMap((each): BehaviourChange[] => {
     if (!requestedFeatures.includes(each.feature)) return [each]
-    // With the same type, `differences` says it all.
+    // If the type stays, the plan's `differences` already show the change.
     return before.queue.type === after.queue.type ? [] : [{...each, impact: 'notice'}]
   })
   return {behaviour, expectedSettings: listPossibleSettings(after)}
 }
 
 /**
- * Lists the features that would change in the same way if the queue kept its type, and the delivery limit, which a
- * queue that is created from the same definitions has too. New arguments ask for new declarations. A new type does not:
- * whether clients can still omit it depends on the default type.
+ * Lists the changes of behaviour that the desired state asks for, as opposed to side effects of a new queue type. These
+ * are the settings that would change even with the old type, and the delivery limit, which any queue from the same
+ * definitions has. Rejected declarations count as requested only if the type stays.
  */
 function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
   const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
@@ -98,7 +101,7 @@ function describePriorities({queue, rules: {version}}: QueueState): string {
     : 'quorum queues have two priorities, normal (0 to 4) and high (5 and above)'
 }
 
-/** The settings that have a meaning in classic and in quorum queues, or whose end `compareSettings` reports. */
+/** The settings that work in both classic and quorum queues, or whose loss `compareSettings` reports. */
 const knownSettings = new Set<string>([
   ...retentionLimits,
   ...['overflow', 'dead-letter-exchange', 'dead-letter-routing-key', 'dead-letter-strategy', 'max-priority'],

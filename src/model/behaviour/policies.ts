@@ -79,11 +79,11 @@ export function describePreservingPolicies(policies: readonly NamedPolicy[]): st
   return notes
 }
 
-/** The policy that one queue needs. */
+/** A queue that gets another type or version, with the policy definition that would preserve its settings. */
 interface Goal extends QueueTransition {
-  /** The policy that it had. */
+  /** The policy that applied to the old queue. */
   source: NamedPolicy | undefined
-  /** See `buildPreservingDefinition`. */
+  /** The policy definition that the new queue needs: see `buildPreservingDefinition`. */
   definition: JsonObject
 }
 
@@ -108,7 +108,10 @@ const addPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): Poli
 
 const priorityOf = (policy: NamedPolicy): number => Number(policy.priority)
 
-/** Whoever has two policies for the same names, one per queue type, has chosen the settings of the new queue. */
+/**
+ * Whether the user has a classic and a quorum policy with the same pattern, and so has chosen the settings of the new
+ * queue.
+ */
 function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
   const next = resolveFor(after, rules).policy
   const isPair = source?.['apply-to'] === 'classic_queues' && next?.['apply-to'] === 'quorum_queues'
@@ -142,7 +145,7 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const applicable = target.rules.policies.filter(appliesTo(after.type, target.rules))
   const copies: {source: NamedPolicy; copy: NamedPolicy}[] = []
   let {rules} = target
-  /** Adds a copy if it is required for future queues, or gives one of the present ones its settings. */
+  /** Adds a copy of a policy if future queues require it, or if it preserves the settings of a queue in `goals`. */
   const considerCopy = (source: NamedPolicy, priority: number, isRequired: boolean) => {
     const draft = {...source, priority, definition: copyDefinition(source, goals[0], version)}
     const copy = completePolicy(draft, after.type, {...target, rules})
@@ -184,7 +187,10 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   return overridesOthers ? [] : copies.map(({copy}) => copy)
 }
 
-/** A copy must not depend on the arguments or the operator policy of a particular queue. */
+/**
+ * Adapts the definition of a policy to the new queue type, ignoring the arguments and operator policy of any particular
+ * queue.
+ */
 function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: string): JsonObject {
   const govern = (queue: QueueDefinition, policy: NamedPolicy | undefined) => ({
     queue: {...queue, arguments: {}},
@@ -196,7 +202,7 @@ function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: str
   )
 }
 
-/** PCRE limits the size of a compiled pattern to 64 KiB. */
+/** The most queue names in the pattern of one policy. PCRE limits the size of a compiled pattern to 64 KiB. */
 const maxNamesPerPattern = 100
 
 /** Returns a policy for exactly these queues, with the lowest priority that works, so that later ones can override it. */
@@ -212,7 +218,10 @@ function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
   return completePolicy(draft, after.type, target)
 }
 
-/** The broker rejects an empty definition. These have no effect on a queue of the type, whatever its arguments are. */
+/**
+ * For each queue type, a policy definition that has no effect, whatever the queue's arguments. The broker rejects an
+ * empty one.
+ */
 const neutralDefinitions: Readonly<Record<string, JsonObject>> = {
   classic: {overflow: 'drop-head'},
   quorum: {'max-in-memory-length': 0},
@@ -259,7 +268,7 @@ function buildPreservingDefinition(before: GovernedQueue, after: GovernedQueue):
     findUnsupportedSettings({definition: {[key]: 0}}, type, version).length === 0
   const entriesOf = ({effective}: GovernedQueue) => Object.entries(effective.policy?.definition ?? {})
   const definition: Record<string, Json> = Object.fromEntries([
-    // Such as a delivery limit: the user can only have meant them for queues of the new type.
+    // Keys that the old type does not support, such as a delivery limit, can only be meant for the new type.
     ...entriesOf(after).filter(([key]) => !isSupported(key, before.queue.type)),
     ...entriesOf(before).filter(([key]) => isSupported(key, queue.type) && !isRejectedKey(key, version)),
   ])
@@ -272,7 +281,7 @@ function buildPreservingDefinition(before: GovernedQueue, after: GovernedQueue):
     if (from[name] !== undefined) definition[name] = from[name]
     else if (name === 'delivery-limit' && supports(version, 'defaultDeliveryLimit')) definition[name] ??= -1
   }
-  // A quorum queue would ignore it, and drop its oldest messages.
+  // A quorum queue would ignore reject-publish-dlx, and drop its oldest messages.
   if (queue.type === 'quorum' && definition.overflow === 'reject-publish-dlx') definition.overflow = 'reject-publish'
   return definition
 }

@@ -10,8 +10,8 @@ export type QueueDefinition = Pick<Queue, 'name' | 'type' | 'durable' | 'auto_de
 /** A queue with all that determines its behaviour. */
 export interface QueueState {
   /**
-   * `policy` is the policy that the broker reports for it, or `null` for none. If it is absent, the policy is computed
-   * from `rules`.
+   * The queue. `policy` is the policy that the broker reports, or `null` for none. If it is absent, the policy is
+   * computed from `rules`.
    */
   queue: QueueDefinition & Pick<Queue, 'policy'>
   rules: PolicyRules
@@ -23,7 +23,7 @@ export interface QueueState {
  */
 export type EffectiveSettings = JsonObject
 
-/** They determine where and how messages are stored, which clients cannot observe, or they do not concern queues. */
+/** The settings that clients cannot observe: they determine where and how messages are stored, or do not concern queues. */
 const invisibleSettings = [
   ...['queue-type', 'queue-mode', 'queue-version', 'max-in-memory-length', 'max-in-memory-bytes'],
   ...['queue-master-locator', 'queue-leader-locator', 'quorum-initial-group-size', 'target-group-size'],

@@ -7,7 +7,7 @@ import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 
 /** Messages that are about to be published to a queue. */
 export interface Incoming extends Volume {
-  /** Absent if they can have any key. */
+  /** The routing key of the messages. Absent if they can have any key. */
   routingKey?: string | undefined
   /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
   ifRejected?: 'dropped' | 'retried' | undefined
@@ -17,11 +17,14 @@ export interface Incoming extends Volume {
   elsewhere?: Volume
 }
 
-/** The queues that dead letters have passed, and how many more may be examined, since paths can be exponential. */
+/**
+ * The state of a search along dead-letter routes: the queues passed so far, and how many more may be examined, since
+ * the number of paths can be exponential.
+ */
 interface Path {
   queues: readonly string[]
   budget: {queues: number}
-  /** The most that the last of the queues may dead-letter. */
+  /** The most messages and bytes that the last queue of the path may dead-letter. */
   volume: Volume
   /** What each queue has received on all paths so far, since several may lead to it. */
   received: Map<string, Volume>
@@ -29,7 +32,7 @@ interface Path {
 
 const maxExaminedQueues = 50
 
-/** Returns the path of dead letters that have only left their own queue, in unknown numbers. */
+/** Starts a dead-letter path at a queue, for an unknown number of messages. */
 export const startPath = (name: string): Path => ({
   queues: [name],
   budget: {queues: maxExaminedQueues},
@@ -39,7 +42,10 @@ export const startPath = (name: string): Path => ({
 
 const mayForward = (state: VhostState, name: string) => state.possibleRetentions(name).some((each) => each.mayDiscard)
 
-/** Charges for all targets of a queue before any is examined, so that a search that cannot finish ends early. */
+/**
+ * Deducts the targets that may dead-letter in turn from the search budget, before any is examined, so that a search
+ * that cannot finish ends early.
+ */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
   budget.queues -= targets.filter(
     (name) => !queues.includes(name) && state.isLongLived(name) && mayForward(state, name),
@@ -116,7 +122,7 @@ export const withMetadata = ({messages, bytes}: Volume): Volume => ({
   bytes: messages === 'unknown' ? 'unknown' : sumOf([bytes, messages * metadataBytes]),
 })
 
-/** Adds one message of the average size. */
+/** Returns a volume with one more message of the average size. */
 export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
   messages: sumOf([messages, 1]),
   bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
@@ -165,7 +171,7 @@ function findRejections(
 export const displacesOthers = ({cause, displaced = []}: Hazard): boolean =>
   displaced.length > 0 || cause.startsWith('max-length') || cause === 'flooding'
 
-/** Lists the queues that may overflow, given the hazards of arrivals in one of them. */
+/** Lists the queues that may overflow, given the hazards of arrivals in `target`. */
 export const listDisplaced = (target: string, hazards: readonly Hazard[]): string[] =>
   hazards
     .filter(displacesOthers)

@@ -24,7 +24,7 @@ interface Transition {
   after: VhostState
   from: Retention
   to: Retention
-  /** Whether its messages are moved to another queue of the same name. */
+  /** Whether the queue's messages are moved to another queue of the same name. */
   isMoved: boolean
 }
 
@@ -64,7 +64,10 @@ export function deadLettersExcess(before: VhostState, after: VhostState, name: s
   )
 }
 
-/** A count that was 0 seconds ago is no proof, and the consumers of a queue show that more messages are on the way. */
+/**
+ * Finds how deleting a queue may lose messages. A count that was 0 seconds ago does not prove that the queue is empty,
+ * and consumers show that more messages are on the way.
+ */
 function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   const {queue} = state.queueState(name)
   const activity = state.facts.activity?.get(name)
@@ -94,7 +97,10 @@ function listRetentionPairs(before: VhostState, after: VhostState, name: string,
   return current.flatMap((from) => next.map((to) => [from, to] as const))
 }
 
-/** Among several candidates, another pattern may put another one into effect. */
+/**
+ * Serializes the policies that may apply to a queue, to detect a change. If there are several, their patterns count
+ * too, because a new pattern may put another policy into effect.
+ */
 function serializePolicies(state: VhostState, name: string): string {
   const {queue, rules} = state.queueState(name)
   return toCanonicalJson(
@@ -166,7 +172,10 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
   return hazards
 }
 
-/** A queue holds the at-least-once dead letters that no target accepts. A consumer cannot get them, but a new target can. */
+/**
+ * Finds the hazards to the at-least-once dead letters that a queue holds because no target accepts them. A consumer
+ * cannot get these messages, so a move leaves them behind, but a new target receives them.
+ */
 function findHeldHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to, isMoved} = transition
   if (keepsRoute(transition)) return []
@@ -211,7 +220,10 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
   return displacement ? [{...displacement, cause: 'dead-letter-route', fields, detail}] : []
 }
 
-/** A queue that starts to reject messages has no risk of its own, but nobody keeps the dead letters that it rejects. */
+/**
+ * Finds the hazards of dead-letter targets that start to reject messages, or reject them sooner. Such a target has no
+ * risk of its own, but the dead letters that it rejects are lost.
+ */
 function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
   if (to.deadLettersAtLeastOnce || !after.hasRejectingQueues) return []
   const oldTargets = new Set(listTargets(before, name, from))
@@ -229,7 +241,10 @@ function findRejectingTargets({name, before, after, from, to}: Transition): Haza
   })
 }
 
-/** A shortcut for the changes that leave a route alone, since following the routes of thousands of queues takes seconds. */
+/**
+ * Whether a change leaves the dead-letter route of a queue alone. This is a shortcut: following the routes of thousands
+ * of queues takes seconds.
+ */
 const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boolean =>
   !isMoved &&
   from.deadLetterExchange === to.deadLetterExchange &&
@@ -237,7 +252,7 @@ const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boole
   after.hasRoutesOf(before, String(to.deadLetterExchange)) &&
   JSON.stringify(before.routing.listBoundMessages(name)) === JSON.stringify(after.routing.listBoundMessages(name))
 
-/** Whether dead letters end in the same queues throughout a change. One with a limit could pass them on. */
+/** Whether dead letters end in the same queues throughout a change. A target with a limit could pass them on. */
 function hasStableTargets(transition: Transition): boolean {
   const {name, before, after, to} = transition
   const isUnlimited = (target: string) =>
@@ -250,8 +265,8 @@ function hasStableTargets(transition: Transition): boolean {
 const describeLostTarget = (target: string | undefined) => target && `loses its dead-letter route to '${target}'`
 
 /**
- * Finds the risks of the delay queues whose messages are on their way to a queue that loses its dead-letter route. That
- * this queue is empty does not help them.
+ * Finds the risks of the delay queues whose messages are on their way to a queue that loses its dead-letter route. The
+ * messages are at risk even if that queue is empty now.
  */
 export function findDelayedRisks(before: VhostState, after: VhostState, risks: readonly Risk[]): Risk[] {
   const isBroken = ({cause}: Risk) => cause === 'dead-letter-route' || cause === 'dead-letter-exchange'

@@ -1,9 +1,11 @@
 import {describeRisk, type Risk} from './risk.js'
 
 /**
+ * The operations that differ in the risks they may take without `--allow-data-loss`:
+ *
  * - `move`: messages are moved, restored or shovelled to a queue.
  * - `requeue`: dead letters return to their queues.
- * - `hold`: messages wait in a temporary queue while their own is replaced.
+ * - `hold`: messages wait in a temporary queue while their own queue is replaced.
  * - `update`: a plan changes the policies or the routes of a queue.
  * - `replace`: a plan declares a queue again, with settings that it shows.
  * - `convert`: a plan changes the type of a queue, and its settings change as a side effect.
@@ -11,7 +13,7 @@ import {describeRisk, type Risk} from './risk.js'
  */
 export type Operation = 'move' | 'requeue' | 'hold' | 'update' | 'replace' | 'convert' | 'migrate'
 
-/** What an operation knows beyond the risk. */
+/** The facts, besides the risk itself, on which an exemption can depend. */
 interface Circumstances {
   /** Whether the queue is known to have no messages. */
   isEmpty?: boolean
@@ -26,7 +28,7 @@ type Exemption = (risk: Risk, circumstances: Circumstances) => boolean | undefin
 const hourMs = 3_600_000
 const weekMs = 7 * 24 * hourMs
 
-/** A time limit of a week or more is housekeeping, unless the operation introduces it. */
+/** Exempts a time limit of a week or more as housekeeping, unless the operation introduces it. */
 const longTimeLimit: Exemption = ({delayMs = 0, fields, isDeadLettered}) =>
   delayMs >= weekMs && (fields.length === 0 || isDeadLettered)
 
@@ -37,10 +39,13 @@ const hasCause =
 
 const unreachedLimit: Exemption = ({isBelowLimit}) => isBelowLimit
 
-/** It applies only to future messages. */
+/** Exempts a `message-ttl` that the plan sets explicitly, because it applies only to future messages. */
 const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-ttl' && isTtlExplicit
 
-/** The messages would expire as soon in their own queue, and a replacement takes minutes. */
+/**
+ * Exempts a TTL of an hour or more in a temporary queue, if the messages would expire as soon in their own queue. A
+ * replacement takes only minutes.
+ */
 const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
   cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)
 
@@ -51,12 +56,15 @@ const backlogCauses: Risk['cause'][] = [
   'dead-letter-strategy',
 ]
 
-/** Future messages go where the plan says. A count includes the at-least-once dead letters that a queue holds. */
+/**
+ * Exempts a new TTL or dead-letter route of an empty queue, since the plan decides where future messages go. A queue
+ * that holds at-least-once dead letters does not count as empty.
+ */
 const emptyQueue: Exemption = ({cause}, {isEmpty}) => isEmpty && backlogCauses.includes(cause)
 
 const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
 
-/** They stay in the old queue, whose messages keep the migration from finishing. */
+/** Exempts unconfirmed dead letters in a migration. They stay in the old queue, and keep the migration from finishing. */
 const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-strategy' && fields.length === 0
 
 /** The risks that need no `--allow-data-loss`. docs/reference/known-limitations.md lists them. */

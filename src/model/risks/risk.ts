@@ -32,7 +32,7 @@ type RiskCause = keyof typeof riskCauses
 const lengthRemedy = 'raise the limit, or let consumers shorten the queue'
 const routeRemedy = 'keep the route until the queue is empty and idle'
 
-/** How a plan can avoid each cause, as an imperative. The details of a replacement have their own. */
+/** How a plan can avoid each cause, as an imperative. The risks of a replacement have their own `remedy`. */
 export const riskRemedies: Record<RiskCause, string | undefined> = {
   deletion: 'empty it with move_messages or purge_queue',
   'max-length': lengthRemedy,
@@ -71,9 +71,9 @@ export interface Risk extends RiskObject {
   messages: Count
   /** The settings that change, by policy key. An absent value is not set. */
   fields: readonly {path: string; from?: Json; to?: Json}[]
-  /** Replaces the clause of the cause. It follows the name, as in `keeps at most 10 messages`. */
+  /** A specific description instead of the text in `riskCauses`. It follows the name, as in `keeps at most 10 messages`. */
   detail?: string | undefined
-  /** Replaces the remedy of the cause. */
+  /** Specific advice instead of the text in `riskRemedies`. */
   remedy?: string
   /** A queue that the messages no longer reach. */
   lostTarget?: string | undefined
@@ -87,7 +87,7 @@ export interface Risk extends RiskObject {
   delayMs?: number
   /** Whether the messages may reach a dead-letter queue, although it is not certain to keep them. */
   isDeadLettered?: boolean
-  /** The queues on their way that they may overflow, so that other messages are dropped. */
+  /** The queues that the dead-lettered or rerouted messages may overflow, so that other messages are dropped. */
   displaced?: readonly string[]
   /** Whether the queue has not reached the length limit that is the cause. */
   isBelowLimit?: boolean
@@ -102,7 +102,7 @@ export function toRisk(object: RiskObject, hazard: Hazard): Risk {
   return {when: 'later', messages: 'unknown', fields: [], ...hazard, kind, vhost, name}
 }
 
-/** Attributes hazards to a queue. Of those with the same cause, the worst one remains, and displaces what any does. */
+/** Converts hazards to risks of a queue, one per cause: the worst hazard, with the `displaced` queues of the others too. */
 export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
   const {vhost} = state.facts
   const {queue} = state.queueState(name)

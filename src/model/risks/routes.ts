@@ -11,9 +11,9 @@ import {type Hazard, type Risk, toRisk} from './risk.js'
 interface Outlet {
   state: VhostState
   exchange: string
-  /** Replaces the keys of the messages. */
+  /** The dead-letter routing key, which replaces the keys of the messages. */
   routingKey?: string | undefined
-  /** Returns the ways in which a queue loses them. */
+  /** Returns the ways in which a target queue loses the messages from this outlet. */
   findHazards: (queue: string) => Hazard[]
 }
 
@@ -83,7 +83,10 @@ export function findDisplacement({state, findHazards}: Outlet, targets: readonly
   return displaced.length > 0 ? {displaced, isBelowLimit: displaced.every((name) => hasRoom(state, name))} : undefined
 }
 
-/** Both outlets may route some messages of a kind, but not the same. Each binding that is gone gives a sample. */
+/**
+ * Lists sample messages for each binding that `from` reaches and `to` does not. The samples reveal a lost route when
+ * both outlets route some of the messages, but not the same ones.
+ */
 function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
   return from.state.routing.listLostBindings(from.exchange, to.state.routing, to.exchange).flatMap((binding) =>
     contents.map((messages) => {

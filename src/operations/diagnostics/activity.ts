@@ -57,7 +57,10 @@ export const isReceiving = ({message_stats: stats}: QueueSnapshot): boolean =>
 export const isSustained = (increases: readonly number[]): boolean =>
   increases.filter((increase) => increase > 0).length >= 3
 
-/** With a longer TTL, a queue is as likely to be a work queue that discards old messages as a delay queue. */
+/**
+ * The longest message TTL that suggests a delay queue. With a longer TTL, a work queue that discards old messages is as
+ * likely.
+ */
 export const maxUsualDelayMs = 3_600_000
 
 /** Whether a consumer has ever got a message from a queue, as far as its statistics reach back. */

@@ -31,7 +31,11 @@ export class ClusterView {
   /** The consumers of each queue. */
   readonly #consumers: Map<string, Snapshot['consumers'][number][]>
 
-  /** @param queues the queues that rules check */
+  /**
+   * Indexes a snapshot.
+   *
+   * @param queues the queues that rules check
+   */
   constructor(
     readonly snapshot: Snapshot,
     readonly queues: readonly QueueSnapshot[] = snapshot.queues,
@@ -53,7 +57,7 @@ export class ClusterView {
     return new Set(this.nodeVersions.map(({version}) => version)).size > 1
   }
 
-  /** Why a drained node would go unnoticed. `undefined` if it would not, or if there is only one node. */
+  /** Why the maintenance mode of the nodes cannot be checked; `undefined` if it can, or if there is only one node. */
   get unknownMaintenanceReason(): string | undefined {
     const {nodes, version} = this.snapshot
     const reason = nodes.length > 1 ? describeMissing(version, 'maintenanceState') : undefined
@@ -119,7 +123,10 @@ export class ClusterView {
     return (getOrCompute(this.#groups, items, () => groupBy(items, (item) => item.vhost)).get(vhost) ?? []) as T[]
   }
 
-  /** Returns the model of a virtual host. The policies of its queues are resolved, since the user may not see them. */
+  /**
+   * Returns the model of a virtual host. It prefers the effective policies that the queues report, since the user may
+   * be unable to list policies.
+   */
   state(vhost: string): VhostState {
     return getOrCompute(this.#states, vhost, () => {
       const {exchanges, bindings, version} = this.snapshot
@@ -179,5 +186,5 @@ export function healthRule(name: string, category: HealthRule['category'], find:
   return {name, category, find}
 }
 
-/** Like `healthRule`, for a rule that only warns although its category is one of errors. */
+/** Like `healthRule`, for a rule that only warns although the default severity of its category is `error`. */
 export const warningRule: typeof healthRule = (name, category, find) => ({name, category, severity: 'warning', find})

@@ -17,7 +17,10 @@ export interface ExchangeDescription {
   /** Whether the messages are routed to at least one queue. */
   routed: Certainty
   routes: Route[]
-  /** Sorted by name. `outage` is a predicate such as `is down on node rabbit@mq3`. */
+  /**
+   * The queues that may receive the messages, sorted by name. `outage` is a predicate such as
+   * `is down on node rabbit@mq3`.
+   */
   queues: {name: string; routed: Certainty; outage: string | undefined}[]
 }
 

@@ -27,8 +27,8 @@ export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names
   names.length > 0 ? names.map((name) => ({kind, vhost, name})) : [vhostSubject(vhost)]
 
 /**
- * Only an error fails a command. For `doctor`, it means that something is being lost, or is stuck or down, now. Parked
- * messages, risks, and symptoms that an intended usage pattern also has are warnings.
+ * How serious a finding is. Only an error fails a command. For `doctor`, an error means that something is being lost,
+ * or is stuck or down, now. Parked messages, risks, and symptoms that an intended usage pattern also has are warnings.
  */
 export type Severity = 'error' | 'warning'
 
@@ -57,7 +57,7 @@ export interface Finding {
   /** The kind of problem, as one word. */
   category: FindingCategory
   severity: Severity
-  /** The name of the rule that reported it. */
+  /** The name of the rule that reported the finding. */
   rule: string
   /** A clause that follows the names of the objects, or a full sentence if there are no objects. */
   message: string

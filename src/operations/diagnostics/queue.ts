@@ -17,9 +17,12 @@ import {formatPolicyBlocker} from './health/policies.js'
 /** The data that `describe_queue` prints. */
 export interface QueueDescription {
   queue: QueueDetails
-  /** Whether its consumers are known, which takes a running queue and statistics. */
+  /** Whether the queue's consumers are known, which requires a running queue and statistics. */
   hasKnownActivity: boolean
-  /** If so, a missing rate is 0: the broker omits the rates of events that have not occurred. */
+  /**
+   * Whether the queue's message rates are known. A missing rate then means 0: the broker omits events that have not
+   * occurred.
+   */
   hasKnownRates: boolean
   retention: Retention
   /**
@@ -40,7 +43,7 @@ export interface QueueDescription {
 
 export interface ConsumerDescription {
   consumer: Consumer
-  /** `undefined` if the user cannot see the consumer's connection. */
+  /** The application of the consumer; `undefined` if the user cannot see its connection. */
   client: ClientApplication | undefined
   /** The unacknowledged messages on the consumer's channel, including those from other queues. */
   held: number | undefined

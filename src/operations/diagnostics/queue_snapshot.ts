@@ -144,7 +144,7 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   snapshot = await addHistories(client, snapshot, subject.name)
   await addClients()
   await assertNotDeleted(client, vhost, hidden)
-  // A backlog is expected in a dead-letter queue, and any other queue may make it one.
+  // A backlog is expected in a dead-letter queue, and only a full snapshot shows whether this queue is one.
   const findings = noConsumerRule.find(new ClusterView(snapshot, snapshot.queues.slice(0, 1)))
   if (findings.length > 0 && !(await overview.hasManyQueues(client))) throw new NeedsFullSnapshot()
   return {...snapshot, hidden: [...new Set(hidden)].sort()}

@@ -132,7 +132,10 @@ function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescrip
   return [client ? formatApplication(client) : 'unknown', details.filter(Boolean).join(', ')]
 }
 
-/** The broker counts unacknowledged messages per channel, and the channel may have other consumers. */
+/**
+ * Formats the unacknowledged count of a consumer. The broker counts unacknowledged messages per channel, and the
+ * channel may have other consumers.
+ */
 function formatUnacked(unackedCount: number, prefetchCount: number): string {
   if (prefetchCount === 0) return `${formatCount(unackedCount)} unacknowledged`
   return unackedCount > prefetchCount

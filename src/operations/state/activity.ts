@@ -10,14 +10,14 @@ import {countOf} from '../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../model/vhost_state.js'
 import * as clients from './clients.js'
 
-/** These map hashes to queues by the order of their bindings, which the API does not report. */
+/** The exchange types that map hashes to queues by the order of their bindings, which the API does not report. */
 const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 
 /** What decides how the clients of a virtual host react to new queues. */
 export interface ClientFacts {
-  /** `users` are those of the clients that consume from the queue or may poll it. */
+  /** The use of each queue, by name. `users` are the users whose clients consume from the queue or may poll it. */
   activities: ReadonlyMap<string, QueueActivity & {users: string[]}>
-  /** The rules if the default queue type stays. */
+  /** How the broker treats queue declarations, assuming that the default queue type does not change. */
   declarations: DeclarationRules
 }
 
@@ -76,7 +76,10 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
 /** The exchanges of Celery's default queue, events and remote control. They outlast its workers. */
 const celeryExchanges = ['celery', 'celeryev', 'celery.pidbox']
 
-/** Celery binds a task queue to the exchange `celery`, or to an exchange and a routing key with the name of the queue. */
+/**
+ * Finds the queues that look like Celery task queues. Celery binds a task queue to the exchange `celery`, or to an
+ * exchange and a routing key with the name of the queue.
+ */
 function findCeleryQueues({routing, topology}: VhostState): Set<string> {
   if (!celeryExchanges.some((name) => routing.findExchange(name))) return new Set()
   const taskBindings = topology.bindings.filter(
@@ -94,7 +97,7 @@ export async function fetchDeclarationRules(client: HttpClient, state: VhostStat
   return {...settings, vhostClients: connections ? listDeclaringClients(connections) : 'unknown'}
 }
 
-/** The clients of MQTT and of the stream protocol cannot declare the queues of other applications. */
+/** Lists the applications that may declare any queue. MQTT and stream protocol clients cannot, and are omitted. */
 const listDeclaringClients = (connections: readonly Connection[]) =>
   clients.listExternalApplications(connections.filter(({protocol = ''}) => !/mqtt|stream/i.test(protocol)))
 

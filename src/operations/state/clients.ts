@@ -17,11 +17,11 @@ export interface QueueClient {
   user: string
   /** The connection name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`. */
   connection: string
-  /** Absent for a client that only polls or publishes. */
+  /** The properties of the client's consumer. Absent for a client that only polls or publishes. */
   consumer?: {exclusive: boolean}
 }
 
-/** The broker's own shovels and federation links have no user. */
+/** Whether a connection's user name is that of an actual user. The broker's own shovels and federation links have none. */
 const isRealUser = (user: string) => user !== 'none' && user !== ''
 
 /** The connection fields that `groupByApplication` reads. */

@@ -49,10 +49,13 @@ export async function fetchCountIfKnown(client: HttpClient, queueRef: ResourceRe
   return (await depth.catch(ignoreError(UnsupportedFeature)))?.messages ?? 'unknown'
 }
 
-/** A quorum queue that is less than a second old may lose everything if the broker is killed (3.10.8 to 4.3.6). */
+/**
+ * How long to wait before entrusting messages to a new quorum queue. In its first second, the queue may lose everything
+ * if the broker is killed (3.10.8 to 4.3.6).
+ */
 export const newQuorumQueueDelayMs = 1300
 
-/** Quorum queues refresh their counts every 5 seconds. */
+/** The time within which a quorum queue refreshes its counts: the default tick of 5 seconds, plus a margin. */
 export const quorumRefreshMs = 5500
 
 /**
@@ -157,14 +160,14 @@ export async function awaitPendingCounts(
   await client.waitFor('the message counts of quorum queues', wait).catch(ignoreError(ToolError))
 }
 
-/** A queue whose volume is needed. */
+/** A queue whose message count, and optionally size in bytes, `fetchVolumes` is to measure. */
 export interface VolumeRequest extends Pick<Queue, 'name' | 'type'> {
   needsBytes: boolean
 }
 
 /**
- * Fetches the volumes of queues by name, after waiting until they are more recent than a `clock` time. What a queue does
- * not report is unknown. An empty queue has no size to wait for.
+ * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than a `clock` time.
+ * What a queue does not report is unknown. An empty queue has no size to wait for.
  */
 export async function fetchVolumes(
   client: HttpClient,
@@ -184,7 +187,10 @@ export async function fetchVolumes(
   return fetchCounts(client, vhost, names, new Map(await mapConcurrently(sized, fetchSize)))
 }
 
-/** A queue that has been deleted meanwhile, such as a client's reply queue, has nothing to lose. */
+/**
+ * Fetches the message counts of queues, and pairs them with `sizes`. A queue that has been deleted meanwhile, such as a
+ * client's reply queue, counts as empty.
+ */
 async function fetchCounts(client: HttpClient, vhost: string, names: string[], sizes?: ReadonlyMap<string, Count>) {
   const listAll = async () => {
     const listed = await queues.list(client, vhost, ['name', ...totalFields], {source: 'queue'})
@@ -213,7 +219,7 @@ export async function fetchMovableCount(client: HttpClient, queue: ResourceRef):
 /** The message counts of the source and the destination before a move. */
 export interface InitialDepths {
   source: QueueDepth
-  /** `undefined` if the destination is an exchange. */
+  /** The counts of the destination queue; `undefined` if the destination is an exchange. */
   destination?: QueueDepth | undefined
 }
 

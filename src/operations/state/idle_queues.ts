@@ -23,12 +23,12 @@ export interface IdlePeriod {
   isEmpty?: boolean
 }
 
-/** The latest period of each queue. The key is the change tracker, which the clients of one command share. */
+/** The latest idle period of each queue. The key is the change tracker, which the clients of one command share. */
 const periodsByCommand = new WeakMap<object, Map<string, IdlePeriod | undefined>>()
 
 const getPeriods = (client: HttpClient) => getOrCompute(periodsByCommand, client.changes, () => new Map())
 
-/** Returns the period in which this command has last seen a queue, if any. */
+/** Returns the idle period in which this command has last seen a queue, if any. */
 export const findIdlePeriod = (client: HttpClient, queue: ResourceRef): IdlePeriod | undefined =>
   getPeriods(client).get(keyOf(queue))
 
@@ -49,7 +49,8 @@ export const observeQueues = async (client: HttpClient, refs: readonly ResourceR
   (await mapConcurrently(refs, (queue) => observeQueue(client, queue))).flatMap((period) => period ?? [])
 
 /**
- * Waits until counts are exact for as long as these periods last.
+ * Waits until the queues have refreshed their counts within these idle periods. The counts are then exact while the
+ * periods last.
  *
  * @param lagMs how much longer than a tick the counts take
  * @throws ToolError (75) if the timeout would expire first
@@ -58,15 +59,15 @@ export async function awaitExactCounts(client: HttpClient, periods: readonly Idl
   if (periods.length > 0) await awaitQuorumTick(client, maxOf(periods.map(({since}) => since)) + lagMs)
 }
 
-/** Whether a period still lasts. */
+/** Whether the Raft log of a queue is unchanged since its idle period began. */
 export const isStillIdle = async (client: HttpClient, period: IdlePeriod): Promise<boolean> =>
   (await observeQueue(client, period.queue)) === period
 
 /**
- * Deletes or purges a queue if its period still lasts. A message that arrives between the two requests is lost.
+ * Deletes or purges a queue if its idle period still lasts. A message that arrives between the two requests is lost.
  *
  * @param write must use the client that it is given
- * @returns whether it has written
+ * @returns whether `write` was sent
  * @throws QueueNotFound (64) if the queue has been deleted meanwhile
  */
 export async function writeIfIdle(

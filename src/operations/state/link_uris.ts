@@ -41,8 +41,9 @@ export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: str
 }
 
 /**
- * Redaction takes everything before the last `@` for credentials, so a plan would show `amqp:///a?@host/b` as
- * `amqp://****@host/b`. Returns why such a URI is refused, as a clause, or else `undefined`.
+ * Returns why a URI of a shovel or an upstream is refused as ambiguous, as a clause, or else `undefined`. Redaction
+ * takes everything before the last `@` for credentials, so a plan would show `amqp:///a?@host/b` as
+ * `amqp://****@host/b`.
  */
 export function describeMisleadingUri(parameter: JsonObject): string | undefined {
   const misleading =

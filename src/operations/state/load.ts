@@ -33,7 +33,7 @@ export interface Needs {
   listedQueues?: readonly Queue[] | undefined
 }
 
-/** The fields of a queue in a state that the broker has without querying the queue. */
+/** The queue fields of a `VhostState` that the broker can list without querying each queue. */
 export const definitionFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
 const queueFields = [...definitionFields, 'messages']
 
@@ -61,7 +61,10 @@ export async function loadVhost(client: HttpClient, vhost: string, needs: Needs)
   return (await loadAll(client, empty, listed, needsRoutes)).withChanges({declaredQueues})
 }
 
-/** Unless `needsRoutes` is set, routes and consumers are loaded only if a queue or a policy refers to a route. */
+/**
+ * Loads the state of a virtual host with all of its queues. Unless `needsRoutes` is set, routes and consumers are
+ * loaded only if a queue or a policy refers to a route.
+ */
 async function loadAll(
   client: HttpClient,
   empty: VhostState,
@@ -86,7 +89,11 @@ async function loadAll(
   return hasRoutes ? withOutages(client, state.withFacts(facts)) : state.withFacts(facts)
 }
 
-/** Follows the routes from object to object. @returns `undefined` if there are too many */
+/**
+ * Loads the named queues and exchanges one by one, and the objects that their routes lead to.
+ *
+ * @returns `undefined` if listings are needed instead: there are too many objects, or a node may be down
+ */
 async function loadNamed(
   client: HttpClient,
   initial: VhostState,
@@ -145,7 +152,7 @@ async function fetchRecord(client: HttpClient, vhost: string, name: string): Pro
   return queue && toRecord(queue)
 }
 
-/** A queue for which the broker reports no policy, such as one that is down, may still have one. */
+/** Converts a queue to a record, without an empty `policy`: a queue that is down reports no policy, but may have one. */
 const toRecord = ({policy, ...queue}: Queue): QueueRecord => (policy ? {...queue, policy} : queue)
 
 async function countConsumers(client: HttpClient, vhost: string, name: string): Promise<Count> {
@@ -153,7 +160,7 @@ async function countConsumers(client: HttpClient, vhost: string, name: string): 
   return queue?.consumers ?? 'unknown'
 }
 
-/** A listing does not show that a quorum queue has lost quorum to nodes in maintenance mode. */
+/** Marks the quorum queues that have lost quorum to nodes in maintenance mode, which a listing does not show. */
 async function withOutages(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(({type}) => type !== 'quorum') || (await nodes.areAllInService(client))) return state
   const records = new Map(state.facts.queues)
@@ -172,7 +179,7 @@ export function withoutTemporaryPolicies(state: VhostState): VhostState {
   return state.withFacts({rules: {...rules, policies, operatorPolicies}})
 }
 
-/** Like `loadVhost`, for all queues and routes, under the policies that are there to stay. */
+/** Like `loadVhost`, for all queues and routes, without rmqctl's temporary policies. */
 export const loadWholeVhost = async (client: HttpClient, vhost: string): Promise<VhostState> =>
   withoutTemporaryPolicies(await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'}))
 

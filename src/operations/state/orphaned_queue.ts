@@ -10,13 +10,13 @@ import {isDefined, poll} from '../../lib/poll.js'
 import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {ResourceRef} from './counts.js'
 
-/** A request for a queue that may have been interrupted. */
+/** A request to declare or delete a queue, which may have been interrupted. */
 export type PendingRequest = {
   action: 'create' | 'delete'
   queue: string
 }
 
-/** In seconds. A working queue responds, and has emitted statistics, within this time. */
+/** The time, in seconds, within which a working queue responds and has emitted statistics. */
 export const probeTimeout = 10
 
 /**
@@ -51,7 +51,10 @@ async function isOrphaned(client: HttpClient, vhost: string, {action, queue: nam
   return true
 }
 
-/** A queue that has lost quorum is also unresponsive and has no statistics, but it may contain messages. */
+/**
+ * Throws (69) if a member of a quorum queue is down. A queue that has lost quorum looks orphaned, but may contain
+ * messages.
+ */
 async function assertMembersRunning(client: HttpClient, {vhost, name}: ResourceRef, members: string[] = []) {
   const [liveVhost] = await listNamedVhosts(client, [vhost], ['cluster_state'])
   const states = liveVhost?.cluster_state

@@ -27,12 +27,12 @@ import {
 import {findIdlePeriod, type IdlePeriod, isStillIdle, observeQueues} from './idle_queues.js'
 import {loadVhost} from './load.js'
 
-/** The causes that any length limit of the queue may have. */
+/** The causes of risks that arise when a queue is full, whether by `max-length` or by `max-length-bytes`. */
 const fullQueueCauses: readonly Risk['cause'][] = ['displacement', 'rejection', 'flooding']
 
 /**
- * Finds risks, and if one of them depends on a volume that is unknown, measures it and finds them again. That takes
- * about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
+ * Finds risks, and if a risk depends on an unknown message count or size, measures that and finds the risks again. That
+ * takes about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
  *
  * @param since the `clock` time after which the volumes must have been measured
  */
@@ -101,7 +101,7 @@ export function assumeChangeRisks(
   return {state, risks: findRisks(state)}
 }
 
-/** Adds the quorum queues that an earlier call has proven empty, and that are unchanged since. */
+/** Marks as empty the quorum queues that `measureChangeRisks` has proven empty before, and that are unchanged since. */
 async function withProvenEmpty(client: HttpClient, state: VhostState): Promise<VhostState> {
   const candidates = state.queues.filter((queue) => isAvailable(queue) && countOf(queue) === 0)
   const refs = candidates.map(({name}) => ({vhost: state.facts.vhost, name}))
@@ -138,7 +138,10 @@ async function withVolumes(client: HttpClient, state: VhostState, requests: Volu
   return state.withFacts({volumes: new Map([...volumes, ...(await fetchVolumes(client, vhost, requests, since))])})
 }
 
-/** The state lacks the consumers that were new when it was loaded, and those that only the monitoring tag may list. */
+/**
+ * Refreshes the consumer counts of the named queues. The state lacks the consumers that were new when it was loaded,
+ * and the consumers that only the monitoring tag may list.
+ */
 async function withCurrentConsumers(client: HttpClient, state: VhostState, names: readonly string[]) {
   const counts = new Map(state.facts.consumers)
   const selected = new Set(names)
@@ -240,7 +243,7 @@ export const selectRejecting = (state: VhostState, names: readonly string[]): st
  * Checks that the dead-letter queues of a queue are available. The broker drops dead letters routed to a queue that is
  * down.
  *
- * @throws ToolError (69) if one of them is not
+ * @throws ToolError (69) if a dead-letter queue is unavailable
  */
 export async function assertDeadLettersArrive(client: HttpClient, {vhost, name}: ResourceRef): Promise<void> {
   const state = await loadVhost(client, vhost, {queues: [name]})

@@ -17,7 +17,7 @@ type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 export interface End {
   /** The address and virtual host of each URI. */
   locations: {address: string; vhost: string}[]
-  /** Set only for a URI without a host. Any other may lead to another cluster, whose objects are unknown. */
+  /** The virtual host on this cluster, if a URI has no host. A URI with a host may lead to another cluster. */
   localVhost: string | undefined
   queue: string | undefined
   exchange: string | undefined
@@ -51,9 +51,9 @@ export async function findForwardedMessages(load: Loader, shovel: Shovel): Promi
 }
 
 /**
- * Finds the risks of a shovel's destination that need `--allow-data-loss`, and the queues that may get its messages. The
- * broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. A destination
- * whose URI has a host is unknown, and has neither.
+ * Finds the risks of a shovel's destination that need `--allow-data-loss`, and the queues that may get its messages.
+ * The broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. A
+ * destination whose URI has a host is unknown, so both lists are empty.
  */
 export async function findDestinationRisks(
   load: Loader,
@@ -82,7 +82,10 @@ export async function findDestinationRisks(
 const rejectionDetail =
   'rejects messages when it is full, and they are dropped unless the ack mode is on-confirm and the source has no delivery limit'
 
-/** With `on-confirm`, a shovel requeues a rejected message, until it exceeds any delivery limit of its source. */
+/**
+ * Whether a message that the destination rejects stays in the source of a shovel. With `on-confirm`, a shovel requeues
+ * a rejected message, until it exceeds any delivery limit of its source.
+ */
 async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
   if (isObject(shovel.value) && (shovel.value['ack-mode'] ?? 'on-confirm') !== 'on-confirm') return false
   const {localVhost, queue} = toEnd(shovel, 'src')

@@ -60,7 +60,7 @@ export async function importTopicBindings(client: HttpClient, bindings: readonly
   )
 }
 
-/** The node that has held up a request may hold up the reads after it too. */
+/** The timeout for the reads after an interrupted request, which the same frozen node may hold up too. */
 const lookupTimeoutMs = 2000
 
 /**

@@ -26,8 +26,8 @@ import {applyReplacements} from './replacements.js'
 import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
 
 /**
- * The minimum number of objects in an import, since a large broker takes seconds even for one. The maximum is there because
- * brokers limit the request body size.
+ * The bounds on the number of objects in one definitions import. A large broker takes seconds even for a small import,
+ * and brokers limit the size of a request body.
  */
 const minImportSize = 200
 const maxImportSize = 5000
@@ -130,7 +130,10 @@ async function raiseLimits(execution: Execution, changes: readonly Change[]): Pr
   }
 }
 
-/** Stops at the first failed step, so that every queue has either its old policy or its new one. */
+/**
+ * Applies the changes of policies or operator policies in the steps of `orderPolicyChanges`. It stops at the first
+ * failed step, so that every queue has either its old or its new policy.
+ */
 async function applyPolicyChanges(execution: Execution, changes: Change[]): Promise<void> {
   const {outcomes} = execution
   const checkedAt = clock.now()
@@ -220,7 +223,7 @@ async function createWithSpreadLeaders(
   }
 }
 
-/** Read once, since a plan sets permissions before it creates any importable object. */
+/** Caches the current user's permissions for each run. A plan sets permissions before it creates any importable object. */
 const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined>>()
 
 /**
@@ -235,7 +238,7 @@ async function writeWithoutImport(
   const {client, outcomes, signal} = execution
   if (changes.length === 0 || changes.length > maxNamedObjects) return
   const bindings = changes.filter(({kind}) => kind.category === 'bindings').map(({item}) => item as BindingIdentity)
-  // If that is unknown, the import is the safe choice.
+  // Some bindings need an import. If that cannot be determined, an import is the safe choice.
   if ((await selectBindingsToImport(client, bindings).catch(ignoreError(ToolError)))?.length !== 0) return
   const vhosts = new Set(execution.changes.filter(({kind}) => kind.isImportable).map(vhostNameOf))
   const fetchGrants = () => permissions.findOwn(client, [...vhosts]).catch(ignoreError(ToolError))
@@ -244,7 +247,7 @@ async function writeWithoutImport(
   const permitted = changes.filter(({item}) => grants?.some((grant) => grant.vhost === item.vhost) ?? true)
   const write = async (change: Change) => {
     outcomes.inFlight.add(change)
-    // For a parameter, this is also the update.
+    // For a parameter, `create` also updates.
     await change.kind
       .create(getClient(change), change.item)
       .catch(ignoreError(AlreadyApplied))
@@ -256,7 +259,10 @@ async function writeWithoutImport(
     .catch(ignoreError(ChangeWithheld))
 }
 
-/** Changes that the broker rejects get no result, so that they are retried individually to obtain the reason. */
+/**
+ * Applies changes of one kind with a single definitions import. Changes that the broker rejects stay pending, so that
+ * they are retried individually to obtain the reason.
+ */
 async function importChanges({client, outcomes}: Execution, changes: readonly Change[]): Promise<void> {
   const [{kind}] = changes as [Change, ...Change[]]
   for (const change of changes) outcomes.inFlight.add(change)
@@ -287,7 +293,11 @@ async function importChanges({client, outcomes}: Execution, changes: readonly Ch
   }
 }
 
-/** @returns whether the broker is still reachable */
+/**
+ * Applies one change and records its outcome.
+ *
+ * @returns whether the broker is still reachable
+ */
 async function tryChange(execution: Execution, change: Change): Promise<boolean> {
   const {outcomes} = execution
   outcomes.inFlight.add(change)

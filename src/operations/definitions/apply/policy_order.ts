@@ -39,10 +39,11 @@ function mayChangeCoverage({action, item, live}: Change): boolean {
 }
 
 /**
- * Derives the name of a copy from its contents. A broker with a busy disk can store the copy of an interrupted run after
- * the next run has made its plan (seen on 4.2.5). That run chooses the same name, and so deletes the copy.
+ * Derives the name of a temporary copy of a policy from its contents. A broker with a busy disk can store the copy of
+ * an interrupted run after the next run has made its plan (seen on 4.2.5). That run chooses the same name, and so
+ * deletes the copy.
  *
- * @param plannedNames include those of the earlier copies that the plan has found, and deletes itself
+ * @param plannedNames the names to avoid: all policies that the plan changes, including leftover copies that it deletes
  */
 function nameCopy(policy: JsonObject, plannedNames: ReadonlySet<string>): string {
   const hash = createHash('sha256').update(toCanonicalJson(policy)).digest('hex').slice(0, 32)

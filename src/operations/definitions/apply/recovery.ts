@@ -10,7 +10,7 @@ import {toReplacementItem} from './replacements.js'
 import type {Execution} from './revalidate.js'
 
 /**
- * Ends an interrupted run as its plan says.
+ * Finishes an interrupted replacement as the plan's `Recovery` describes.
  *
  * @throws ToolError as `resumeRun` does
  */
@@ -44,10 +44,12 @@ export async function applyRecovery(
 const toKey = ({action, kind, item}: Change) => `${action} ${keyOf(kind, item)}`
 
 /**
- * Completes the plan that was made after the recoveries of `initial`.
+ * Checks the plan that was made again after the recoveries of the `initial` plan, and adds the users that `initial`
+ * would have blocked.
  *
- * @param isReviewed whether it may have only the changes and risks of `initial`, as with `--expect`
- * @throws NothingChanged, which is reported as a partial change (3), if it has others or another recovery
+ * @param isReviewed whether the new plan may have only the changes and risks of `initial`, as with `--expect`
+ * @throws NothingChanged, which is reported as a partial change (3), if the new plan has unreviewed changes or risks,
+ *   or needs another recovery
  */
 export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewed: boolean}): Plan {
   const initialChanges = new Map(initial.changes.map((change) => [toKey(change), change]))
@@ -60,7 +62,7 @@ export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewe
     plan.risks.every(({vhost, name}) => initial.risks.some((risk) => risk.vhost === vhost && risk.name === name))
   if (plan.recoveries.length > 0 || (isReviewed && !isSubset))
     throw new NothingChanged('the plan has changed with the recovery of an interrupted run. Review it again.')
-  // The statistics do not show the clients yet that the recovery has just unblocked.
+  // The statistics do not yet show the clients that the recovery has just unblocked.
   const changes = plan.changes.map((change) => {
     const users = initialChanges.get(toKey(change))?.effects.blockedUsers
     const blockedUsers = users && [...new Set([...users, ...(change.effects.blockedUsers ?? [])])]

@@ -20,7 +20,7 @@ export async function applyReplacements(execution: Execution, changes: Change[])
     if (execution.signal.aborted) return
     const checkedAt = clock.now()
     await revalidate(execution, group, checkRisks)
-    // The default queue type changes only with all queues.
+    // The default queue type changes only if all replacements in the virtual host go ahead.
     const isIntact = group.every(execution.outcomes.isPending)
     await replaceInVhost(
       execution,
@@ -30,7 +30,11 @@ export async function applyReplacements(execution: Execution, changes: Change[])
   }
 }
 
-/** @param checkedAt when `checkRisks` began, by `clock.now` */
+/**
+ * Replaces the queues and exchanges of one virtual host, and records the outcomes.
+ *
+ * @param checkedAt when `checkRisks` began, by `clock.now`
+ */
 async function replaceInVhost(execution: Execution, changes: Change[], checkedAt: number) {
   const {client, io, outcomes, signal, allowsLoss} = execution
   const vhostChange = changes.find(({kind}) => kind === vhost)
@@ -82,7 +86,7 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
   }
 }
 
-/** A queue whose file specifies no type keeps its current type. */
+/** Converts a change to the input of `replaceAll`. A queue whose file specifies no type keeps its current type. */
 export function toReplacementItem({kind, item, live = {}, effects: {outage}}: Change): ReplacementItem {
   const toResourceDefinition = (source: JsonObject) => {
     const definition = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})

@@ -35,7 +35,10 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
   if (remainingPlan) await verifyReplicas({...execution, client}, remainingPlan)
 }
 
-/** The broker accepts the retry of an interrupted declaration, although that has left the queue without replicas. */
+/**
+ * Fails the changes whose new quorum queue has no running replica. An interrupted declaration can leave a queue in that
+ * state, and the broker still accepts its retry.
+ */
 async function verifyReplicas({client, changes, outcomes}: Execution, {unchangedQuorumQueues}: Plan): Promise<void> {
   const quorumKeys = new Set(unchangedQuorumQueues.map(({kind, item}) => keyOf(kind, item)))
   // A replacement checks the queue itself before it moves messages back.

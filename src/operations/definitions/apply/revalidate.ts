@@ -35,19 +35,22 @@ export interface Execution {
   allowsLoss: (object: RiskObject) => boolean
   /** Whether `allowsLoss` is true for every object. */
   allowsAnyLoss: boolean
-  /** Once it is aborted, no further change is begun. */
+  /** Stops the run: after an abort, no further change begins. */
   signal: AbortSignal
 }
 
 type Check = (execution: Execution, changes: readonly Change[]) => Promise<void>
 
-/** Runs a check that records an outcome for the changes that no longer match the plan. If it throws, all of them fail. */
+/**
+ * Runs a check that records an outcome for the changes that no longer match the plan. If the check throws, all pending
+ * `changes` fail.
+ */
 export async function revalidate(execution: Execution, changes: readonly Change[], check: Check): Promise<void> {
   const {outcomes} = execution
   const pending = changes.filter(outcomes.isPending)
   if (pending.length === 0) return
   await check(execution, pending).catch((error) => {
-    // Requests that were in flight may have completed some.
+    // Requests that were in flight may have completed some of the changes.
     for (const change of pending.filter(outcomes.isPending)) outcomes.failWith(change, error)
   })
 }
@@ -74,7 +77,10 @@ export const checkObjects: Check = async ({client, outcomes}, changes) => {
   }
 }
 
-/** The broker rejects creating a queue, an exchange or a binding that already exists. */
+/**
+ * Whether a change could overwrite or delete a concurrent change to its object. Creating a queue, an exchange or a
+ * binding cannot, because the broker keeps an existing one.
+ */
 const mayOverwrite = ({kind, action}: Change) => action !== 'create' || kind.update !== undefined
 
 function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | undefined): boolean {
@@ -125,13 +131,16 @@ export const checkRisks: Check = async (execution, changes) => {
   }
 }
 
-/** Whether a plan has said that a change keeps the messages of its queue or virtual host, or that there are none. */
+/** Whether the plan has shown no risk of message loss for the change of a queue or a virtual host. */
 const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
-/** A write was not sent, because the run was interrupted or a repeated check has failed a change. No outcome is due. */
+/**
+ * A write was not sent, because the run was interrupted or a repeated check has failed a change. The catcher records no
+ * outcome for this error.
+ */
 export class ChangeWithheld extends Error {}
 
-/** The changes that `checkObjects` and `checkRisks` have passed, and when the first of them began, by `clock.now`. */
+/** The changes that `checkObjects` and `checkRisks` have passed, and when the first check began, by `clock.now`. */
 export interface CheckedChanges {
   objects: readonly Change[]
   risks: readonly Change[]
@@ -183,15 +192,19 @@ export function guardChanges(execution: Execution, {objects, risks, checkedAt}: 
   }
 }
 
-/** @param hasWritten whether this is a later request of a change, which must then be finished */
+/**
+ * Throws AlreadyApplied if the changes are done, and ChangeWithheld if their request must not be sent.
+ *
+ * @param hasWritten whether this is a later request of a change, which must then be finished
+ */
 function assertPending({outcomes, signal}: Execution, changes: readonly Change[], hasWritten: boolean): void {
   if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()
   if (changes.some(outcomes.hasFailed) || (signal.aborted && changes.some(needsState))) throw new ChangeWithheld()
 }
 
 /**
- * What the applied changes have caused is no new risk: a limit that moves from a policy to an argument is absent for a
- * moment, and a new dead-letter queue exists before its policy.
+ * Finds the risks of the pending changes, without the future risks that exist only because the plan is half applied.
+ * For example, a limit that moves from a policy to an argument is absent for a moment.
  */
 function findRemainingRisks(state: VhostState, changes: readonly Change[], outcomes: Outcomes): Risk[] {
   const pending = changes.filter(outcomes.isPending)

@@ -45,7 +45,7 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
   }
 }
 
-/** An item that is listed as a parameter also needs its component. */
+/** Returns the fields that identify an object under `rmqctl.absent`. For a parameter, they include the component. */
 function pickIdentityFields(kind: Kind, item: JsonObject): JsonObject {
   const definition = toDefinition(kind, item)
   const fields = [...kind.identity, 'component', 'name'].filter((field) => field in definition)

@@ -22,7 +22,7 @@ export interface DumpResult {
   unreadable: Kind[]
   /** The variables that stand for secrets. */
   variables: string[]
-  /** Whether some of them are passwords of users, the only secrets that a file can omit. */
+  /** Whether some of the `variables` are passwords of users, the only secrets that a file can omit. */
   hasUserPasswords: boolean
 }
 
@@ -168,7 +168,11 @@ class ReferenceFactory {
     })
   }
 
-  /** @param position is appended as a hash of 64 bits, unless the purpose alone identifies the secret */
+  /**
+   * Registers the variable for a secret, and returns its `${env:NAME}` reference.
+   *
+   * @param position is appended as a hash of 64 bits, unless the purpose alone identifies the secret
+   */
   #create(purpose: string, position: string | undefined): string {
     const suffix = position === undefined ? '' : `_${createHash('sha256').update(position).digest('hex').slice(0, 16)}`
     const name = `DEFINITIONS_${purpose}${suffix}`.toUpperCase().replace(/[^A-Z0-9]+/g, '_')

@@ -12,7 +12,7 @@ export class InterpolatedString {
 /** Definitions, or one of their items, with references in place of secrets. */
 export type Template = JsonObjectWith<InterpolatedString>
 
-/** In characters. A longer item is written with one field per line. */
+/** The longest item, in characters, that YAML output puts on one line. A longer item gets one line per field. */
 const maxInlineItemLength = 140
 
 /** Serializes definitions as JSON, or as YAML with one line per short item. */

@@ -6,7 +6,7 @@ import {createWithoutImport} from '../../state/topic_bindings.js'
 import {itemSchema, type Kind, keyOf, listAcrossVhosts} from './kind.js'
 import {formatValue, toMap} from './values.js'
 
-/** A binding has no name: all of its fields identify it. */
+/** The `Kind` for bindings. A binding has no name: all of its fields identify it. */
 export const binding: Kind = {
   name: 'binding',
   plural: 'bindings',

@@ -4,7 +4,10 @@ import {toMap} from './values.js'
 
 const exchangeFields = ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments']
 
-/** Exchanges are immutable. The broker accepts a PUT with different arguments but ignores them. */
+/**
+ * The `Kind` for exchanges. Exchanges are immutable. The broker accepts a PUT with different arguments but ignores
+ * them.
+ */
 export const exchange: FindableKind = {
   name: 'exchange',
   plural: 'exchanges',

@@ -52,7 +52,10 @@ export interface Kind {
   findFieldConflict?: (item: JsonObject, isExported: boolean) => string | undefined
   /** Fields of which an object has at most one. An override file that sets one removes the others. */
   mutuallyExclusiveFields?: readonly string[]
-  /** Converts an item to normal form. Fields that the result omits are left unchanged on the broker. */
+  /**
+   * Converts an item to normal form, in which items from files and from the broker can be compared. Fields that the
+   * result omits are left unchanged on the broker.
+   */
   normalize: (item: JsonObject) => JsonObject
   /**
    * Adapts a desired item for comparison with the live one, for example by dropping a password that matches the stored
@@ -86,7 +89,7 @@ export interface Kind {
   /** Whether an administrator creates and updates these objects in bulk, through a definitions import. */
   isImportable?: true
   create: (client: HttpClient, item: JsonObject) => Promise<unknown>
-  /** Absent if the broker cannot update the object, so that it must be deleted and recreated. */
+  /** Changes an existing object. Absent if the broker cannot do that, so that the object must be replaced. */
   update?: (client: HttpClient, item: JsonObject, live: JsonObject) => Promise<unknown>
   remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>
 }

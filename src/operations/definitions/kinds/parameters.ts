@@ -66,8 +66,8 @@ const toLiveItems = (liveParameters: readonly JsonObject[]) =>
   liveParameters.filter((item) => parameter.includes?.(item)).map((item) => parameter.normalize(item))
 
 /**
- * Like `parameter.list`, from the export of one virtual host. That takes the broker longer the more queues it has, but
- * no other request has only its parameters.
+ * Like `parameter.list`, but reads the export of one virtual host, the only response with just its parameters. The
+ * export takes longer the more queues the virtual host has.
  *
  * @returns `undefined` if there is no such export for this user
  */
@@ -77,7 +77,7 @@ export async function findExportedParameters(client: HttpClient, vhost: string):
   return exported?.parameters && toLiveItems(exported.parameters.map((item) => ({...item, vhost})))
 }
 
-/** A shovel that deletes itself after a number of messages or seconds is a one-off task, not desired state. */
+/** Whether a shovel deletes itself after some messages or seconds. Such a shovel is a one-off task, not desired state. */
 const isSelfDeletingShovel = (shovel: Json | undefined) =>
   isObject(shovel) &&
   ['src-delete-after', 'delete-after', 'src-delete-after-duration'].some((key) => (shovel[key] ?? 'never') !== 'never')
@@ -86,7 +86,7 @@ function set(client: HttpClient, item: JsonObject): Promise<void> {
   return parameters.set(client, item as parameters.Parameter)
 }
 
-/** A list with a single URI is equivalent to that URI. */
+/** Replaces each list of a single URI in the value of a parameter with that URI, which is equivalent. */
 function unwrapSingleUris(value: Json): Json {
   if (!isObject(value)) return value
   return mapValues(value, (field, name) =>

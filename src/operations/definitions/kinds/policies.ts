@@ -55,7 +55,7 @@ export const policy: Kind = {
   normalize,
 }
 
-/** Definitions files list an operator policy as a parameter of the component `operator_policy`. */
+/** The `Kind` for operator policies. Definitions files list them as parameters of the component `operator_policy`. */
 export const operatorPolicy: Kind = {
   ...createPolicyOperations('operator-policies'),
   name: 'operator policy',

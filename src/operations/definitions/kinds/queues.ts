@@ -15,7 +15,10 @@ const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arg
 export const isPluginQueue = (name: string): boolean =>
   /^(?:mqtt-subscription-|mqtt-will-|stomp-subscription-|sharding: |federation: )/.test(name)
 
-/** Queues are immutable, except through policies. An item without a type matches a queue of any type. */
+/**
+ * The `Kind` for queues. Queues are immutable, except through policies. An item without a type matches a queue of any
+ * type.
+ */
 export const queue: FindableKind = {
   name: 'queue',
   plural: 'queues',
@@ -106,14 +109,17 @@ export const queue: FindableKind = {
     const remove = (sender: HttpClient) => queues.remove(sender, vhost, name, [])
     if (isLossAllowed) return remove(client)
     const period = findIdlePeriod(client, {vhost, name})
-    // The broker rejects these conditions for a quorum queue.
+    // The broker rejects if-empty and if-unused for a quorum queue, which needs an idle period instead.
     if (!period?.isEmpty) return queues.remove(client, vhost, name, ['if-empty', 'if-unused'])
     if (!(await writeIfIdle(client, period, remove)))
       throw new ToolError('it has come into use since the plan was made. Run the command again.', 'differs')
   },
 }
 
-/** The reported type counts: 3.6 stores the argument `x-queue-type` and ignores it. */
+/**
+ * Converts a queue from the API to normal form. It keeps the reported type, because 3.6 stores the argument
+ * `x-queue-type` but ignores it.
+ */
 export const toLiveItem = (liveQueue: QueueDefinition, vhost: string): JsonObject => ({
   ...queue.normalize({...liveQueue, vhost}),
   type: liveQueue.type,

@@ -11,7 +11,7 @@ import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.
 import {itemSchema, type Kind} from './kind.js'
 import {toMap} from './values.js'
 
-/** Fields that a file omits, such as the password, are left unchanged. */
+/** The `Kind` for users. Fields that a file omits, such as the password, are left unchanged. */
 export const user: Kind = {
   name: 'user',
   plural: 'users',
@@ -86,7 +86,10 @@ export const user: Kind = {
 const toPasswordFields = ({password, password_hash, hashing_algorithm}: JsonObject) =>
   (password === undefined ? omitUndefined({password_hash, hashing_algorithm}) : {password}) as users.Password
 
-/** Writes only what differs. Limits are written first, because a new password or new tags may lock the caller out. */
+/**
+ * Updates the fields of a user that differ. Limits are written first, because a new password or new tags may lock the
+ * caller out.
+ */
 async function update(client: HttpClient, item: JsonObject, live: JsonObject): Promise<void> {
   const name = String(item.name)
   const differs = (field: string) => item[field] !== undefined && !isSameJson(item[field], live[field])

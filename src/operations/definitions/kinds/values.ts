@@ -23,7 +23,7 @@ export function toMap(value: Json | undefined): JsonObject {
 
 /** A field whose live value (`from`) differs from its desired value (`to`). */
 export interface Difference {
-  /** Such as `arguments.x-max-length`. */
+  /** The dotted path of the field, such as `arguments.x-max-length`. */
   path: string
   from?: Json
   to?: Json
@@ -41,7 +41,7 @@ export function compare(desired: JsonObject, live: JsonObject): Difference[] {
   })
 }
 
-/** A nested map must match exactly: keys that only `from` has are to be removed. */
+/** Lists the differences within a nested map, such as `arguments`. A key that only `from` has counts as a removal. */
 function compareMaps(name: string, to: JsonObject, from: JsonObject): Difference[] {
   const keys = [...new Set([...Object.keys(from), ...Object.keys(to)])].sort(compareBytes)
   return keys

@@ -16,8 +16,8 @@ const metadataSchemas = {
 }
 
 /**
- * Fields that a file omits are left unchanged. Exports have them at the top level up to RabbitMQ 4.0, and in `metadata`
- * in later versions.
+ * The `Kind` for virtual hosts. Fields that a file omits are left unchanged. Exports have the metadata fields at the
+ * top level up to RabbitMQ 4.0, and in `metadata` in later versions.
  */
 export const vhost: Kind = {
   name: 'vhost',
@@ -75,11 +75,11 @@ const toLiveItem = (liveVhost: vhosts.Vhost): JsonObject => ({
   ...vhost.normalize(liveVhost),
 })
 
-/** Like `vhost.list`, for those of some virtual hosts that exist. */
+/** Fetches the named virtual hosts in normal form. Names that do not exist are omitted. */
 export const fetchVhostItems = async (client: HttpClient, names: readonly string[]): Promise<JsonObject[]> =>
   (await listNamedVhosts(client, names, vhostFields)).map(toLiveItem)
 
-/** If the broker reports no default queue type, it is classic. */
+/** Whether a virtual host has this default queue type. If the broker reports none, the default is classic. */
 const matchesDefaultType = (type: Json, {default_queue_type: liveType = 'classic'}: JsonObject) => type === liveType
 
 function pickChangedFields(item: JsonObject, live: JsonObject): JsonObject {

@@ -21,21 +21,24 @@ export interface AccessOptions {
 const outsideReason =
   'is hidden or outside the given directories: pass its directory to --allow-dir, or its own path if its name starts with a dot'
 
-/** The limit for all references of a command together, because a short file can repeat one many times. */
+/**
+ * The maximum total size of the values that a command's references expand to. A short file can repeat a reference
+ * often.
+ */
 const maxReferencedMegabytes = 10
 
 /** Decides what the definitions of one command may read. */
 export class Access {
   /** The real paths of the directories whose definitions may be read. */
   readonly #roots: string[]
-  /** Those of them whose files may also be referenced. */
+  /** The real paths of the directories from which `${file:PATH}` references may read. */
   readonly #referenceRoots: string[]
   #referencedBytes = 0
   readonly #options: AccessOptions
 
   /**
    * @param paths the files and directories on the command line
-   * @throws ToolError (65) if one of them leaves the working directory through a symbolic link, which a pull request may
+   * @throws ToolError (65) if a path leaves the working directory through a symbolic link, which a pull request may
    *   have put in its place
    */
   constructor(paths: readonly string[], options: AccessOptions) {
@@ -121,7 +124,7 @@ function tryStat(path: string) {
   }
 }
 
-/** Also recognizes hard links, and other spellings on a file system that ignores case. */
+/** Whether two paths lead to the same file, even through a hard link or on a file system that ignores case. */
 function isSameFile(first: string, second: string): boolean {
   const [a, b] = [tryStat(first), tryStat(second)]
   return a !== undefined && a.dev === b?.dev && a.ino === b.ino
@@ -130,6 +133,9 @@ function isSameFile(first: string, second: string): boolean {
 const isBelow = (root: string, path: string) =>
   !isAbsolute(relative(root, path)) && relative(root, path).split(sep)[0] !== '..'
 
-/** Kubernetes mounts the files of a ConfigMap or a Secret as links into a directory such as `..2026_01_01`. */
+/**
+ * Whether a path is below `root` and has no hidden part. A name that starts with two dots is not hidden, because
+ * Kubernetes mounts the files of a ConfigMap or a Secret as links into a directory such as `..2026_01_01`.
+ */
 const isVisibleBelow = (root: string, path: string) =>
   isBelow(root, path) && !/(?:^|[\\/])\.(?!\.)/.test(relative(root, path))

@@ -21,13 +21,17 @@ export interface DesiredItem extends DefinitionItem {
   layer: number
 }
 
-/** @throws ToolError (65) if the pattern cannot be evaluated */
+/**
+ * Tests the name of an object against the pattern in `rmqctl.owns.name`.
+ *
+ * @throws ToolError (65) if the pattern cannot be evaluated
+ */
 export type NamePredicate = (name: string) => boolean
 
 /** A collection of objects that the files describe completely, such as the queues of one virtual host. */
 interface ManagedScope {
   category: Category
-  /** Absent for users, virtual hosts and global parameters. */
+  /** The virtual host of the objects. Absent for users, virtual hosts and global parameters. */
   vhost?: string
   /** Whether the file owns a name in this scope. Default: all names. */
   owns?: NamePredicate

@@ -101,7 +101,7 @@ async function readJson(file: string, text: string): Promise<DefinitionsDocument
   }
 }
 
-/** Rejects duplicate keys, which handwritten JSON may contain and `JSON.parse` would silently drop. */
+/** Parses JSON and rejects duplicate keys, which handwritten JSON may contain and `JSON.parse` would silently drop. */
 async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
   const lossless = await import('lossless-json')
   return lossless.parse(text, undefined, {
@@ -112,10 +112,13 @@ async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
   })
 }
 
-/** In characters. Finding a line takes about three seconds per million characters. */
+/** The longest JSON text, in characters, whose errors get line numbers. Finding a line takes three seconds per megabyte. */
 const maxSearchableLength = 300_000
 
-/** JSON is valid YAML, and the YAML parser tracks positions. The text is parsed once, for the first problem. */
+/**
+ * Returns a function that finds the line of a value in JSON text. On first use, it parses the text with the YAML
+ * parser, which accepts JSON and tracks positions.
+ */
 function createJsonLineFinder(text: string): DefinitionsDocument['lineOf'] {
   if (text.length > maxSearchableLength || !text.trim().includes('\n')) return async () => undefined
   let documents: Promise<DefinitionsDocument[]> | undefined
@@ -167,7 +170,7 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
     })
 }
 
-/** In nodes and characters, per file. */
+/** How many nodes and characters the YAML aliases of one file may add when they are expanded. */
 const maxAliasExpansion = 2_000_000
 const aliasProblem = 'an alias (*name) or a merge (<<) in the YAML is unresolved or expands too far.'
 
@@ -183,7 +186,11 @@ function measureExpanded(yaml: typeof Yaml, node: unknown, anchors = new Map<str
   return measured.size
 }
 
-/** @throws ToolError (65) for an alias that has no anchor or expands excessively */
+/**
+ * Converts a parsed YAML document to JSON values.
+ *
+ * @throws ToolError (65) for an alias that has no anchor or expands excessively
+ */
 function toPlainValue(file: string, document: {toJS: (options: {maxAliasCount: number}) => Json}): Json {
   try {
     return mapScalars(document.toJS({maxAliasCount: 1000}), narrowBigInt)
@@ -199,11 +206,11 @@ const floatTag = {
   resolve: (text: string) => json.parseNumber(text),
 } as const
 
-/** The parser's message cannot be used, because it quotes the file. */
+/** Describes a YAML error by its code. The parser's own message quotes the file, which may contain secrets. */
 const describeYamlError = (code: string) =>
   code === 'DUPLICATE_KEY' ? 'a key is duplicated.' : `invalid YAML (${code.toLowerCase().replaceAll('_', ' ')}).`
 
-/** Integers are parsed as bigints to preserve precision. Converts one in the safe range back to a number. */
+/** Converts a bigint in the safe range to a number. YAML integers are parsed as bigints to preserve precision. */
 const narrowBigInt = (value: Json) =>
   typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value
 

@@ -29,7 +29,10 @@ export function findIgnoredFields(document: JsonObject, isExport: boolean): Docu
   return groupValues(paths, withoutIndexes).map(([first]) => first)
 }
 
-/** A field has no effect if another value gives the same object. Only the identity of an absent object counts. */
+/**
+ * Finds the fields of an item that have no effect, because another value would give the same object. For an item under
+ * `rmqctl.absent`, only the identity fields have an effect.
+ */
 function findIgnoredInItem(kind: Kind, item: JsonObject, isAbsent: boolean): DocumentPath[] {
   const otherValue = '\0'
   const evaluate = (fields: JsonObject) => (isAbsent ? keyOf(kind, kind.normalize(fields)) : kind.normalize(fields))

@@ -7,7 +7,7 @@ import {type DocumentPath, mapScalars} from '../kinds/values.js'
 
 interface UnresolvedReference {
   path: DocumentPath
-  /** Such as `the variable MAX is not set`. */
+  /** Why the reference was not resolved, such as `the variable MAX is not set`. */
   message: string
   /** Whether the reference is malformed or forbidden, as opposed to a missing variable or file. */
   isInvalid: boolean
@@ -27,7 +27,10 @@ export interface InterpolationResult {
   unresolved: UnresolvedReference[]
 }
 
-/** Each check returns why a reference is forbidden, as a predicate such as `is not a regular file`, or `undefined`. */
+/**
+ * Restricts what `${env:…}` and `${file:…}` references may read. Each check returns why a reference is forbidden, as a
+ * predicate such as `is not a regular file`, or `undefined`.
+ */
 export interface ReferenceGuard {
   checkVariable(name: string): string | undefined
   checkFile(file: string): string | undefined

@@ -22,7 +22,7 @@ const formats: Readonly<Record<string, {isValid: (text: string) => boolean; mess
 }
 for (const [name, {isValid}] of Object.entries(formats)) format[name] = isValid
 
-/** Some exports of RabbitMQ 3.x represent a map as a list of pairs. */
+/** The schema of a map. Some exports of RabbitMQ 3.x represent a map as a list of pairs. */
 const map = {type: ['object', 'array']}
 
 const listSchema = (category: string) => ({
@@ -133,7 +133,8 @@ export function findSchemaViolations(value: JsonObject, tolerance?: 'unknown' | 
 }
 
 /**
- * Converts bigints to numbers, because the validator does not accept them. This does not affect range checks.
+ * Prepares a value for the validator, which accepts no bigints, by converting them to numbers. This does not affect
+ * range checks.
  *
  * @param isPatch whether `null` removes a field instead of being a value
  */
@@ -166,7 +167,7 @@ const misplacedFieldHints: Readonly<Record<string, string>> = {
   '#/absent': 'must be nested under rmqctl',
 }
 
-/** Returns `undefined` for an error that only wraps a nested one. */
+/** Rewords a schema error, such as `must be a list`. Returns `undefined` for an error that only wraps a nested error. */
 function describeValidationError({instanceLocation, keyword, error}: OutputUnit): string | undefined {
   if (keyword === 'type') {
     const [, type = ''] = /"(\w+)"/.exec(error.slice(error.indexOf('Expected'))) ?? []

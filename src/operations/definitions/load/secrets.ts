@@ -31,7 +31,10 @@ export function createSecretPredicate(
   }
 }
 
-/** These values appear throughout plans, so they are redacted only if they occur in a field that holds secrets. */
+/**
+ * Queue types, exchange types and user tags. They appear throughout plans, so they are redacted only in a field that
+ * holds secrets.
+ */
 const keywords = new Set([...queueTypes, ...exchangeTypes, ...userTags])
 
 /**
@@ -50,7 +53,7 @@ export function selectSecretReferences(
   return replaced.filter(({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text))
 }
 
-/** Returns an interpolated document in which the strings with these references are as in the `written` document. */
+/** Returns a copy of an interpolated document with the given references unresolved again, as in the `written` original. */
 export function restoreReferences(document: JsonObject, written: JsonObject, references: readonly ResolvedReference[]) {
   if (references.length === 0) return document
   const paths = new Set(references.map(({path}) => JSON.stringify(path)))
@@ -66,7 +69,7 @@ function isQuotedInMessages(path: DocumentPath): boolean {
   return path.length === 3 && /^(?:name|vhost|source|destination|user|exchange|component|type)$/.test(field)
 }
 
-/** A map can be written as a list of pairs, in which the path does not tell a key from a value. */
+/** Whether a path may lead into a `[key, value]` pair. Files can write a map as a list of such pairs. */
 const isInPair = (path: DocumentPath) => path.slice(-2).every((segment) => typeof segment === 'number')
 
 /** Returns why a reference could not be redacted in its position, as a clause, or else `undefined`. */
@@ -77,12 +80,16 @@ export function describeMisplacedReference({path, reference}: ResolvedReference)
   return `${reference} cannot be used in a name or a type: use a variable that is not named like a secret`
 }
 
-/** Redaction cannot protect a name, because the patterns in a file can test it. The hash is that of `dump`. */
+/**
+ * Matches a reference to a variable that is named like a secret, or ends in the hash that `dump` appends. Such a value
+ * must not become the name of an object, because the patterns in a file could probe it.
+ */
 const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_key|_[\da-f]{16})\}$/i
 
 /**
- * Registers the values of references and of fields that hold secrets. Only variables in names are replaced in messages.
- * The author of the files chooses the other values, and could make them equal to any part of a message.
+ * Tells the redactors the values of references and of fields that hold secrets. In rmqctl's own messages, only
+ * variables that are used in names are redacted: the author of the files could make any other value equal to a part of
+ * a message, in order to hide that part.
  */
 export function registerSecrets(io: Io, document: JsonObject, references: readonly ResolvedReference[]): void {
   for (const {path, text, reference} of references) {
@@ -134,7 +141,7 @@ function findFieldName(document: JsonObject, path: DocumentPath): string {
   return field === 'value' ? String((valueAt(document, path.slice(0, 2)) as JsonObject).name) : field
 }
 
-/** Survives normalization and never occurs in a real value. */
+/** A marker for referenced values, which survives normalization and never occurs in a real value. */
 const sentinel = '\ufffe'
 
 /** Returns the value at a path. Every parent along the path must exist. */

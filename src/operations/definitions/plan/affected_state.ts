@@ -43,7 +43,7 @@ export async function loadAffectedState(
   return state ?? loadPlanState(client, vhost, changes)
 }
 
-/** Selects the names that the pattern of a policy matches, or all if one cannot be evaluated. */
+/** Returns the names of the objects that any of the policies matches, or all names if a pattern cannot be evaluated. */
 export function selectMatching(policies: readonly JsonObject[], objects: readonly {name: string}[]): string[] {
   const names = objects.map(({name}) => name)
   try {
@@ -54,7 +54,11 @@ export function selectMatching(policies: readonly JsonObject[], objects: readonl
   }
 }
 
-/** Counts only the matching queues and those on their dead-letter routes. @returns `undefined` as `fetchCounts` does */
+/**
+ * Loads a virtual host with message counts only for the `matching` queues and the queues on their dead-letter routes.
+ *
+ * @returns `undefined` as `fetchCounts` does
+ */
 async function loadWithFewCounts(
   client: HttpClient,
   vhost: string,
@@ -69,20 +73,28 @@ async function loadWithFewCounts(
   const relatedCounts = await fetchCounts(client, vhost, related)
   if (!relatedCounts) return undefined
   const records = new Map(state.facts.queues)
-  // The record has the outages that a queue does not report itself.
+  // The listed record takes precedence, because it shows outages that a queue does not report itself.
   for (const counted of [...ownCounts, ...relatedCounts])
     records.set(counted.name, {...counted, ...records.get(counted.name)})
   return state.withFacts({queues: records})
 }
 
-/** @returns `undefined` if that takes a listing: there are many queues, or one is gone, unavailable or has no own count */
+/**
+ * Fetches the message counts of a few queues one by one.
+ *
+ * @returns `undefined` if a full listing is needed: there are many queues, or a queue is gone, is unavailable or
+ *   reports no count
+ */
 async function fetchCounts(client: HttpClient, vhost: string, names: readonly string[]): Promise<Queue[] | undefined> {
   if (names.length > maxNamedObjects) return undefined
   const counted = await listNamed(client, vhost, ['name', 'messages'], names).catch(ignoreError(InvalidName))
   return counted?.length === names.length && counted.every(isAvailable) ? counted : undefined
 }
 
-/** Lists the other queues whose dead letters may reach some queues in any state, and those that they all dead-letter to. */
+/**
+ * Lists the further queues that matter for the named ones in any of the states: the queues whose dead letters may reach
+ * them, and the dead-letter targets of both groups.
+ */
 function listRelatedQueues(states: readonly VhostState[], names: readonly string[]): string[] {
   const routes = states.flatMap(groupByDeadLetterRoute)
   const related = new Set(names)
@@ -97,7 +109,10 @@ function listRelatedQueues(states: readonly VhostState[], names: readonly string
   return [...related].slice(names.length)
 }
 
-/** The queues that have the same dead-letter exchange and key, and the queues that those may lead to. */
+/**
+ * Queues with the same dead-letter exchange and routing key (`sources`), and the queues that may get their dead
+ * letters.
+ */
 interface SharedRoute {
   sources: Set<string>
   targets: Set<string>

@@ -73,7 +73,11 @@ export interface Comparison {
   excludedChanges: readonly Change[]
 }
 
-/** @throws ToolError (65) if an object depends on a missing one; ConfigError (78) if the files are for another cluster */
+/**
+ * Compares the desired state with a broker, and returns the plan with its effects and risks. It changes nothing.
+ *
+ * @throws ToolError (65) if an object depends on a missing one; ConfigError (78) if the files are for another cluster
+ */
 export async function compare(
   client: HttpClient,
   desired: DesiredState,
@@ -169,7 +173,10 @@ const describeIgnoredArguments = ({changes}: Plan, version: string): string[] =>
 const selectListedItems = ({present, absent}: DesiredState, filter: ItemFilter): DefinitionItem[] =>
   [...present.values(), ...absent.values()].filter(({kind, item}) => filter.matches(kind, item))
 
-/** Reads only the objects that the files name, unless there are many or others may be pruned. */
+/**
+ * Reads the live state and plans the changes, without their effects. It reads only the objects that the files name,
+ * unless there are many or others may be pruned.
+ */
 async function fetchPlan(
   client: HttpClient,
   desired: DesiredState,
@@ -205,7 +212,10 @@ async function fetchPlan(
   })
 }
 
-/** An export has the text `undefined` for a null argument, so its item stands for the live objects with either value. */
+/**
+ * Adapts exported items to the live objects that have a null argument. An export writes null as the text `undefined`,
+ * so its item matches a live object with either value.
+ */
 function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
   const present = new Map(desired.present)
   for (const {kind, item} of live.list()) {
@@ -224,8 +234,8 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
  * restore one, so any other shovel is a blocker.
  *
  * @param listedItems the objects that the files list, even if they need no change
- * @returns also notes about AMQP 1.0 clients, and about shovels that may reach such a queue over the network; they are
- *   left alone
+ * @returns the changes with their shovels, the risks of stopping them, and notes about AMQP 1.0 clients and about
+ *   shovels that may reach a replaced queue over the network, which are not stopped
  */
 async function analyseShovels(
   client: HttpClient,

@@ -96,7 +96,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
 
 interface VhostInfo extends ClientFacts {
   state: VhostState
-  /** The journals that have a selected queue. The plan is applied only if they are verified or confirmed. */
+  /** The journals of interrupted runs that include a selected queue. They must be verified or confirmed before use. */
   unfinished: readonly Journal[]
 }
 
@@ -165,7 +165,11 @@ function listQueues({state, unfinished}: VhostInfo): JsonObject[] {
   return [...queuesByName.values()]
 }
 
-/** @throws ToolError (65) if a named queue does not exist or cannot be converted */
+/**
+ * Returns a predicate for the queues that the command line selects for conversion.
+ *
+ * @throws ToolError (65) if a named queue does not exist or cannot be converted
+ */
 function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names, selection}: ConversionOptions) {
   for (const name of names) {
     const liveQueue = liveQueues.find((item) => item.name === name)

@@ -78,7 +78,10 @@ export interface LoadedVhost {
 export interface AnalysisOptions {
   /** All virtual hosts of the desired state, if the command has just read them. */
   loaded?: ReadonlyMap<string, LoadedVhost>
-  /** Whether no risk can stop the plan. It then waits for no count or size, and keeps the risks that one might rule out. */
+  /**
+   * Whether the command line accepts every risk. The analysis then waits for no message count or size, and keeps the
+   * risks that a measurement might rule out.
+   */
   acceptsAllRisks?: boolean
 }
 
@@ -186,7 +189,7 @@ function withDeletedContents(change: Change, state: VhostState): Change {
 /**
  * Chooses the exchanges through which the messages of replaced queues return.
  *
- * @throws ToolError (65) if a queue can have no lasting exchange
+ * @throws ToolError (65) if other exchanges have taken all names for a queue's lasting exchange
  */
 async function analyseReturns(client: HttpClient, state: VhostState, changes: readonly Change[]) {
   const names = changes.filter(movesMessages).map(({item}) => String(item.name))
@@ -205,7 +208,7 @@ async function analyseReturns(client: HttpClient, state: VhostState, changes: re
   }
 }
 
-/** Adds what a new default queue type does to future queues, and to those that the changes of its virtual host keep. */
+/** Adds to the change of a virtual host what its new default queue type does to future queues and to unchanged queues. */
 async function withDefaultTypeEffects(client: HttpClient, changes: readonly Change[], loaded: LoadedVhost | undefined) {
   const vhostChange = changes.find(changesDefaultType)
   if (!vhostChange) return changes
@@ -232,7 +235,10 @@ function describeExcess(before: VhostState, changes: readonly Change[]): string[
   return [`the new length limit dead-letters the oldest messages of ${subject}`]
 }
 
-/** A quorum queue that a killed run has half deleted looks unavailable. The recovery checks it, and discards nothing. */
+/**
+ * Removes the outage from each quorum queue that only looks unavailable because a killed run has half deleted it. The
+ * recovery checks such a queue, and discards no messages.
+ */
 async function ignorePendingDeletions(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(isAvailable)) return state
   const queues = new Map(state.facts.queues)
@@ -307,7 +313,10 @@ async function fetchClientEffects(
   }
 }
 
-/** The clients of these users are invisible now, and return as soon as the other run unblocks them. */
+/**
+ * Lists the users of a virtual host whom another run has blocked. Their clients are invisible now, but reconnect as
+ * soon as that run unblocks them.
+ */
 async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
   const journaled = (await listJournals(client)).flatMap(({journal}) => journal.blockedUsers)
   const blocked = (await listBlockedUsers(client, journaled).catch(ignoreStatus(401, 403))) ?? journaled

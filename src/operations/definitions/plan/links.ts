@@ -54,14 +54,17 @@ export async function fetchLinkRisks(
   return risks
 }
 
-/** A name in a shovel may come from a secret, which must not become part of a request's path. */
+/** Whether a queue, exchange or routing key of a shovel comes from a secret, which must not appear in a request's path. */
 function hasSecretNames({item, redactedItem = item}: Change): boolean {
   const listNames = (shovel: JsonObject) =>
     [toEnd(shovel, 'src'), toEnd(shovel, 'dest')].flatMap(({queue, exchange, key}) => [queue, exchange, key])
   return !isDeepStrictEqual(listNames(item), listNames(redactedItem))
 }
 
-/** The destination of a shovel counts only if its source may have a backlog: future messages go where the files say. */
+/**
+ * Finds the risks at the destination of a shovel for the messages already in its source queue. An empty source has no
+ * risks, because the files decide where future messages go.
+ */
 async function fetchBacklogRisks(
   client: HttpClient,
   load: Loader,

@@ -19,13 +19,17 @@ export class LiveState {
 
   constructor(
     objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
-    /** The queues of rmqctl, which `objects` omits. */
+    /** The temporary and migration queues of rmqctl, which `objects` omits. */
     readonly internalQueues: readonly ResourceRef[] = [],
   ) {
     this.#objects = objects
   }
 
-  /** @param item an item with at least its identity fields */
+  /**
+   * Returns the live object with the identity of an item, if any.
+   *
+   * @param item an item with at least its identity fields
+   */
   find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(keyOf(kind, item))
 
   /** Lists the fetched objects, in the order of their kinds. */
@@ -35,17 +39,20 @@ export class LiveState {
 
 /** The part of a broker to read. */
 interface Scope {
-  /** Default: all. The virtual hosts themselves are always read. */
+  /** The virtual hosts whose objects are read; by default, all. Their own records are read whatever `kinds` says. */
   vhosts?: readonly string[] | undefined
   /** The kinds of which all objects are needed. */
   kinds: readonly Kind[]
   /** Further objects, with at least their identity fields. */
   items?: readonly DefinitionItem[]
-  /** All of the virtual hosts, if they have just been loaded. */
+  /** The states of all `vhosts`, if the caller has just loaded them. Their queues and policies are not read again. */
   states?: readonly VhostState[] | undefined
 }
 
-/** The time to export a virtual host grows with the product of its queues and bindings. */
+/**
+ * The most queues that a virtual host may have for its parameters to be read from its export. The time of an export
+ * grows with the product of queues and bindings.
+ */
 const maxExportedQueues = 1000
 
 /** Fetches the objects in a scope. Nonexistent virtual hosts and rmqctl's internal objects are skipped. */
@@ -67,7 +74,7 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
 
   const fetchNamed = async (kind: Kind) => {
     const named = selectItems(kind).filter((item) => !isInVhost(kind) || vhosts.includes(String(item.vhost)))
-    // An interrupted replacement may have left one without a journal.
+    // An interrupted replacement may have left a temporary queue without a journal.
     const temporaryQueues = kind === queue ? named.map(toTemporaryQueue) : []
     return (await Promise.all([named, temporaryQueues].map((each) => fetchItems(client, kind, each)))).flat()
   }
@@ -136,7 +143,7 @@ export async function fetchUserDefinedItems(
 export const fetchVhostContents = async (client: HttpClient, name: string): Promise<DefinitionItem[]> =>
   (await fetchUserDefinedItems(client, name, kinds.filter(isInVhost))).filter(({kind}) => isInVhost(kind))
 
-/** Objects that rmqctl is using, or needs in order to finish an interrupted run, are not part of the live state. */
+/** Whether an object is, or refers to, a temporary or migration object of rmqctl. The live state omits such objects. */
 export const isInternalItem = (item: JsonObject) =>
   [item.name, item.source, item.destination, item.user].some((name) => typeof name === 'string' && isRmqctlObject(name))
 

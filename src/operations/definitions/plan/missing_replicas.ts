@@ -14,24 +14,24 @@ import type {DefinitionItem} from '../kinds/kind.js'
 import {describeItemWithVhost} from '../load/naming.js'
 import {toResourceRef} from './live_state.js'
 
-/** A queue that is being declared has its record before its replicas have started. */
+/** How long to wait for the replicas of a new quorum queue, which is listed before they have started. */
 const startTimeoutMs = 2000
 
-/** A queue without replicas is reported at once, so an unresponsive one need not be waited for. */
+/** How long to wait for the state of a queue. It is short, because the broker reports a queue without replicas at once. */
 const responseTimeoutMs = 2000
 
 /** A quorum queue of which no replica is running. */
 interface MissingReplicas<T> {
   queue: T
-  /** Whether all nodes are known to be in service, so that the queue will not recover with one of them. */
+  /** Whether all nodes are known to be in service, so that no returning node can bring the queue back. */
   isBroken: boolean
   /** Names the queue and gives advice, without a full stop. */
   description: string
 }
 
 /**
- * Finds the quorum queues that have no running replica, which their records do not show: a request with
- * `enable_queue_totals` for each of a few queues, or else for each virtual host. A queue whose request fails is omitted.
+ * Finds the quorum queues that have no running replica. Only a request with `enable_queue_totals` shows that, so one is
+ * sent per queue, or per virtual host if there are many queues. A queue whose request fails is omitted.
  */
 export async function findMissingReplicas<T extends DefinitionItem>(
   client: HttpClient,

@@ -11,9 +11,12 @@ export class Outcomes {
   readonly inFlight = new Set<Change>()
   /** The estimated share of the work that is done, from 0 to 1, for each queue whose replacement has begun. */
   readonly shares = new Map<Change, number>()
-  /** What the broker has instead of `live`, after the first step of a change that takes two. */
+  /**
+   * The object on the broker after the first step of a two-step change, such as raised limits. It supersedes
+   * `Change.live`.
+   */
   readonly interimItems = new Map<Change, JsonObject>()
-  /** The quorum queues to which messages have returned. */
+  /** The replaced quorum queues whose reported counts may not yet include the messages that were moved back. */
   readonly pendingCounts = new Map<ResourceRef, PendingCount>()
   readonly #outcomes = new Map<Change, Outcome>()
 

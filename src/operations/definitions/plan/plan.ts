@@ -24,7 +24,7 @@ export const requiredFlags = ['replace', 'disconnect', 'allow-data-loss', 'ignor
 
 export type RequiredFlag = (typeof requiredFlags)[number]
 
-/** One change that moves the live state toward the desired state. `Outcomes` has what becomes of it. */
+/** One change that moves the live state toward the desired state. `Outcomes` records its result. */
 export type Change = Readonly<{
   action: ChangeAction
   kind: Kind
@@ -66,7 +66,7 @@ export type Effects = Readonly<{
   hasRisk?: boolean
   /** How a replaced or migrated queue, or a virtual host with a new default type, will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
-  /** The settings that such a queue is expected to have. There are several if its policy is ambiguous. */
+  /** The settings that a replaced or migrated queue is expected to have. There are several if its policy is ambiguous. */
   expectedSettings?: EffectiveSettings[]
   /** The bindings that are deleted with the object. They are restored if it is replaced. */
   bindings?: JsonObject[]
@@ -122,28 +122,28 @@ export const keepsMessages = ({action, live, effects}: Change): boolean =>
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 /**
- * The part of a plan that ends an interrupted run, before any other change. The plan decides what its objects become:
- * one without a change only gets its messages and bindings back.
+ * The part of a plan that ends an interrupted run, before any other change. The plan decides what the run's objects
+ * become: an object without a change only gets its messages and bindings back.
  */
 export interface Recovery {
   run: UnfinishedRun
   /** The changes of the plan that create or replace the run's objects. */
   changes: Map<ItemRef, Change>
-  /** The users to block for these changes. */
+  /** The users whose clients are blocked while the recovery applies its `changes`. */
   blockedUsers: string[]
-  /** The default queue type that the plan sets, if it is due with these changes. */
+  /** The default queue type to set during the recovery, if the plan and the interrupted run both ask for it. */
   defaultType: string | undefined
-  /** Its writes besides those of `changes`, as clauses without control characters. */
+  /** What the recovery does besides its `changes`, for display, as clauses without control characters. */
   steps: string[]
   needs: RequiredFlag[]
-  /** Those of the messages in its temporary queues. */
+  /** The risks to the messages that the interrupted replacement left in temporary queues. */
   risks: Risk[]
 }
 
 export type Plan = Readonly<{
   /** The interrupted runs that are ended first. */
   recoveries: Recovery[]
-  /** The queues of rmqctl in the compared virtual hosts. */
+  /** The temporary and migration queues of rmqctl in the compared virtual hosts. */
   internalQueues: readonly ResourceRef[]
   /** The listed quorum queues that need no change. */
   unchangedQuorumQueues: readonly DefinitionItem[]
@@ -311,7 +311,10 @@ function shouldPrune({kind, item}: DefinitionItem, {scopes}: DesiredState, live:
   return isPruneRequested(kind, options) && isInScope && !belongsToCurrentUser && !isExemptFromPrune(kind, item, live)
 }
 
-/** A binding of an exempt queue or exchange is exempt too, because it may belong to a connected client. */
+/**
+ * Whether `--prune` keeps an object. A binding of an exempt queue or exchange is exempt too, because it may belong to a
+ * connected client.
+ */
 const isExemptFromPrune = (kind: Kind, item: JsonObject, live: LiveState): boolean =>
   kind.isExemptFromPrune?.(item) === true ||
   (kind === binding &&

@@ -58,7 +58,7 @@ export async function planPolicyUpdate(
   return comparison
 }
 
-/** Only the new values are validated, since the broker has accepted the others. */
+/** Validates the new values of a policy update. The broker has already accepted the unchanged values. */
 function assertValid({name, fields, set}: PolicyUpdate): void {
   const nullKey = Object.keys(set).find((key) => set[key] === null)
   if (nullKey) throw new ToolError(`${nullKey} cannot be null: remove it with --unset ${nullKey}.`, 'dataError')
@@ -75,7 +75,10 @@ async function getPolicy(client: HttpClient, kind: Kind, {vhost, name}: PolicyUp
   throw new ToolError(`there is no ${kind.name} '${name}' in vhost '${vhost}': ${advice}`, 'dataError')
 }
 
-/** Unlike a file, the item is not interpolated. Its scope names no virtual host, so no other object is pruned. */
+/**
+ * Builds a desired state with one item, which is not interpolated. Its scope names no virtual host, so nothing is
+ * pruned.
+ */
 function toSingleItemState(kind: Kind, item: JsonObject, notes: string[]): DesiredState {
   const file = 'the command line'
   const origin = {file, where: async () => file, layer: 0, isExported: false, isSecret: () => false}

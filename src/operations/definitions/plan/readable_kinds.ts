@@ -8,17 +8,21 @@ import {kinds, vhost} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
 import {ItemFilter} from './item_filter.js'
 
-/** Operator policies and limits share a list with parameters, so `--prune` would delete them if a dump lacked them. */
+/**
+ * Returns the user tag needed to list the objects of a kind. Operator policies and limits count as parameters, with
+ * which they share a list: `--prune` would delete them if a dump lacked them.
+ */
 function tagToRead(kind: Kind): AccessLevel {
   if (kind === vhost) return 'management'
   return kind.category === 'parameters' ? 'policymaker' : kind.access
 }
 
 /**
- * Lists the kinds to read: all for an administrator, otherwise those of the filter, or else those that a policymaker sees.
+ * Lists the kinds to read from a broker. An administrator reads all kinds. Other users read the kinds that the filter
+ * selects or, without a filter, the kinds that a policymaker can see.
  *
  * @param onlyVhost `undefined` for all virtual hosts
- * @throws ToolError (77) if the user cannot list all of their objects
+ * @throws ToolError (77) if the user cannot list all objects of those kinds
  */
 export async function listReadableKinds(client: HttpClient, onlyVhost?: string, filter = new ItemFilter()) {
   const user = await session.whoami(client)
@@ -39,7 +43,7 @@ export async function listReadableKinds(client: HttpClient, onlyVhost?: string, 
 }
 
 /**
- * Checks the selected virtual host, if any, of a cluster that another is compared with.
+ * Checks that the selected virtual host, if any, exists on the source cluster of a comparison.
  *
  * @throws ToolError (65) if it does not exist, which would look as if nothing differed
  */

@@ -140,7 +140,10 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
   return requirements.filter((each) => each !== false)
 }
 
-/** The API deletes queues, exchanges and bindings as a client would. */
+/**
+ * Lists the permissions needed to delete or replace a queue, an exchange or a binding. The API checks them as for a
+ * client.
+ */
 function listResourceAccess({kind, action, item, effects: {bindings = [], returnExchange}}: Change): ResourceAccess[] {
   const vhost = String(item.vhost)
   if (action === 'replace') {
@@ -163,7 +166,10 @@ const listBindingAccess = (vhost: string, {source, destination}: JsonObject): Re
   {vhost, access: 'read', name: String(source)},
 ]
 
-/** A plan raises and removes the limits of a virtual host before it creates queues, and lowers them afterwards. */
+/**
+ * Returns the limits in effect while a plan creates queues, for each virtual host whose limits it raises or removes.
+ * Limits are lowered only afterwards.
+ */
 function collectRaisedLimits(changes: Plan['changes']): Map<string, Limits> {
   const limitsByVhost = new Map<string, Limits>()
   for (const {action, item, live} of changes.filter(({kind}) => kind === vhostLimits)) {

@@ -158,8 +158,8 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
 }
 
 /**
- * Omits the empty queues that can only lose a dead-letter route on which nothing waits. That is exempt, and slow to work
- * out for a chain of delay queues.
+ * Selects the queues whose risks need analysing. It omits empty queues that can only lose a dead-letter route on which
+ * no message waits: that risk is exempt, and slow to work out for a chain of delay queues.
  */
 function selectExposedQueues(before: VhostState, after: VhostState, changes: readonly Change[]): QueueRecord[] {
   const mayAddRoutes =
@@ -170,7 +170,10 @@ function selectExposedQueues(before: VhostState, after: VhostState, changes: rea
   return before.queues.filter(({name}) => !before.isEmpty(name) || !after.findQueue(name))
 }
 
-/** Lists what has been applied after each stage that may remove something which a later one restores. */
+/**
+ * Lists the intermediate points of a plan, each as the changes applied so far. It includes only the stages that may
+ * remove a route or a setting which a later stage restores.
+ */
 function listStages(changes: readonly Change[]): Change[][] {
   const ofKind = (selected: Kind) => changes.filter(({kind}) => kind === selected)
   const stages = [

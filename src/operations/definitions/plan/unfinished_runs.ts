@@ -33,7 +33,7 @@ export function toSelection(items: readonly DefinitionItem[]): RunSelection {
 /**
  * Plans the recovery of the unfinished runs that a plan concerns, and changes nothing.
  *
- * @returns also notes about the journals that it leaves alone
+ * @returns the recoveries, and notes about the journals that the plan leaves alone
  */
 export async function planRecoveries(
   client: HttpClient,
@@ -103,7 +103,7 @@ export function concernsRun(
   return listedItems.some((entry) => refersToItem(journal, entry)) || changes.some((change) => affects(journal, change))
 }
 
-/** Whether an object is one of the replaced ones, or is attached to one. */
+/** Whether an object is a queue or an exchange that a journal replaces, or refers to one, as a binding does. */
 function refersToItem(journal: Journal, {kind, item}: DefinitionItem): boolean {
   const isReplaced = (type: unknown, name: unknown) =>
     item.vhost === journal.vhost && journal.items.some((replaced) => replaced.kind === type && replaced.name === name)

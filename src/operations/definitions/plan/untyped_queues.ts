@@ -15,7 +15,7 @@ function listClassicArguments({kind, action, item}: Change): string[] {
 /**
  * Blocks the creation of queues without a type whose arguments the default queue type would reject.
  *
- * @param changes those of the named virtual host
+ * @param changes the changes in the named virtual host
  */
 export async function withDefaultTypeBlockers(
   client: HttpClient,

@@ -33,13 +33,16 @@ export interface PlanEntry {
   isDestructive: boolean
   kind: string
   title: string
-  /** One line each. The first is printed next to the title. */
+  /** The lines that describe the change. The first is printed next to the title. */
   details: string[]
   /** Why the change was not, or cannot be, applied. */
   outcome: string[]
 }
 
-/** Headings are not unique, because a virtual host can be named like a reference. */
+/**
+ * The entries of a plan under one heading: a virtual host or `cluster`. Headings are not unique, because a virtual host
+ * can be named like a redacted reference.
+ */
 export type PlanGroup = [heading: string, entries: PlanEntry[]]
 
 const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~', replace: '±', delete: '-'}
@@ -48,11 +51,11 @@ const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~',
 export interface PlanReport {
   cluster: string
   plan: Plan
-  /** The flags that are still required to apply it, with any values, but without the dashes. */
+  /** The flags that are still required to apply the plan, with any values, but without the dashes. */
   missingFlags: readonly string[]
-  /** Why it cannot be applied, as redacted sentences. */
+  /** Why the plan cannot be applied, as redacted sentences. */
   failure?: string | undefined
-  /** Set once it has been applied. */
+  /** The results of the changes. Set once the plan has been applied. */
   outcomes?: Outcomes
 }
 
@@ -84,7 +87,7 @@ export function groupPlanEntries({plan: {recoveries, changes}, outcomes}: PlanRe
   })
 }
 
-/** Quotes a name that could be mistaken for another line of the plan. */
+/** Formats the heading of a virtual host in a plan. A name that could be mistaken for another line is quoted. */
 function formatVhostHeading(vhost: string, changes: readonly Change[]): string {
   const name = String(changes.find((change) => change.redactedItem)?.redactedItem?.vhost ?? vhost)
   if (name === 'cluster') return 'vhost cluster'
@@ -131,7 +134,10 @@ export interface PlanLine {
 /** The indent of details that have their own lines. */
 export const detailIndent = 4
 
-/** Beyond this column, too little of an 80-column terminal is left for details. */
+/**
+ * The last column in which details may start next to their title. Beyond it, too little of an 80-column terminal is
+ * left.
+ */
 const maxDetailColumn = 46
 
 /** Returns a function that formats an entry as lines. The details of all `entries` start in the same column. */

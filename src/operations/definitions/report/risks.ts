@@ -9,13 +9,13 @@ import {formatDifference} from './details.js'
 /** A part of a plan below its changes. Its strings contain no control characters. */
 export interface PlanSection {
   title: string
-  /** Whether it needs an option. */
+  /** Whether the section lists risks that need an option, such as `--allow-data-loss`. */
   isHarmful: boolean
   /** Each cause once, with a line for each of its objects. */
   causes: {cause: string; lines: string[]}[]
 }
 
-/** Returns the risks of a plan, with the names that its changes show. */
+/** Returns the risks of a plan, with references in place of the names that came from them. */
 export function redactRisks({changes, risks}: Plan): Risk[] {
   const redacted = changes.filter(({redactedItem}) => redactedItem)
   return risks.map((risk) => ({

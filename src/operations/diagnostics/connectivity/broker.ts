@@ -83,7 +83,10 @@ async function respondsAlone(endpoint: Endpoint, timeBudget: TimeBudget, credent
   return response?.status === 200
 }
 
-/** Some reverse proxies decode `%2F` in a path, so that names containing a slash never reach the broker. */
+/**
+ * Checks that an encoded slash reaches the broker. Some reverse proxies decode `%2F` in a path, so that names
+ * containing a slash never reach the broker.
+ */
 async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, credentials: Credentials) {
   const altered = await endpoint.probePath({method: 'GET', path: '/api/vhosts/%2F'}, timeBudget, credentials)
   return altered?.error
@@ -91,7 +94,10 @@ async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, cre
     : okResult('path', 'names with a slash reach the broker unchanged')
 }
 
-/** Returns `undefined` if the response is not from RabbitMQ. */
+/**
+ * Checks whether the version in an overview response is tested. Returns `undefined` if the response is not from
+ * RabbitMQ.
+ */
 function checkVersion(response: HttpResponse): CheckResult | undefined {
   if (response.status !== 200 || isHtml(response)) return undefined
   let overview: {node?: unknown; rabbitmq_version?: unknown; erlang_version?: unknown} | null
@@ -114,8 +120,8 @@ function checkVersion(response: HttpResponse): CheckResult | undefined {
 }
 
 /**
- * Tolerates small differences: the `Date` header has a resolution of one second and can be a second old, and the
- * request takes time.
+ * Compares the broker's clock with the local clock. It tolerates small differences: the `Date` header has a resolution
+ * of one second and can be a second old, and the request takes time.
  */
 function checkClock({header}: HttpResponse, sentAt: number): CheckResult {
   const serverTime = Date.parse(header('date'))
@@ -158,7 +164,7 @@ async function checkStatistics(client: HttpClient): Promise<CheckResult[]> {
   return [failedResult('statistics', detail, advice)]
 }
 
-/** Every other command fails if the selected node is not in the cluster. */
+/** Checks that the selected node is running in the cluster. Otherwise, every other command fails. */
 async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<CheckResult> {
   try {
     await nodes.assertRunning(client, await nodes.qualifyName(client, name))
@@ -173,7 +179,10 @@ async function checkNode(client: HttpClient, {name, source}: TargetNode): Promis
   }
 }
 
-/** The API shows permissions only to administrators. */
+/**
+ * Checks that the virtual host exists and that the user has permissions in it. The API shows permissions only to
+ * administrators.
+ */
 async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user: session.CurrentUser) {
   const name = JSON.stringify(vhost)
   const ownGrants = session.isAdministrator(user) ? prefetch(permissions.findOwn(client, [vhost])) : undefined

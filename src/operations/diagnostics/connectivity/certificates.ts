@@ -42,13 +42,16 @@ export async function checkTls(target: Target, timeoutMs: number, proxied?: Dupl
   return [okResult('tls', detail), ...(target.tls.rejectUnauthorized ? results : results.map(downgradeToWarning))]
 }
 
-/** With `--insecure`, an invalid certificate does not stop any command. */
+/**
+ * Turns a failed certificate check into a warning, for `--insecure`, with which an invalid certificate stops no
+ * command.
+ */
 const downgradeToWarning = (result: CheckResult): CheckResult =>
   result.status === 'failed'
     ? warningResult(result.check, `${result.detail}; accepted because of --insecure`, result.advice)
     : result
 
-/** Accepts any certificate, so that all problems can be reported instead of only the first. */
+/** Opens a TLS connection. It accepts any certificate, so that all problems can be reported instead of only the first. */
 async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex): Promise<TLSSocket> {
   const address = toSocketAddress(url)
   const {getPassphrase, checkServerIdentity: _names, ...options} = tls
@@ -109,7 +112,7 @@ function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): C
   return failedResult('hostname', detail, 'connect to one of those names, or get a certificate for this one')
 }
 
-/** Checks the whole chain, because one expired certificate invalidates it. */
+/** Checks the validity period of the whole chain, because one expired certificate invalidates it. */
 function checkExpiry(leaf: DetailedPeerCertificate): CheckResult {
   const chain = listChain(leaf)
   const notBefore = Math.max(...chain.map(({valid_from: date}) => Date.parse(date)))

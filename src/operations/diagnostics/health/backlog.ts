@@ -43,7 +43,10 @@ function isGrowingSteadily(queue: QueueSnapshot): boolean {
 /** Consumers that need longer than this to clear the backlog are too slow. */
 const maxBacklogSeconds = 300
 
-/** A minute of samples cannot tell a lower rate from 0. A few messages may be waiting for one long job. */
+/**
+ * The lowest rate, in messages per second, that a minute of samples can tell from 0. It stands in for lower rates,
+ * because a few messages may be waiting for one long job.
+ */
 const minMeasurableRate = 1 / 60
 
 /** Returns how many messages per second the consumers of a growing queue have processed, or `undefined` if unknown. */
@@ -73,8 +76,8 @@ const mayHoldOnPurpose = (cluster: ClusterView, queue: QueueSnapshot) =>
     )
 
 /**
- * Temporary growth is normal. Reports a queue only if it grew in every sample and its backlog exceeds
- * `maxBacklogSeconds`. It is an error only if nothing is consumed.
+ * Reports a queue that grew in every sample, and whose backlog would take more than `maxBacklogSeconds` to consume. The
+ * finding is an error only if nothing is consumed.
  */
 export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster) =>
   cluster.queues.flatMap((queue) => {
@@ -95,15 +98,15 @@ export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster)
 )
 
 /**
- * Streams keep their messages regardless of consumers, and MQTT subscription queues until a device reconnects. An
- * exclusive queue belongs to a connected client.
+ * Whether a queue with messages is expected to have a consumer. Streams keep their messages regardless of consumers,
+ * and MQTT subscription queues until a device reconnects. An exclusive queue belongs to a connected client.
  */
 const needsConsumer = ({type, exclusive, name}: QueueSnapshot) =>
   type !== 'stream' && !exclusive && !name.startsWith('mqtt-subscription-')
 
 /**
- * The dead letters of a quorum queue count as messages until they are confirmed, but no consumer can get them. If their
- * number is unknown, only the ready messages are certain. `NaN` for a queue that `unchecked-queues` reports.
+ * Counts the messages that wait for a consumer, without the unconfirmed dead letters of a quorum queue. If their number
+ * is unknown, only ready messages count. Returns `NaN` for a queue without statistics.
  */
 function countBacklog({type, messages, messages_ready: ready, messages_dlx: deadLetters}: QueueSnapshot): number {
   if (type !== 'quorum') return Number(messages)

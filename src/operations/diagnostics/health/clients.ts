@@ -15,7 +15,7 @@ interface ConsumerGroup {
   queueNames: string[]
   connectionNames: (string | undefined)[]
   unackedCount: number
-  /** 0 if there is none. */
+  /** How many unacknowledged messages the consumers may hold; 0 if there is no limit. */
   prefetchLimit: number
   /** Whether a consumer has a prefetch limit above 1. */
   prefetchesSeveral: boolean
@@ -55,15 +55,19 @@ function measureInactivity(stats: ConsumerGroup['stats']): Inactivity {
  */
 export const isBlocked = (connection: Connection | undefined) => connection?.state === 'blocked'
 
-/** Celery connects with py-amqp. So does any other program that uses kombu. */
+/** Whether a connection uses py-amqp, as Celery and any other program built on kombu do. */
 export const mayBeCelery = (connection: Connection | undefined) => connection?.client_properties?.product === 'py-amqp'
 
-/** How long a consumer that has omitted the acknowledgement, and any other consumer, may hold messages unreported. */
+/**
+ * How long a consumer may hold messages before it is reported as stuck, depending on whether it has ever acknowledged
+ * one.
+ */
 const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
 
 /**
- * A hung consumer looks like one with a long job, or like a Celery worker with countdown tasks. So it is an error only if
- * the consumer has never acknowledged a message, and keeps others waiting because it is at a prefetch limit of several.
+ * Reports consumers that hold messages without acknowledging them. A hung consumer looks like one with a long job, or
+ * like a Celery worker with countdown tasks. So the finding is an error only if the consumer has never acknowledged a
+ * message, and keeps others waiting because it is at a prefetch limit of several.
  */
 export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) => {
   const judge = (group: ConsumerGroup) => findStuckConsumer(cluster, group) ?? []
@@ -158,7 +162,10 @@ function findStuckConsumer(cluster: ClusterView, group: ConsumerGroup): RuleFind
   })
 }
 
-/** Channels get their counts a few seconds after they were opened. See `awaitChannelCounts`. */
+/**
+ * Reports the channels that could not be checked for stuck consumers, such as new channels, which have no counts for a
+ * few seconds. See `awaitChannelCounts`.
+ */
 export const uncheckedConsumersRule = healthRule('unchecked-consumers', 'unknown', (cluster) => {
   const {channels, consumers} = cluster.snapshot
   const checksAllQueues = cluster.queues === cluster.snapshot.queues

@@ -21,19 +21,22 @@ import {findReachedLimit} from './limits.js'
 /** Why dead letters reach no queue. */
 interface DeadEnd {
   object: FindingSubject
-  /** A clause that follows the object. */
+  /** The problem, as a clause that follows the name of `object`, such as `does not exist`. */
   problem: string
-  /** Which dead letters it affects. The routing keys of `some` may not be in use, or only in a `CC` header. */
+  /**
+   * Which dead letters are unroutable: all, or only some routing keys, which may not be in use. With `-without-cc`, the
+   * use of a `CC` header may avoid the problem.
+   */
   affects: 'all' | 'all-without-cc' | 'some' | 'some-without-cc'
 }
 
 /**
- * One policy can set the same dead-letter target for many queues, so findings are grouped by target instead of by
- * queue.
+ * Reports dead-letter routes that lead to no queue. One policy can set the same dead-letter target for many queues, so
+ * findings are grouped by target instead of by queue.
  */
 export const deadLettersRule = healthRule('unroutable-dead-letters', 'data-loss', (cluster) => {
   const deadEnds = cluster.queues.flatMap((queue) => {
-    // Those that a queue still holds are not lost. See `stuckDeadLettersRule`.
+    // The dead letters that a queue still holds are not lost. See `stuckDeadLettersRule`.
     const deadEnd = queue.messages_dlx ? undefined : findDeadEnd(cluster, queue)
     const verdict = deadEnd && judgeDeadEnd(cluster, queue, deadEnd)
     return verdict ? [{deadEnd, verdict, queue}] : []
@@ -56,7 +59,10 @@ const exceptions: Partial<Record<DeadEnd['affects'], string>> = {
   'some-without-cc': ', unless that key is used only in CC headers',
 }
 
-/** A broken route is an error only while dead letters take it. `outcome` is a predicate about them. */
+/**
+ * Rates a broken dead-letter route, which is an error only while dead letters take it. `outcome` says what happens to
+ * them, such as `are lost`. Returns `undefined` if there is nothing to report.
+ */
 function judgeDeadEnd(
   cluster: ClusterView,
   queue: QueueSnapshot,
@@ -83,7 +89,10 @@ const hasExpiringMessages = (cluster: ClusterView, queue: QueueSnapshot) =>
   queue.consumers === 0 &&
   !isConsumed(cluster, queue)
 
-/** The broker does not count rejections. They are the deliveries that are not acknowledged, requeued or still held. */
+/**
+ * Whether the consumers of a queue keep rejecting messages. The broker does not count rejections, so they are inferred
+ * from the deliveries that are not acknowledged, requeued or still held.
+ */
 function isRejecting(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const {message_stats: stats} = queue
   if (!queue.consumers || stats?.deliver_no_ack || stats?.get_no_ack) return false
@@ -115,8 +124,8 @@ function hasCcRoutedNothing(cluster: ClusterView, queue: QueueSnapshot): boolean
 }
 
 /**
- * With the `at-least-once` strategy, a quorum queue holds its dead letters until every target has confirmed them, and
- * retries every few minutes.
+ * Reports queues that cannot deliver their dead letters. With the `at-least-once` strategy, a quorum queue holds its
+ * dead letters until every target has confirmed them, and retries every few minutes.
  *
  * @see https://www.rabbitmq.com/docs/quorum-queues#dead-lettering
  */
@@ -134,12 +143,13 @@ export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (c
   }),
 )
 
-/** The default of `dead_letter_worker_consumer_prefetch`. */
+/** The most dead letters that a quorum queue has in flight. The default of `dead_letter_worker_consumer_prefetch`. */
 const maxInFlight = 32
 
 /**
- * A busy queue always has some dead letters in flight. One that gets only dead letters itself has no publish rate, so a
- * few are accepted while more messages follow, or if it was shorter within the last minute.
+ * Whether the dead letters that a queue holds may just be in flight, as in any busy queue. A queue that only receives
+ * dead letters has no publish rate, so a few are accepted while more messages follow, or if the queue was shorter
+ * within the last minute.
  */
 function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
   if (Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= count) return true
@@ -147,7 +157,10 @@ function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
   return count <= maxInFlight && Boolean(queue.messages_ready || wasShorter)
 }
 
-/** `stuckDeadLettersRule` reports the queues that already hold dead letters. */
+/**
+ * Reports queues whose dead-letter queue is unavailable. `stuckDeadLettersRule` reports the queues that already hold
+ * dead letters.
+ */
 export const deadLetterTargetDownRule = warningRule('dead-letter-target-down', 'down', (cluster) => {
   const sources = cluster.queues.filter((queue) => isAvailable(queue) && !queue.messages_dlx)
   const findDownTarget = (queue: QueueSnapshot) =>
@@ -172,7 +185,10 @@ function findObstacle(cluster: ClusterView, queue: QueueSnapshot, mayBeInFlight:
   return undefined
 }
 
-/** Returns `undefined` if a queue has no dead-letter exchange, or if nothing suggests that dead letters are unroutable. */
+/**
+ * Finds why the dead letters of a queue are unroutable. Returns `undefined` if the queue has no dead-letter exchange,
+ * or if its route seems to work.
+ */
 function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | undefined {
   const route = cluster.deadLetterRoute(queue)
   if (!route) return undefined

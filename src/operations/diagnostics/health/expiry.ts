@@ -5,14 +5,14 @@ import {healthRule} from '../cluster_view.js'
 import {queueFinding} from '../finding.js'
 
 /**
- * A delay queue forwards only the messages that arrive in its first `expires - message-ttl` milliseconds. The API does not
- * report the age of a queue, so one that is in use counts as losing messages if that period is this short.
+ * The largest `expires - message-ttl` at which a delay queue in use is reported as losing messages. The queue forwards
+ * only the messages that arrive within that period after its creation, and the API does not report its age.
  */
 const shortSafePeriodMs = 60_000
 
 /**
- * A queue that expires does not dead-letter its messages. A delay queue never gets the consumer that would renew it, so
- * it is reported even while it is empty.
+ * Reports quorum queues that `expires` will delete with their messages. A queue that expires does not dead-letter its
+ * messages. A delay queue never gets the consumer that would renew it, so it is reported even while it is empty.
  *
  * @see https://www.rabbitmq.com/docs/ttl#queue-ttl
  */

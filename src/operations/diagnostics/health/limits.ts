@@ -27,7 +27,10 @@ export function findReachedLimit(
   return nextBytes !== 'unknown' && nextBytes > maxBytes ? {limit: maxBytes, text: formatSize(maxBytes)} : undefined
 }
 
-/** It is an error only while new messages are rejected, or displace others that reach no queue. */
+/**
+ * Reports queues at their length limit. The finding is an error only while new messages are rejected, or displace
+ * others that reach no queue.
+ */
 export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   cluster.queues.flatMap((queue) => {
     const reached = findReachedLimit(cluster, queue)
@@ -48,7 +51,7 @@ export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   }),
 )
 
-/** The limits of virtual hosts and users. The API does not tell whether a client has been refused. */
+/** Reports virtual hosts and users that have reached a limit. The API does not tell whether a client has been refused. */
 export const limitReachedRule = healthRule('limit-reached', 'limit', (cluster) =>
   (cluster.snapshot.limits ?? [])
     .filter(({used, limit}) => used >= limit)
@@ -69,7 +72,7 @@ const toListCommand = ({owner: {kind, name}, resource}: LimitUsage) =>
     ? ['list_queues', '-p', name, 'name', 'messages', 'consumers']
     : ['list_connections', '--where', `${kind}=${name}`, 'user_provided_name', 'name', 'channels']
 
-/** `channel_max` is negotiated for each connection. 0 means unlimited. */
+/** Reports connections that have reached their negotiated `channel_max`, where 0 means unlimited. */
 export const channelLimitRule = healthRule('channel-limit', 'limit', (cluster) =>
   cluster.snapshot.connections
     .filter(({channels, channel_max: limit = 0}) => limit > 1 && isKnownToReach(channels ?? 'unknown', limit))

@@ -1,7 +1,7 @@
 import {withoutValues} from '../../../client/exit_reason.js'
 import {healthRule} from '../cluster_view.js'
 
-/** A shovel or link that is still `starting` after several seconds cannot connect. */
+/** The states of a shovel or a federation link that does not work. A link that stays `starting` cannot connect. */
 const failedStates = new Set(['not started', 'starting', 'terminated', 'error', 'shutdown', 'unknown'])
 
 function describeState(state: string, reason?: string): string {
@@ -11,7 +11,10 @@ function describeState(state: string, reason?: string): string {
   return state === 'starting' ? 'is still connecting' : `is not running${reason ? ` (${reason})` : ''}`
 }
 
-/** Static shovels are defined in the configuration file of a node, and have no virtual host. */
+/**
+ * Reports shovels that are not running. Static shovels are defined in the configuration file of a node, and have no
+ * virtual host.
+ */
 export const shovelDownRule = healthRule('shovel-down', 'down', ({snapshot}) =>
   snapshot.shovels
     .filter(({state}) => failedStates.has(state))

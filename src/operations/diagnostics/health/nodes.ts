@@ -22,7 +22,7 @@ export const alarmRule = healthRule('alarm', 'blocked', (cluster) =>
   }),
 )
 
-/** Node statistics lag several seconds behind alarms. */
+/** Formats the usage and the limit behind an alarm, or `''` if the node statistics, which lag behind alarms, lack them. */
 function formatResourceUsage(resource: Alarm['resource'], node?: MonitoredNode): string {
   const {mem_used: used, mem_limit: memoryLimit, disk_free: free, disk_free_limit: diskFreeLimit} = node ?? {}
   if (resource === 'memory' && used !== undefined && memoryLimit !== undefined)
@@ -38,7 +38,7 @@ export const nodeDownRule = healthRule('node-down', 'down', ({snapshot}) =>
     .map(({name}) => ({objects: [{kind: 'node', name}], message: 'is down', command: ['cluster_status']})),
 )
 
-/** Draining is deliberate, and `queue-down` reports what it interrupts. */
+/** Reports drained nodes. It only warns, because draining is deliberate, and `queue-down` reports the affected queues. */
 export const maintenanceRule = warningRule('maintenance', 'down', ({snapshot}) =>
   snapshot.nodes
     .filter(({running, being_drained: isDrained}) => running && isDrained)
@@ -86,7 +86,10 @@ export const partitionRule = healthRule('network-partition', 'down', ({snapshot}
 /** The fraction of file descriptors or Erlang processes in use at which a node is about to run out of them. */
 const usageThreshold = 0.9
 
-/** Each connection takes a file descriptor and several Erlang processes. */
+/**
+ * Creates a rule that reports nodes close to a resource limit. Each connection takes a file descriptor and several
+ * Erlang processes.
+ */
 const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string) =>
   healthRule(name, 'limit', ({snapshot}) =>
     snapshot.nodes.flatMap((node) => {

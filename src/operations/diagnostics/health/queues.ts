@@ -34,7 +34,7 @@ export const queueDownRule = healthRule('queue-down', 'down', ({queues, snapshot
     })
 })
 
-/** Its process is alive but does not reply, so the broker reports it as running. */
+/** Reports queues whose process is alive but does not reply. The broker lists such a queue as running. */
 export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', ({queues}) => {
   const consequence = 'its clients hang, and so does every listing of message counts in the virtual host'
   const unresponsive = queues.filter(({state}) => state === 'unresponsive')
@@ -42,7 +42,7 @@ export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', (
     ...queueFinding(queue, `${describeState(queue)}: ${consequence}. If it does not recover, restart that node`),
     command: queueCommandArgs('check_queue', queue),
   }))
-  // Before 3.13.1, the API does not tell which queue it is.
+  // Before 3.13.1, the API does not tell which queue is unresponsive.
   const blocked = queues.filter((queue) => queue[countsFromStatistics] === 'blocked')
   const vhosts = new Set(blocked.map(({vhost}) => vhost))
   for (const {vhost} of unresponsive) vhosts.delete(vhost)
@@ -57,7 +57,10 @@ export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', (
   ]
 })
 
-/** A single member is intended on a single node, and if the queue was declared with that group size. */
+/**
+ * Reports quorum queues that would lose quorum if one more member stopped. A single member is intended on a single
+ * node, and if the queue was declared with that group size.
+ */
 export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({queues, snapshot: {nodes}}) => {
   // `online` includes the members on drained nodes.
   const stopped = nodes.filter((node) => node.running === false || node.being_drained).map(({name}) => name)
@@ -106,7 +109,10 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
   }),
 )
 
-/** New queues have no statistics for a few seconds. Exclusive ones come and go all the time. */
+/**
+ * Reports queues that lack the statistics for other rules, as new queues do for a few seconds. Exclusive queues are
+ * omitted, because they come and go all the time.
+ */
 export const uncheckedQueuesRule = healthRule('unchecked-queues', 'unknown', (cluster) => {
   const {queues, snapshot} = cluster
   if (snapshot.lacksStatistics) return []

@@ -10,14 +10,18 @@ import {mayBeCelery} from './clients.js'
 const toRate = (details: MetricDetails | undefined) => Number(details?.avg_rate ?? details?.rate ?? 0)
 const dropRate = ({message_stats: stats}: ChannelSnapshot) => toRate(stats?.drop_unroutable_details)
 
-/** Less than 1, because rates that are sampled at different times differ slightly. */
+/**
+ * The share of a channel's messages that must be dropped for all of them to count as unroutable. It is less than 1,
+ * because rates that are sampled at different times differ slightly.
+ */
 const minDropRatio = 0.8
 
 /**
  * Reports only channels whose messages are all unroutable, because clients routinely publish events without subscribers
  * and replies to clients that have disconnected. MQTT is excluded, since topics without subscribers are normal there.
  *
- * It is an error for a direct exchange, whose messages have an addressee. Any other may just have no subscriber.
+ * The finding is an error for a direct exchange, whose messages have an addressee. Any other exchange may just have no
+ * subscriber.
  */
 export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) => {
   const droppingChannels = cluster.snapshot.channels.filter(
@@ -68,7 +72,7 @@ const routesNothing = (exchange: ExchangeSnapshot) =>
 /** Whether one rate may account for another. Channels and exchanges are not sampled simultaneously. */
 const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
 
-/** Celery publishes heartbeats, events and remote control commands whether or not anything listens. */
+/** Whether an exchange carries Celery's heartbeats, events or remote control commands, which need no listener. */
 const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || name.endsWith('.pidbox')
 
 /** Omits the channels of Celery, unless they drop more than its broadcasts account for. */
@@ -79,7 +83,10 @@ function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], 
   return isExplained ? channels.filter((channel) => !isCelery(channel)) : channels
 }
 
-/** `trace_tail` prints the routing keys, which are needed to add a binding, but cannot tap every exchange. */
+/**
+ * Suggests a command to investigate unroutable messages. `trace_tail` prints the routing keys, which are needed to add
+ * a binding, but cannot tap every exchange.
+ */
 function suggestCommand(vhost: string, [exchange, ...others]: readonly ExchangeSnapshot[]): string[] {
   const canTap =
     exchange?.type === 'topic' &&

@@ -3,7 +3,7 @@ import {formatList, selectPlural} from '../../../lib/text.js'
 import {keyOf} from '../../../model/topology.js'
 import {gainsCapability, type UpgradeRule} from './rule.js'
 
-/** Definitions files omit these. */
+/** The topic exchanges that RabbitMQ creates itself, which definitions files omit. */
 const builtInTopicExchanges = ['amq.topic', 'amq.rabbitmq.trace', 'amq.rabbitmq.event', 'amq.rabbitmq.log']
 
 /** Whether a topic exchange of 4.3.5 or later would reject a binding. */

@@ -86,7 +86,7 @@ export const amqpDurabilityRule: UpgradeRule = {
   source: 'release notes of 4.2.0, seen from 4.1.3 to 4.2.5',
   find({cluster, from}) {
     const connections = cluster.snapshot.connections.filter(isAmqp10Client)
-    // The plugin of 3.x treats them as transient too.
+    // The AMQP 1.0 plugin of 3.x already treats messages without a header section as transient.
     if (connections.length === 0 || !isAtLeast(from, '4.0')) return []
     return clusterFinding(
       'whether AMQP 1.0 applications send messages without a header section: from 4.2 on these are transient, and a classic queue loses them when its node restarts',

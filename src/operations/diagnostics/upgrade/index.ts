@@ -72,7 +72,7 @@ export const upgradeRules = [
   ]),
 ]
 
-/** Runs those of some rules whose change is on the upgrade path, in the order of `upgradeRules`. */
+/** Runs the selected rules that concern a version on the upgrade path, in the order of `upgradeRules`. */
 function runApplicable(selected: readonly UpgradeRule[], upgrade: UpgradeContext): Finding[] {
   const isApplicable = ({name, since}: UpgradeRule) =>
     selected.some((rule) => rule.name === name) && (since === undefined || crossesVersion(upgrade, since))

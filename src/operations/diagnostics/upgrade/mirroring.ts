@@ -14,7 +14,10 @@ const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 
 const bootFailure = 'nodes running 4.0 or later will not start in this cluster'
 
-/** The old nodes reject the upgraded one, even for an operator policy or a policy that matches no queue. */
+/**
+ * Reports policies with `ha-mode` on a cluster. The old nodes reject a node that is upgraded to 4.0, even for an
+ * operator policy or a policy that matches no queue.
+ */
 export const mirroringPoliciesRule: UpgradeRule = {
   name: 'mirroring-policies',
   since: '4.0',
@@ -22,7 +25,10 @@ export const mirroringPoliciesRule: UpgradeRule = {
   find: (upgrade) => (isSingleNode(upgrade) ? [] : toMirroringFindings(upgrade, bootFailure)),
 }
 
-/** A single node does start, because no old node remains to reject it. */
+/**
+ * Reports policies with `ha-mode` on a single node. That node does start on 4.0, because no old node remains to reject
+ * it.
+ */
 export const ignoredMirroringPoliciesRule: UpgradeRule = {
   name: 'ignored-mirroring-policies',
   since: '4.0',
@@ -34,7 +40,8 @@ export const ignoredMirroringPoliciesRule: UpgradeRule = {
 }
 
 /**
- * A snapshot has no nodes if it comes from a definitions file or the user cannot see them. That counts as a cluster.
+ * Whether the broker is known to have one node. A snapshot without nodes, as from a definitions file, counts as a
+ * cluster.
  */
 const isSingleNode = ({cluster}: UpgradeContext) => cluster.snapshot.nodes.length === 1
 
@@ -61,7 +68,10 @@ function groupMirroringPolicies(kind: 'policy' | 'operator policy', policies: re
   return groupValues(withHaMode, ({vhost}) => vhost).map((group) => group.map(({vhost, name}) => ({kind, vhost, name})))
 }
 
-/** The removal command affects all virtual hosts, so it is not suggested if any queue could lose messages. */
+/**
+ * Advises how to remove mirroring from the policies. The removal command affects all virtual hosts, so it is not
+ * suggested if any queue could lose messages.
+ */
 function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'command'> {
   const loss = findLossWithoutMirroring(cluster)
   if (loss) {

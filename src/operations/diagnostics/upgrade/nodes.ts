@@ -17,7 +17,7 @@ export const noUpgradePathRule: UpgradeRule = {
   },
 }
 
-/** Khepri was experimental in 3.13, and no later version can read its data. 4.2.5 boots all the same. */
+/** Reports Khepri on 3.13, where it was experimental. No later version can read its data, although 4.2.5 boots. */
 export const experimentalKhepriRule: UpgradeRule = {
   name: 'experimental-khepri',
   since: '4.0',
@@ -126,7 +126,10 @@ export const khepriRule: UpgradeRule = {
   },
 }
 
-/** Not one of `upgradeRules`: it applies only if all feature flags are to be enabled right after the upgrade. */
+/**
+ * Reports transient queues that make it unsafe to enable Khepri on 4.2. The rule is not among `upgradeRules`, because
+ * it applies only if all feature flags are to be enabled right after the upgrade.
+ */
 export const prematureKhepriRule: DiagnosticRule<UpgradeContext> = {
   name: 'khepri-with-transient-queues',
   category: 'blocker',

@@ -16,13 +16,17 @@ const source = 'release notes of 4.2.6, 4.2.7, 4.3.0 and 4.3.1, seen on 4.3.6'
 
 const allPermissions = ['configure', 'write', 'read'] as const
 
-/** Lists the permissions of which a passive declare needs one on its queue or exchange. Empty if it needs none. */
+/** Lists the permissions that each suffice for a passive declare on a version. Empty if no permission is needed. */
 function listSufficientPermissions(version: string): readonly (keyof Permissions)[] {
   if (!supports(version, 'authorizedPassiveDeclares')) return []
   return supports(version, 'passiveDeclaresWithAnyPermission') ? allPermissions : ['configure']
 }
 
-/** @throws ToolError (65) if a pattern cannot be evaluated */
+/**
+ * Returns a predicate for the names on which a grant gives any of `permissions`. An empty list permits every name.
+ *
+ * @throws ToolError (65) if a pattern cannot be evaluated
+ */
 function createMatcher(
   grant: Grant,
   permissions: readonly (keyof Permissions)[],
@@ -54,7 +58,11 @@ const groupObjects = ({queues, exchanges}: Snapshot) =>
     ({vhost}) => vhost,
   )
 
-/** @returns `undefined` if the upgrade denies the user nothing */
+/**
+ * Finds an object that a user may declare passively before the upgrade, but not afterwards.
+ *
+ * @returns `undefined` if the upgrade denies the user nothing
+ */
 function assessGrant(
   {from, to}: UpgradeContext,
   grant: Grant,
@@ -76,7 +84,10 @@ function assessGrant(
   }
 }
 
-/** The API does not report passive declares, so this goes by what each user is permitted to do. */
+/**
+ * Lists the users whose passive declares the upgrade may deny. The API does not report passive declares, so the result
+ * is based on each user's permissions.
+ */
 function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
   const {cluster, grants, from, to} = upgrade
   const before = listSufficientPermissions(from)

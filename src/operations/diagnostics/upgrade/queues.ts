@@ -27,7 +27,10 @@ export const toQueueFindings = (
 
 const transientFeature = 'transient_nonexcl_queues'
 
-/** Up to 3.11, MQTT subscription queues are transient and non-exclusive. Later versions make them exclusive. */
+/**
+ * Whether a queue is an MQTT subscription queue of 3.11 or earlier. It is transient, but later versions make it
+ * exclusive.
+ */
 const isLegacyMqttQueue = ({name}: Queue, version: string) =>
   name.startsWith('mqtt-subscription-') && !supports(version, 'nativeMqtt')
 
@@ -40,8 +43,8 @@ export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeC
       )
 
 /**
- * A 4.3 node does not boot while such a queue is stored. Only a single node with Mnesia discards them when it stops, so
- * that just its applications fail.
+ * The wording for transient non-exclusive queues. A 4.3 node does not boot while such a queue is stored. Only a single
+ * node with Mnesia discards these queues when it stops, so that just its applications fail.
  */
 const transientProblem = 'neither durable nor exclusive, but 4.3 rejects such queues, and may fail to start with them'
 
@@ -69,8 +72,9 @@ export const transientQueuesRule: UpgradeRule = {
 }
 
 /**
- * Suggests a deletion only for abandoned queues: any client of the virtual host might publish to an empty queue or poll
- * it. `messages=0` is checked again when the command runs and, unlike `--if-empty`, counts unacknowledged messages.
+ * Suggests a command that lists transient queues, or deletes them if they are abandoned. Empty is not enough: any
+ * client of the virtual host might publish to an empty queue or poll it. `messages=0` is checked again when the command
+ * runs and, unlike `--if-empty`, counts unacknowledged messages.
  */
 function buildCleanupCommand(cluster: ClusterView, queues: readonly [Queue, ...Queue[]]): string[] {
   const [{vhost}] = queues
@@ -112,8 +116,8 @@ export function toConversionCommand(cluster: ClusterView, vhost: string): string
 }
 
 /**
- * Advises to convert the queues of a virtual host. It has to be all of them: only then does the default queue type
- * change, without which clients that send no type get 406.
+ * Advises converting all classic queues of a virtual host. Only then does the default queue type change, without which
+ * clients that send no type get 406.
  */
 function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
   const command = toConversionCommand(cluster, vhost)
@@ -139,7 +143,7 @@ export const mirroredQueuesRule: UpgradeRule = {
     }),
 }
 
-/** `sync_queue` takes one queue, so each has a finding of its own. */
+/** Reports queues with an unsynchronised mirror. Each queue gets its own finding, because `sync_queue` takes one queue. */
 export const unsynchronisedMirrorsRule: UpgradeRule = {
   name: 'unsynchronised-mirrors',
   source: 'https://www.rabbitmq.com/docs/3.13/ha#unsynchronised-mirrors',
@@ -153,8 +157,8 @@ export const unsynchronisedMirrorsRule: UpgradeRule = {
 }
 
 /**
- * 4.3 validates these arguments only when it creates a queue. For an existing queue, it only checks that they are
- * equivalent.
+ * Lists the arguments of a queue that 4.3 rejects when it creates a queue. For an existing queue, 4.3 only checks that
+ * the arguments are equivalent.
  */
 const listRejectedArgumentNames = ({type, arguments: args}: Queue, {permittedFeatures}: UpgradeContext): string[] =>
   listRejectedArguments(type, args, '4.3').filter(
@@ -233,8 +237,9 @@ export const consumerTimeoutRule: UpgradeRule = {
 const undefinedTypeSource = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
 
 /**
- * The old broker adds the default type `undefined` to every declaration, so that it matches the queue. The new one adds
- * `classic`. The queue and the default have to change together, which `convert_queues` does.
+ * Reports queues with `x-queue-type: "undefined"`, which clients cannot redeclare after the upgrade. The old broker
+ * adds the default type `undefined` to every declaration, so that it matches the queue. The new one adds `classic`. The
+ * queue and the default have to change together, which `convert_queues` does.
  */
 export const undefinedQueueTypeRule: UpgradeRule = {
   name: 'undefined-queue-type',

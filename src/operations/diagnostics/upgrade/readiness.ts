@@ -10,14 +10,17 @@ export const readinessRules: readonly UpgradeRule[] = [nodeDownRule, maintenance
   ({name, find}) => ({name, source, find: ({cluster}) => find(cluster)}),
 )
 
-/** An upgrade that has begun. It does not block, since the way out is to upgrade the other nodes. */
+/**
+ * Reports nodes with different versions. This does not block an upgrade, since the remedy is to upgrade the other
+ * nodes.
+ */
 export const unfinishedUpgradeRule: UpgradeRule = {
   name: mixedVersionsRule.name,
   source,
   find: ({cluster}) => mixedVersionsRule.find(cluster),
 }
 
-/** A quorum queue needs three members to keep its majority while one node restarts. */
+/** Reports quorum queues with fewer than three members, which lose their majority while one node restarts. */
 export const tooFewMembersRule: UpgradeRule = {
   name: 'too-few-members',
   source,

@@ -44,7 +44,7 @@ export interface UpgradeRule extends Omit<DiagnosticRule<UpgradeContext>, 'categ
 export const crossesVersion = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, version: string): boolean =>
   !isAtLeast(from, version) && isAtLeast(to, version)
 
-/** A series such as `4.2` stands for its newest patch release, whichever that is. */
+/** Converts a series such as `4.2` to a version that stands for its newest patch release. A full version is unchanged. */
 export const toNewestPatch = (version: string): string => (version === seriesOf(version) ? `${version}.999` : version)
 
 /** Like `crossesVersion`, for a change that came with patch releases of several series. */

@@ -6,16 +6,22 @@ import {clusterFinding, crossesVersion, type UpgradeContext, type UpgradeRule} f
 /** A setting of `rabbitmq.conf` with which a node of a newer version does not start. */
 interface RejectedSetting {
   key: string
-  /** The first series that rejects it. */
+  /** The first series that rejects the setting. */
   since: string
-  /** Where the API shows it, such as `rabbit.ssl_options.cacerts`. Empty if it does not. */
+  /**
+   * The paths of the setting in the application environment, such as `rabbit.ssl_options.cacerts`. Empty if the API
+   * omits it.
+   */
   paths: readonly string[]
   /** A value that does not show the problem: the default of the old version, or the only value that remains valid. */
   harmlessValue?: string | number | boolean
   replacement?: string
 }
 
-/** From the differences between the schema files of the versions, in `priv/schema`. Defaults are from the Makefiles. */
+/**
+ * The settings that keep a newer node from starting, taken from the differences between the schema files of the
+ * versions, in `priv/schema`. Defaults are from the Makefiles.
+ */
 export const rejectedSettings: readonly RejectedSetting[] = [
   {
     since: '3.12',
@@ -127,7 +133,7 @@ const isKnownToBeSet = (upgrade: UpgradeContext, {paths, harmlessValue}: Rejecte
 
 const hasOtherNodes = ({cluster}: UpgradeContext) => cluster.snapshot.nodes.length !== 1
 
-/** Findings never show a value, which may be a password. */
+/** Reports settings that keep an upgraded node from starting. Findings never show a value, which may be a password. */
 export const rejectedSettingsRule: UpgradeRule = {
   name: 'rejected-settings',
   source: 'release notes of 3.13.0, 4.0.1, 4.1.0 and 4.2.0, seen on 3.13.7 and 4.2.5',
@@ -145,8 +151,8 @@ export const rejectedSettingsRule: UpgradeRule = {
 }
 
 /**
- * Seeing no problem proves nothing: the API shows one node, omits disabled plugins, whose settings are validated all the
- * same, and does not tell a default from an explicit value.
+ * Reports the rejected settings that may be set although the API does not show them: the API shows one node, omits
+ * disabled plugins, whose settings are validated all the same, and does not tell a default from an explicit value.
  */
 export const uncheckedSettingsRule: UpgradeRule = {
   name: 'unchecked-settings',

@@ -65,7 +65,7 @@ export const matchesTarget = (version: string, target: string): boolean =>
 /**
  * Explains why nodes cannot be taken to a version in one rolling upgrade.
  *
- * @param versions those of the nodes, at least one
+ * @param versions the versions of the nodes, at least one
  * @returns a clause, or `undefined` if they can, or if there is no upgrade path at all
  */
 export function findSingleStepObstacle(versions: readonly string[], target: string): string | undefined {
