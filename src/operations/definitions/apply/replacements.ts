@@ -7,7 +7,7 @@ import type {ReplacementItem, ResourceDefinition} from '../../replace/item.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
 import {type Change, movesMessages, vhostNameOf} from '../plan/plan.js'
-import {toRiskObject} from '../plan/risks.js'
+import {toRiskObject} from '../plan/replacement_risks.js'
 import {checkRisks, type Execution, revalidate} from './revalidate.js'
 
 /**

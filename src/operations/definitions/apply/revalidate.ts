@@ -19,7 +19,8 @@ import {fetchLinkRisks} from '../plan/links.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
-import {findPlanRisks, needsState, observeDeletedQueues, predictState} from '../plan/risks.js'
+import {predictState} from '../plan/prediction.js'
+import {findPlanRisks, needsState, observeDeletedQueues} from '../plan/risks.js'
 
 /** One run of a plan. */
 export interface Execution {

@@ -12,7 +12,8 @@ import {isAvailable} from '../../../model/queue_counts.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {definitionFields} from '../../state/load.js'
 import {type Change, isPolicyKind} from './plan.js'
-import {loadPlanState, predictState, removesObject} from './risks.js'
+import {predictState} from './prediction.js'
+import {loadPlanState, removesObject} from './risks.js'
 
 /**
  * Like `loadPlanState`, but first finds out what the old and new patterns of policies match, without querying any queue:

@@ -47,14 +47,9 @@ import {
   vhostNameOf,
   withEffects,
 } from './plan.js'
-import {
-  duringReplacement,
-  findPlanRisks,
-  needsState,
-  observeDeletedQueues,
-  predictState,
-  toRiskObject,
-} from './risks.js'
+import {predictState} from './prediction.js'
+import {duringReplacement, toRiskObject} from './replacement_risks.js'
+import {findPlanRisks, needsState, observeDeletedQueues} from './risks.js'
 import {withDefaultTypeBlockers} from './untyped_queues.js'
 
 interface Analysis extends Pick<Plan, 'changes' | 'risks'> {

@@ -15,7 +15,7 @@ import {findBufferRisks, findDestinationRisks, toEnd} from '../../state/shovels.
 import * as kinds from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
 import {type Change, vhostNameOf} from './plan.js'
-import {predictState} from './risks.js'
+import {predictState} from './prediction.js'
 
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 

@@ -5,28 +5,21 @@ import {omitFields} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {affectsRoutes} from '../../../model/policy.js'
-import {countOf} from '../../../model/queue_counts.js'
-import {findArrivalRisks, hasRoom} from '../../../model/risks/arrivals.js'
+import {hasRoom} from '../../../model/risks/arrivals.js'
 import {findChangeRisks, findDelayedRisks} from '../../../model/risks/changes.js'
 import {dependsOnBacklog, isExempt} from '../../../model/risks/exemptions.js'
-import {followExceededLimit, inferContents} from '../../../model/risks/requeues.js'
-import {type Hazard, type Risk, type RiskObject, toQueueRisks, toRisk, toRiskKey} from '../../../model/risks/risk.js'
+import {type Risk, toQueueRisks, toRiskKey} from '../../../model/risks/risk.js'
 import {findExchangeRisks} from '../../../model/risks/routes.js'
-import {emptyVolume, type QueueRecord, type VhostState} from '../../../model/vhost_state.js'
-import {temporaryObjectName} from '../../replace/item.js'
-import {toTemporaryQueue} from '../../replace/queues/definition.js'
-import {planReplacementLimits} from '../../replace/queues/delivery_limits.js'
-import {temporaryQueuePolicy} from '../../replace/queues/temporary_policy.js'
+import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {type IdlePeriod, observeQueues} from '../../state/idle_queues.js'
 import {loadVhost, type Needs, withoutTemporaryPolicies} from '../../state/load.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
-import {type Kind, keyOf} from '../kinds/kind.js'
-import {toQueueDefinition} from '../kinds/queues.js'
+import type {Kind} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
 import {toResourceRef} from './live_state.js'
-import {type Change, isPolicyKind, keepsMessages, movesMessages, replacesQueue, vhostNameOf} from './plan.js'
-
-type Step = Pick<Change, 'kind' | 'action' | 'item'>
+import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from './plan.js'
+import {predictState, type Step} from './prediction.js'
+import {findReplacementRisks} from './replacement_risks.js'
 
 /** Whether a change deletes or replaces a queue, an exchange, a binding or a virtual host. */
 export const removesObject = ({kind, action}: Step): boolean =>
@@ -57,42 +50,6 @@ export async function observeDeletedQueues(client: HttpClient, changes: readonly
   })
   const quorumQueues = deleted.flat().filter(({type}) => type === 'quorum')
   return observeQueues(client, quorumQueues.map(toResourceRef))
-}
-
-/** Predicts a virtual host after changes. The creation of an object that exists has no effect. */
-export function predictState(state: VhostState, changes: readonly Step[]): VhostState {
-  const {rules, topology, vhost: vhostName} = state.facts
-  if (changes.some(({kind, action}) => kind === vhost && action === 'delete'))
-    return state.withChanges({deletedQueues: state.queues.map(({name}) => name), exchanges: []})
-  const changesByKind = groupBy(changes, ({kind}) => kind)
-  const apply = <T extends object>(kind: Kind, objects: readonly T[]): readonly T[] => {
-    const steps = changesByKind.get(kind)
-    if (!steps) return objects
-    const byKey = new Map(objects.map((object) => [keyOf(kind, {...object, vhost: vhostName}), object]))
-    for (const {action, item} of steps) {
-      const key = keyOf(kind, item)
-      if (action === 'delete') byKey.delete(key)
-      else if (action !== 'create' || !byKey.has(key)) byKey.set(key, item as T)
-    }
-    return [...byKey.values()]
-  }
-  const queueChanges = changesByKind.get(queue) ?? []
-  const declaredQueues = queueChanges.flatMap(({action, item}) => {
-    const live = state.findQueue(String(item.name))
-    const isDeclared = action === 'replace' || (action === 'create' && !live)
-    return isDeclared ? toQueueDefinition({type: live?.type ?? 'classic', ...item}) : []
-  })
-  return state.withChanges({
-    rules: {
-      ...rules,
-      policies: apply(policy, rules.policies),
-      operatorPolicies: apply(operatorPolicy, rules.operatorPolicies),
-    },
-    declaredQueues,
-    deletedQueues: queueChanges.filter(({action}) => action === 'delete').map(({item}) => String(item.name)),
-    ...(topology && changesByKind.has(exchange) && {exchanges: apply(exchange, topology.exchanges)}),
-    ...(topology && changesByKind.has(binding) && {bindings: apply(binding, topology.bindings)}),
-  })
 }
 
 /**
@@ -190,93 +147,6 @@ function listStages(changes: readonly Change[]): Change[][] {
 
 const withOldType = (change: Change): Step =>
   replacesQueue(change) ? {...change, item: omitFields(change.item, ['type'])} : change
-
-/** Finds what may be lost while objects are missing, clients are blocked, and messages wait in temporary queues. */
-function findReplacementRisks(before: VhostState, after: VhostState, changes: readonly Change[]): Risk[] {
-  const replacements = changes.filter(({action}) => action === 'replace')
-  if (replacements.length === 0) return []
-  const {vhost: vhostName, rules} = after.facts
-  const routes = before.queues.flatMap(({name}) =>
-    before.possibleRetentions(name).map((retention) => ({name, retention})),
-  )
-  const mayDeadLetter = ({name, retention}: (typeof routes)[number]) =>
-    before.consumers(name) !== 0 || before.lastCount(name) !== 0 || retention.mayDiscard
-  const directRoutes = routes.filter((each) => each.retention.deadLetterExchange === '' && mayDeadLetter(each))
-  const deadLetterSources = {
-    exchange: new Map(routes.map(({name, retention}) => [retention.deadLetterExchange, name])),
-    queue: new Map(directRoutes.map(({name, retention}) => [retention.deadLetterKey, name])),
-  }
-  const alternates = new Set(before.topology.exchanges.map(({name}) => before.routing.findAlternateExchange(name)))
-  const oldQueues = replacements.filter(replacesQueue).flatMap(({item}) => before.findQueue(String(item.name)) ?? [])
-  const emptied = before.withChanges({rules, declaredQueues: oldQueues})
-  const withTemporaryQueues = before.withChanges({
-    rules: {...rules, policies: [...rules.policies, {...temporaryQueuePolicy, vhost: vhostName, name: ''}]},
-    declaredQueues: oldQueues.map(({name}) => toTemporaryQueue(name, emptied.retention(name))),
-  })
-
-  let withOldQueues: VhostState | undefined
-  const keepsDeadLetters = (name: string) => {
-    withOldQueues ??= predictState(
-      before,
-      changes.filter((change) => !replacesQueue(change)),
-    )
-    const {deadLetterQueues} = followExceededLimit(withOldQueues, name, inferContents(before, name))
-    return deadLetterQueues.length > 0 && oldQueues.every((each) => !deadLetterQueues.includes(each.name))
-  }
-
-  const findBacklogHazards = (change: Change, live: QueueRecord): Hazard[] => {
-    const {name} = live
-    const volume = keepsMessages(change) ? before.volume(name) : emptyVolume
-    const prefix = (text: string) => (risk: Risk) => ({...risk, detail: `${text} ${risk.detail}`})
-    // Length limits count only ready messages, so a queue can overflow when its unacknowledged messages are requeued.
-    const whileBlocked = change.effects.blockedUsers ? findArrivalRisks(emptied, name, volume) : []
-    const temporaryName = temporaryObjectName({kind: 'queue', name})
-    const needsTemporaryQueue = movesMessages(change) || volume.messages !== 0
-    const whileMoved = needsTemporaryQueue
-      ? findArrivalRisks(withTemporaryQueues, temporaryName, {...volume, mustFit: true})
-      : []
-    const {risk: limitRisk, mayDeadLetter} = planReplacementLimits({...live, vhost: vhostName}, rules)
-    const atLimit = mayDeadLetter && keepsDeadLetters(name) ? undefined : limitRisk
-    return [
-      ...whileBlocked
-        .filter(({cause}) => cause === 'expires')
-        .map((risk) => ({...risk, detail: 'may expire with its messages and bindings while its clients are blocked'})),
-      ...whileBlocked
-        .filter(({when}) => when === 'now')
-        .map(prefix('gets the unacknowledged messages of its disconnected consumers back, but')),
-      ...whileMoved.map(prefix('needs a temporary queue, and under an operator policy that queue')),
-      ...(atLimit && keepsMessages(change) && countOf(live) !== 0 ? [atLimit] : []),
-    ]
-      .filter((risk) => !isExempt('hold', risk, {previousTtlMs: emptied.retention(name).limit('message-ttl')}))
-      .map((risk) => ({...risk, backlog: countOf(live), ...(risk.when === 'later' && {messages: 'unknown'})}))
-  }
-  return replacements.flatMap((change) => {
-    const object = toRiskObject(change)
-    const live = change.kind === queue && before.findQueue(object.name)
-    const hazards = live ? findBacklogHazards(change, live) : []
-    const source = deadLetterSources[object.kind].get(object.name)
-    if (source !== undefined)
-      hazards.push({
-        ...duringReplacement('may lose the messages dead-lettered during the replacement'),
-        remedy: `let '${source}' dead-letter through another exchange meanwhile`,
-      })
-    if (change.kind === exchange && alternates.has(object.name))
-      hazards.push({
-        ...duringReplacement('is an alternate exchange, and may lose the messages routed during the replacement'),
-        remedy: 'set another alternate exchange meanwhile',
-      })
-    return hazards.map((hazard) => toRisk(object, hazard))
-  })
-}
-
-/** Creates a hazard of the procedure that replaces an object. */
-export const duringReplacement = (detail: string): Hazard => ({cause: 'replacement', when: 'now', detail})
-
-/** Identifies the queue or exchange of a change. */
-export const toRiskObject = ({kind, item}: Change): RiskObject => ({
-  kind: kind === queue ? 'queue' : 'exchange',
-  ...toResourceRef(item),
-})
 
 /**
  * Selects the new queues and bindings behind the dead-letter and alternate exchanges that existing objects get. They are

@@ -16,7 +16,7 @@ import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.j
 import {type DefinitionItem, keyOf} from '../kinds/kind.js'
 import {selectMatching} from './affected_state.js'
 import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
-import {duringReplacement} from './risks.js'
+import {duringReplacement} from './replacement_risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 

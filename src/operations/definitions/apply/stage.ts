@@ -1,0 +1,221 @@
+import pRetry from 'p-retry'
+import type {BindingIdentity} from '../../../client/api/bindings/index.js'
+import * as bulk from '../../../client/api/definitions/bulk.js'
+import * as permissions from '../../../client/api/permissions/index.js'
+import {waitForOtherCreators} from '../../../client/api/permissions/other_creators.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {maxNamedObjects} from '../../../client/api/queues/single.js'
+import {isNotFound} from '../../../client/broker_errors.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {AlreadyApplied} from '../../../client/http/guards.js'
+import {clock} from '../../../lib/clock.js'
+import {getOrCompute, groupBy} from '../../../lib/collections.js'
+import {ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
+import {fetchNodeChooser} from '../../placement.js'
+import {selectBindingsToImport} from '../../state/topic_bindings.js'
+import {permission, queue, vhost} from '../kinds/index.js'
+import {fetchItems, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {toQueueDefinition} from '../kinds/queues.js'
+import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/plan.js'
+import {applyReplacements} from './replacements.js'
+import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
+
+/**
+ * The bounds on the number of objects in one definitions import. A large broker takes seconds even for a small import,
+ * and brokers limit the size of a request body.
+ */
+const minImportSize = 200
+const maxImportSize = 5000
+
+/** Imports are sized to take about this long, so that progress is visible and the run can be stopped between them. */
+const targetImportDurationMs = 2000
+
+/** Whether a change only switches the default queue type of a virtual host in which queues are replaced. */
+export const isDefaultTypeSwitch = (
+  {kind, action, item, differences}: Change,
+  allChanges: readonly Change[],
+): boolean =>
+  kind === vhost &&
+  action === 'update' &&
+  differences.every(({path}) => path === 'default_queue_type') &&
+  allChanges.some((other) => replacesQueue(other) && other.item.vhost === item.name)
+
+/** @param checkedAt when the first check of these changes began, by `clock.now` */
+export async function applyStage(
+  execution: Execution,
+  changes: readonly Change[],
+  checkedAt: number,
+  changesToRevalidate = changes,
+) {
+  const {client, outcomes, username, isAdministrator, signal} = execution
+  const listPending = (isSelected: (change: Change) => unknown) => changes.filter(outcomes.isPending).filter(isSelected)
+  const grantedVhosts = changes
+    .filter(({kind, action, item}) => kind === permission && action === 'create' && item.user === username)
+    .map(({item}) => String(item.vhost))
+  await revalidate(execution, changes, () => waitForOtherCreators(client, grantedVhosts, username))
+  await revalidate(execution, changesToRevalidate, checkObjects)
+  const isReplaced = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
+  // The risks of the other changes are checked closer to their requests, or before their first step.
+  const isCheckedHere = (change: Change) => !isReplaced(change) && change.kind !== vhost && !isPolicyKind(change.kind)
+  await revalidate(execution, listPending(isCheckedHere), checkRisks)
+  await createWithSpreadLeaders(execution, changes.filter(outcomes.isPending))
+  const isImportable = (change: Change) =>
+    isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change)
+  const risks = listPending((change) => !isReplaced(change))
+  const getClient = guardChanges(execution, {objects: changesToRevalidate, risks, checkedAt})
+  await writeWithoutImport(execution, listPending(isImportable), getClient)
+  const importableChanges = listPending(isImportable)
+  let importSize = minImportSize
+  while (importableChanges.length > 0 && !signal.aborted) {
+    const startedAt = clock.now()
+    // A repeated check may have failed later changes too.
+    const chunk = importableChanges.splice(0, importSize).filter(outcomes.isPending)
+    if (chunk.length > 0) await importChanges({...execution, client: getClient(...chunk)}, chunk)
+    const durationMs = Math.max(1, clock.now() - startedAt)
+    const idealSize = Math.ceil((importSize * targetImportDurationMs) / durationMs)
+    importSize = Math.min(maxImportSize, Math.max(minImportSize, idealSize))
+  }
+  await applyReplacements(execution, listPending(isReplaced))
+  const remainingChanges = listPending((change) => !isReplaced(change))
+  let isBrokerUnreachable = false
+  const applyOne = async (change: Change) => {
+    // The API has no conditional deletion for virtual hosts.
+    if (change.kind === vhost) await revalidate(execution, [change], checkRisks)
+    if (!outcomes.isPending(change)) return
+    if (!(await tryChange({...execution, client: getClient(change)}, change))) isBrokerUnreachable = true
+  }
+  await consumeConcurrently(remainingChanges, applyOne, () => !isBrokerUnreachable && !signal.aborted)
+}
+
+/**
+ * On a cluster, creates new quorum queues one by one on chosen nodes, because an import puts all their leaders on the
+ * serving node. A change that this does not complete stays pending, and is applied in the ordinary way: a declaration
+ * needs permissions in the virtual host, and an import does not.
+ */
+async function createWithSpreadLeaders(
+  {client, outcomes, signal}: Execution,
+  changes: readonly Change[],
+): Promise<void> {
+  const creations = changes.filter(
+    ({kind, action, item}) => kind === queue && action === 'create' && item.type === 'quorum',
+  )
+  for (const [vhost, group] of groupBy(creations, vhostNameOf)) {
+    const chooseNode = await fetchNodeChooser(client, vhost).catch(ignoreError(ToolError))
+    const create = async (change: Change) => {
+      const node = chooseNode?.(toQueueDefinition(change.item))
+      if (node === undefined) return
+      const {name, durable, auto_delete, arguments: args} = toQueueDefinition(toDefinition(queue, change.item))
+      await queues.declare(client, vhost, name, {durable, auto_delete, arguments: args, node})
+      outcomes.complete(change)
+    }
+    await consumeConcurrently(group, create, () => !signal.aborted).catch(ignoreError(ToolError))
+  }
+}
+
+/** Caches the current user's permissions for each run. A plan sets permissions before it creates any importable object. */
+const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined>>()
+
+/**
+ * Sends a few changes one by one, because after each import the broker runs the garbage collector on all its processes. A
+ * change that this does not complete stays pending and is imported, which needs no permissions in the virtual host.
+ */
+async function writeWithoutImport(
+  execution: Execution,
+  changes: readonly Change[],
+  getClient: (change: Change) => HttpClient,
+): Promise<void> {
+  const {client, outcomes, signal} = execution
+  if (changes.length === 0 || changes.length > maxNamedObjects) return
+  const bindings = changes.filter(({kind}) => kind.category === 'bindings').map(({item}) => item as BindingIdentity)
+  // Some bindings need an import. If that cannot be determined, an import is the safe choice.
+  if ((await selectBindingsToImport(client, bindings).catch(ignoreError(ToolError)))?.length !== 0) return
+  const vhosts = new Set(execution.changes.filter(({kind}) => kind.isImportable).map(vhostNameOf))
+  const fetchGrants = () => permissions.findOwn(client, [...vhosts]).catch(ignoreError(ToolError))
+  const grants = await getOrCompute(ownGrants, execution, fetchGrants)
+  // The permissions of a user of another backend are unknown, so the broker decides.
+  const permitted = changes.filter(({item}) => grants?.some((grant) => grant.vhost === item.vhost) ?? true)
+  const write = async (change: Change) => {
+    outcomes.inFlight.add(change)
+    // For a parameter, `create` also updates.
+    await change.kind
+      .create(getClient(change), change.item)
+      .catch(ignoreError(AlreadyApplied))
+      .finally(() => outcomes.inFlight.delete(change))
+    outcomes.complete(change)
+  }
+  await consumeConcurrently(permitted, write, () => !signal.aborted)
+    .catch(ignoreError(ToolError))
+    .catch(ignoreError(ChangeWithheld))
+}
+
+/**
+ * Applies changes of one kind with a single definitions import. Changes that the broker rejects stay pending, so that
+ * they are retried individually to obtain the reason.
+ */
+async function importChanges({client, outcomes}: Execution, changes: readonly Change[]): Promise<void> {
+  const [{kind}] = changes as [Change, ...Change[]]
+  for (const change of changes) outcomes.inFlight.add(change)
+  try {
+    const items = changes.map(({item}) => toDefinition(kind, item))
+    const send = async () => {
+      await bulk.create(client, kind.category, items)
+      await bulk.assertCreated(client, kind.category, items).catch((error) => {
+        if (error instanceof bulk.ImportSkippedError) client.changes.discardIgnored()
+        throw error
+      })
+    }
+    await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.isVhostPossiblyStarting(error)})
+    for (const change of changes) outcomes.complete(change)
+  } catch (error) {
+    // A repeated check has recorded the outcome of some changes. The others are applied individually.
+    if (error instanceof AlreadyApplied || error instanceof ChangeWithheld) return
+    const planned = changes.map(({item}) => item)
+    const liveItems = isDataError(error) ? await fetchItems(client, kind, planned).catch(() => undefined) : undefined
+    if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
+    const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
+    const created = changes.filter(({action, item}) => action === 'create' && keys.has(keyOf(kind, item)))
+    for (const change of created) outcomes.complete(change)
+    // The broker has rejected the import only after these objects.
+    if (created.length > 0) client.changes.effectiveCount++
+  } finally {
+    for (const change of changes) outcomes.inFlight.delete(change)
+  }
+}
+
+/**
+ * Applies one change and records its outcome.
+ *
+ * @returns whether the broker is still reachable
+ */
+async function tryChange(execution: Execution, change: Change): Promise<boolean> {
+  const {outcomes} = execution
+  outcomes.inFlight.add(change)
+  try {
+    await applyChange(execution, change).catch(ignoreError(AlreadyApplied))
+    outcomes.complete(change)
+    return true
+  } catch (error) {
+    if (error instanceof ChangeWithheld) return true
+    if (change.action === 'delete' && isNotFound(error)) outcomes.complete(change)
+    else outcomes.failWith(change, error)
+    return error instanceof ToolError && !isTransient(error)
+  } finally {
+    outcomes.inFlight.delete(change)
+  }
+}
+
+async function applyChange({client, outcomes, isAdministrator}: Execution, change: Change): Promise<unknown> {
+  const {kind, action, item, live, effects} = change
+  // An administrator uses an import, which needs no permissions in the virtual host.
+  if (action === 'create' && isAdministrator && kind.isImportable)
+    return bulk.create(client, kind.category, [toDefinition(kind, item)])
+  if (action === 'create') return kind.create(client, item)
+  if (action === 'delete') return kind.remove(client, item, effects.hasRisk === true)
+  return (kind.update as NonNullable<Kind['update']>)(
+    client,
+    item,
+    outcomes.interimItems.get(change) ?? (live as JsonObject),
+  )
+}

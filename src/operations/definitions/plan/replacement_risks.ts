@@ -1,0 +1,101 @@
+import {countOf} from '../../../model/queue_counts.js'
+import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
+import {followExceededLimit, inferContents} from '../../../model/risks/requeues.js'
+import {type Hazard, type Risk, type RiskObject, toRisk} from '../../../model/risks/risk.js'
+import {emptyVolume, type QueueRecord, type VhostState} from '../../../model/vhost_state.js'
+import {temporaryObjectName} from '../../replace/item.js'
+import {toTemporaryQueue} from '../../replace/queues/definition.js'
+import {planReplacementLimits} from '../../replace/queues/delivery_limits.js'
+import {temporaryQueuePolicy} from '../../replace/queues/temporary_policy.js'
+import {exchange, queue} from '../kinds/index.js'
+import {toResourceRef} from './live_state.js'
+import {type Change, keepsMessages, movesMessages, replacesQueue} from './plan.js'
+import {predictState} from './prediction.js'
+
+/** Finds what may be lost while objects are missing, clients are blocked, and messages wait in temporary queues. */
+export function findReplacementRisks(before: VhostState, after: VhostState, changes: readonly Change[]): Risk[] {
+  const replacements = changes.filter(({action}) => action === 'replace')
+  if (replacements.length === 0) return []
+  const {vhost: vhostName, rules} = after.facts
+  const routes = before.queues.flatMap(({name}) =>
+    before.possibleRetentions(name).map((retention) => ({name, retention})),
+  )
+  const mayDeadLetter = ({name, retention}: (typeof routes)[number]) =>
+    before.consumers(name) !== 0 || before.lastCount(name) !== 0 || retention.mayDiscard
+  const directRoutes = routes.filter((each) => each.retention.deadLetterExchange === '' && mayDeadLetter(each))
+  const deadLetterSources = {
+    exchange: new Map(routes.map(({name, retention}) => [retention.deadLetterExchange, name])),
+    queue: new Map(directRoutes.map(({name, retention}) => [retention.deadLetterKey, name])),
+  }
+  const alternates = new Set(before.topology.exchanges.map(({name}) => before.routing.findAlternateExchange(name)))
+  const oldQueues = replacements.filter(replacesQueue).flatMap(({item}) => before.findQueue(String(item.name)) ?? [])
+  const emptied = before.withChanges({rules, declaredQueues: oldQueues})
+  const withTemporaryQueues = before.withChanges({
+    rules: {...rules, policies: [...rules.policies, {...temporaryQueuePolicy, vhost: vhostName, name: ''}]},
+    declaredQueues: oldQueues.map(({name}) => toTemporaryQueue(name, emptied.retention(name))),
+  })
+
+  let withOldQueues: VhostState | undefined
+  const keepsDeadLetters = (name: string) => {
+    withOldQueues ??= predictState(
+      before,
+      changes.filter((change) => !replacesQueue(change)),
+    )
+    const {deadLetterQueues} = followExceededLimit(withOldQueues, name, inferContents(before, name))
+    return deadLetterQueues.length > 0 && oldQueues.every((each) => !deadLetterQueues.includes(each.name))
+  }
+
+  const findBacklogHazards = (change: Change, live: QueueRecord): Hazard[] => {
+    const {name} = live
+    const volume = keepsMessages(change) ? before.volume(name) : emptyVolume
+    const prefix = (text: string) => (risk: Risk) => ({...risk, detail: `${text} ${risk.detail}`})
+    // Length limits count only ready messages, so a queue can overflow when its unacknowledged messages are requeued.
+    const whileBlocked = change.effects.blockedUsers ? findArrivalRisks(emptied, name, volume) : []
+    const temporaryName = temporaryObjectName({kind: 'queue', name})
+    const needsTemporaryQueue = movesMessages(change) || volume.messages !== 0
+    const whileMoved = needsTemporaryQueue
+      ? findArrivalRisks(withTemporaryQueues, temporaryName, {...volume, mustFit: true})
+      : []
+    const {risk: limitRisk, mayDeadLetter} = planReplacementLimits({...live, vhost: vhostName}, rules)
+    const atLimit = mayDeadLetter && keepsDeadLetters(name) ? undefined : limitRisk
+    return [
+      ...whileBlocked
+        .filter(({cause}) => cause === 'expires')
+        .map((risk) => ({...risk, detail: 'may expire with its messages and bindings while its clients are blocked'})),
+      ...whileBlocked
+        .filter(({when}) => when === 'now')
+        .map(prefix('gets the unacknowledged messages of its disconnected consumers back, but')),
+      ...whileMoved.map(prefix('needs a temporary queue, and under an operator policy that queue')),
+      ...(atLimit && keepsMessages(change) && countOf(live) !== 0 ? [atLimit] : []),
+    ]
+      .filter((risk) => !isExempt('hold', risk, {previousTtlMs: emptied.retention(name).limit('message-ttl')}))
+      .map((risk) => ({...risk, backlog: countOf(live), ...(risk.when === 'later' && {messages: 'unknown'})}))
+  }
+  return replacements.flatMap((change) => {
+    const object = toRiskObject(change)
+    const live = change.kind === queue && before.findQueue(object.name)
+    const hazards = live ? findBacklogHazards(change, live) : []
+    const source = deadLetterSources[object.kind].get(object.name)
+    if (source !== undefined)
+      hazards.push({
+        ...duringReplacement('may lose the messages dead-lettered during the replacement'),
+        remedy: `let '${source}' dead-letter through another exchange meanwhile`,
+      })
+    if (change.kind === exchange && alternates.has(object.name))
+      hazards.push({
+        ...duringReplacement('is an alternate exchange, and may lose the messages routed during the replacement'),
+        remedy: 'set another alternate exchange meanwhile',
+      })
+    return hazards.map((hazard) => toRisk(object, hazard))
+  })
+}
+
+/** Creates a hazard of the procedure that replaces an object. */
+export const duringReplacement = (detail: string): Hazard => ({cause: 'replacement', when: 'now', detail})
+
+/** Identifies the queue or exchange of a change. */
+export const toRiskObject = ({kind, item}: Change): RiskObject => ({
+  kind: kind === queue ? 'queue' : 'exchange',
+  ...toResourceRef(item),
+})
