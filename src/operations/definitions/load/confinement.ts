@@ -9,7 +9,7 @@ export const vhostOf = (kind: Kind, item: JsonObject) =>
   isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
 
 /**
- * Lists the objects that belong or connect to anything but one virtual host, as sentences with their locations.
+ * Lists the objects that belong or connect to anything but one virtual host, each with its problem as a clause.
  *
  * @param mayBeUnresolved whether an object will not be applied, so that its URIs may still have references
  */
@@ -17,16 +17,15 @@ export function listOverreaches(
   {present, absent}: DesiredState,
   vhost: string,
   mayBeUnresolved: (desiredItem: DesiredItem) => boolean,
-): Promise<string[]> {
+): {desiredItem: DesiredItem; problem: string}[] {
   const describeOverreach = (desiredItem: DesiredItem) => {
     const {kind, item} = desiredItem
     if (vhostOf(kind, item) !== vhost) return `it does not belong to vhost ${quote(vhost)}`
     const isUnresolved = mayBeUnresolved(desiredItem) && toCanonicalJson(item).includes('${')
     return isUnresolved ? undefined : describeForeignUri(item, vhost)
   }
-  const problems = [...present.values(), ...absent.values()].flatMap((each) => {
-    const reason = describeOverreach(each)
-    return reason ? each.where().then((at) => `${at}: --vhost does not allow ${describeItem(each)}: ${reason}.`) : []
+  return [...present.values(), ...absent.values()].flatMap((desiredItem) => {
+    const reason = describeOverreach(desiredItem)
+    return reason ? {desiredItem, problem: `--vhost does not allow ${describeItem(desiredItem)}: ${reason}`} : []
   })
-  return Promise.all(problems)
 }

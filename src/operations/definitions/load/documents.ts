@@ -59,20 +59,29 @@ async function listFiles(path: string, access: Access): Promise<string[]> {
   // Indexed by real path, because symbolic links can form cycles.
   const directories = new Map([[await realpath(path), path]])
   for (const directory of directories.values()) {
-    const names = await readdir(directory).catch(({code}: NodeJS.ErrnoException) => {
-      throw fileError(directory, `the directory cannot be read (${code}).`)
-    })
-    for (const entry of names.filter((name) => !name.startsWith('.')).map((name) => join(directory, name))) {
-      const isFile = !(await isDirectory(entry))
-      if (isFile && !/\.(json|ya?ml)$/i.test(entry)) continue
-      const reason = access.checkPath(entry)
-      if (reason) throw fileError(entry, `its target ${reason}.`)
+    for (const {entry, isFile} of await listDirectory(directory, access)) {
       if (isFile) files.push(entry)
       else directories.set(await realpath(entry), entry)
     }
   }
   if (files.length === 0) throw fileError(path, 'the directory has no file that ends in .json, .yaml or .yml.')
   return files.sort()
+}
+
+/** Lists the paths of the definitions files and subdirectories in a directory, except hidden ones. */
+async function listDirectory(directory: string, access: Access): Promise<{entry: string; isFile: boolean}[]> {
+  const names = await readdir(directory).catch(({code}: NodeJS.ErrnoException) => {
+    throw fileError(directory, `the directory cannot be read (${code}).`)
+  })
+  const entries = []
+  for (const entry of names.filter((name) => !name.startsWith('.')).map((name) => join(directory, name))) {
+    const isFile = !(await isDirectory(entry))
+    if (isFile && !/\.(json|ya?ml)$/i.test(entry)) continue
+    const reason = access.checkPath(entry)
+    if (reason) throw fileError(entry, `its target ${reason}.`)
+    entries.push({entry, isFile})
+  }
+  return entries
 }
 
 async function readFileDocuments(io: Io, path: string): Promise<DefinitionsDocument[]> {

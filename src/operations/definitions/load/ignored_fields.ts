@@ -2,7 +2,7 @@ import {getItems} from '../../../client/api/definitions/index.js'
 import {groupValues} from '../../../lib/collections.js'
 import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
 import {kindOf} from '../kinds/index.js'
-import {categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {type Category, categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {type DocumentPath, isEmpty, toMap} from '../kinds/values.js'
 import {provenanceFields} from './schema.js'
 
@@ -14,20 +14,29 @@ export function findIgnoredFields(document: JsonObject, isExport: boolean): Docu
   )
   const {absent, covers_vhosts} = toMap(document.rmqctl)
   if (covers_vhosts && getItems(document, 'vhosts').length === 0) paths.push(['rmqctl', 'covers_vhosts'])
+  const itemPaths = categories.flatMap((category) => [
+    ...findIgnoredInList(document, category),
+    ...findIgnoredInAbsentList(toMap(absent), category),
+  ])
+  const withoutIndexes = (path: DocumentPath) => path.filter((segment) => typeof segment === 'string').join()
+  return groupValues([...paths, ...itemPaths], withoutIndexes).map(([first]) => first)
+}
+
+function findIgnoredInList(document: JsonObject, category: Category): DocumentPath[] {
   // An export has the limits of a virtual host twice.
   const isRepeated = ({name, limits}: JsonObject) =>
     getItems(document, 'parameters').some(({vhost, value}) => vhost === name && isSameJson(toMap(value), toMap(limits)))
-  for (const category of categories) {
-    for (const [index, item] of getItems(document, category).entries())
-      for (const path of findIgnoredInItem(kindOf(category, item), item, false))
-        if (path[0] !== 'limits' || !isRepeated(item)) paths.push([category, index, ...path])
-    for (const [index, item] of getItems(toMap(absent), category).entries())
-      for (const path of findIgnoredInItem(kindOf(category, item), item, true))
-        paths.push(['rmqctl', 'absent', category, index, ...path])
-  }
-  const withoutIndexes = (path: DocumentPath) => path.filter((segment) => typeof segment === 'string').join()
-  return groupValues(paths, withoutIndexes).map(([first]) => first)
+  return getItems(document, category).flatMap((item, index) =>
+    findIgnoredInItem(kindOf(category, item), item, false)
+      .filter((path) => path[0] !== 'limits' || !isRepeated(item))
+      .map((path) => [category, index, ...path]),
+  )
 }
+
+const findIgnoredInAbsentList = (absent: JsonObject, category: Category): DocumentPath[] =>
+  getItems(absent, category).flatMap((item, index) =>
+    findIgnoredInItem(kindOf(category, item), item, true).map((path) => ['rmqctl', 'absent', category, index, ...path]),
+  )
 
 /**
  * Finds the fields of an item that have no effect, because another value would give the same object. For an item under

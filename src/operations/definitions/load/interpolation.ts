@@ -86,24 +86,35 @@ export function interpolate(
     return singleReferencePattern.test(scalar) && !expectsString(path) ? parseScalar(text) : text
   }
 
-  /** @throws InvalidReference, or Error if the reference cannot be resolved */
+  /** Returns the value of `env:NAME` or `file:PATH`. Throws InvalidReference, or Error if the value is missing. */
   function resolveReference(name: string, path: DocumentPath): string {
     const [, source, target = ''] = /^(env|file):(.{1,4096})$/s.exec(name) ?? []
     if (!source) throw new InvalidReference('write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${')
     if (isSkipped?.(path)) throw new Error('the reference was skipped')
-    const variable = source === 'env' ? target : undefined
-    const refuse = (reason: string | undefined) => {
-      if (reason) throw new InvalidReference(`the ${variable ? 'variable' : 'file'} ${target} ${reason}`)
-    }
-    const targetFile = resolve(dirname(file), target)
-    refuse(variable ? guard?.checkVariable(variable) : guard?.checkFile(targetFile))
-    // A file counts before it is read, which takes time even if it is not text.
-    if (!variable && existsSync(targetFile)) guard?.addBytes(statSync(targetFile).size, file)
-    const text = variable ? readVariable(env, variable) : readReferencedFile(targetFile, target)
-    if (variable) guard?.addBytes(Buffer.byteLength(text), file)
-    refuse(guard?.checkValue(text, path, variable))
+    return source === 'env' ? resolveVariable(target, path) : resolveFile(target, path)
+  }
+
+  function resolveVariable(name: string, path: DocumentPath): string {
+    assertAllowed(`the variable ${name}`, guard?.checkVariable(name))
+    const text = readVariable(env, name)
+    guard?.addBytes(Buffer.byteLength(text), file)
+    assertAllowed(`the variable ${name}`, guard?.checkValue(text, path, name))
     return text
   }
+
+  function resolveFile(target: string, path: DocumentPath): string {
+    const targetFile = resolve(dirname(file), target)
+    assertAllowed(`the file ${target}`, guard?.checkFile(targetFile))
+    // A file counts before it is read, which takes time even if it is not text.
+    if (existsSync(targetFile)) guard?.addBytes(statSync(targetFile).size, file)
+    const text = readReferencedFile(targetFile, target)
+    assertAllowed(`the file ${target}`, guard?.checkValue(text, path))
+    return text
+  }
+}
+
+function assertAllowed(subject: string, refusal: string | undefined): void {
+  if (refusal) throw new InvalidReference(`${subject} ${refusal}`)
 }
 
 function readVariable(env: NodeJS.ProcessEnv, name: string): string {

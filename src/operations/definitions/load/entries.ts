@@ -1,0 +1,119 @@
+import {findAmbiguousEntry} from '../../../client/table_values.js'
+import {groupBy} from '../../../lib/collections.js'
+import {type JsonObject, omitFields} from '../../../lib/json.js'
+import {kindOf} from '../kinds/index.js'
+import {type Category, isInVhost} from '../kinds/kind.js'
+import type {DocumentPath} from '../kinds/values.js'
+import {isInternalItem} from '../plan/live_state.js'
+import type {DesiredItem} from './desired_state.js'
+import {clusterWideCategories, type DocumentSettings, getOwnSettings} from './file_settings.js'
+import {describeItem, formatLocation, quote} from './naming.js'
+import {mergePatch} from './overrides.js'
+import type {ResolvedDocument} from './resolver.js'
+import {createSecretPredicate, valueAt} from './secrets.js'
+import {findTypos} from './typos.js'
+
+/** One item of a document, before it is merged with the items of other documents. */
+export interface Entry {
+  /** Whether the document asks for the object, or lists it under `rmqctl.absent`. */
+  presence: 'present' | 'absent'
+  desiredItem: DesiredItem
+  /** The fields to merge into the same object of an earlier file. `null` removes a field. */
+  patch: JsonObject
+}
+
+/** Lists the items of one category of a document: first the present ones, then the absent ones. */
+export function listEntries(document: ResolvedDocument, category: Category, settings: DocumentSettings): Entry[] {
+  const {definitions, references, isExport} = document
+  const referencesByItem = groupBy(references, ({path}) => path.slice(0, 2).join('\0'))
+  const present = ((definitions[category] ?? []) as JsonObject[]).map((item, index): Entry => {
+    const path = [category, index]
+    const {fields, patch} = readItem(document, path, category, settings)
+    const isSecret = createSecretPredicate(category, item, referencesByItem.get(path.join('\0')))
+    return {presence: 'present', desiredItem: {...fields, isExported: isExport, isSecret}, patch}
+  })
+  const absent = (getOwnSettings(definitions).absent?.[category] ?? []).map((_, index): Entry => {
+    const {fields, patch} = readItem(document, ['rmqctl', 'absent', category, index], category, settings)
+    return {presence: 'absent', desiredItem: {...fields, isExported: false, isSecret: () => false}, patch}
+  })
+  return [...present, ...absent]
+}
+
+function readItem(document: ResolvedDocument, path: DocumentPath, category: Category, settings: DocumentSettings) {
+  const {file, layer} = document
+  const written = withVhost(category, valueAt(document.definitions, path) as JsonObject, settings.vhost)
+  const redactedRaw = withVhost(category, valueAt(document.redacted, path) as JsonObject, settings.redactedVhost)
+  const kind = kindOf(category, written)
+  // The arguments of a binding identify it, so null is a value there.
+  const keptFields = category === 'bindings' ? ['arguments'] : []
+  const withoutRemovals = (fields: JsonObject) =>
+    layer > 0 ? mergePatch(fields, omitFields(fields, keptFields)) : fields
+  const raw = withoutRemovals(written)
+  const fields = {
+    kind,
+    item: kind.normalize(raw),
+    redactedItem: kind.normalize(withoutRemovals(redactedRaw)),
+    raw,
+    redactedRaw,
+    where: () => formatLocation(document, path),
+    file,
+    layer,
+    isAmbiguous: 'rabbit_version' in document.value && findAmbiguousEntry(written.arguments) !== undefined,
+  }
+  return {fields, patch: omitFields(written, keptFields)}
+}
+
+const withVhost = (category: Category, item: JsonObject, vhost: string): JsonObject =>
+  clusterWideCategories.includes(category) || item.vhost !== undefined ? item : {...item, vhost}
+
+/** Merges the fields of an override into an object from earlier files. */
+export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, patch: JsonObject): DesiredItem {
+  const {mutuallyExclusiveFields = []} = desiredItem.kind
+  const isSetByOverride = mutuallyExclusiveFields.some((field) => field in desiredItem.raw)
+  const raw = mergePatch(omitFields(baseItem.raw, isSetByOverride ? mutuallyExclusiveFields : []), patch)
+  const redactedRaw = mergePatch(mergePatch({}, baseItem.redactedRaw ?? {}), desiredItem.redactedRaw ?? {})
+  return {
+    ...desiredItem,
+    raw,
+    redactedRaw,
+    redactedItem: desiredItem.kind.normalize(redactedRaw),
+    item: desiredItem.kind.normalize(raw),
+    isExported: desiredItem.isExported || baseItem.isExported,
+    isSecret: (field) => desiredItem.isSecret(field) || baseItem.isSecret(field),
+  }
+}
+
+/** Whether an item has the name of a temporary object of rmqctl. A file may mark a leftover policy as absent. */
+export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence']): boolean =>
+  isInternalItem(item) || (presence === 'present' && kind.isLeftover?.(item) === true)
+
+/** Returns why an item is invalid after overrides have been merged into it, as a clause, or else `undefined`. */
+export function findItemProblem(desiredItem: DesiredItem, presence: Entry['presence']): string | undefined {
+  const {kind, raw, isExported} = desiredItem
+  const missingField = presence === 'present' ? describeMissingField(desiredItem) : undefined
+  const problem = missingField ?? kind.findFieldConflict?.(raw, isExported)
+  if (problem) return `${describeItem(desiredItem)}: ${problem}`
+  // An export that was taken during a run of rmqctl contains its objects.
+  if (isReserved(desiredItem, presence) && !isExported)
+    return `${describeItem(desiredItem)} uses a name that is reserved for rmqctl`
+  return undefined
+}
+
+/**
+ * Describes a required field that an object of an override file still lacks after merging; `undefined` if there is
+ * none.
+ */
+function describeMissingField({kind, item, raw, layer}: DesiredItem): string | undefined {
+  const missingField = layer > 0 && (kind.schema.required as string[]).find((field) => !(field in raw))
+  if (!missingField) return undefined
+  const vhostClause = isInVhost(kind) ? ` in vhost ${quote(String(item.vhost))}` : ''
+  return `it has no ${missingField}, and no earlier file lists it${vhostClause}`
+}
+
+/** Lists the warnings about a valid item, such as likely typos, as clauses that name the item. */
+export function listItemNotes(desiredItem: DesiredItem): string[] {
+  const {kind, item, redactedItem = item, isExported, isAmbiguous} = desiredItem
+  const notes = isExported ? [] : findTypos(kind, redactedItem)
+  if (isAmbiguous) notes.push('undefined in an export may stand for null, but can only be created as text')
+  return notes.map((note) => `${describeItem(desiredItem)}: ${note}`)
+}

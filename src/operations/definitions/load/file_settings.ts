@@ -1,0 +1,122 @@
+import type {JsonObject} from '../../../lib/json.js'
+import {createMatcher, findCatchAllProblem, MatchBudget} from '../../../lib/patterns.js'
+import {type Category, categories} from '../kinds/kind.js'
+import type {NamePredicate} from './desired_state.js'
+import type {DefinitionsDocument} from './documents.js'
+import type {LoadLog} from './log.js'
+import {quote} from './naming.js'
+import type {LoadOptions} from './options.js'
+import type {ResolvedDocument} from './resolver.js'
+
+/** The `rmqctl` section of a definitions document. */
+interface FileSettings {
+  cluster?: string
+  vhost?: string | undefined
+  covers_vhosts?: boolean
+  owns?: {name: string} | undefined
+  absent?: Partial<Record<Category, JsonObject[]>>
+}
+
+/** The settings in effect for the items of one document. */
+export interface DocumentSettings {
+  /** The virtual host that `--vhost` or the file names, if any. */
+  namedVhost: string | undefined
+  /** The virtual host of the items that have none. */
+  vhost: string
+  /** Like `vhost`, with references in place of their values. */
+  redactedVhost: string
+  /** The pattern in `rmqctl.owns.name`, from which `owns` is compiled. */
+  ownsPattern: string | undefined
+  owns: NamePredicate | undefined
+}
+
+/** The categories whose objects belong to no virtual host. */
+export const clusterWideCategories: readonly Category[] = ['users', 'vhosts', 'global_parameters']
+
+/** Returns the `rmqctl` section of a valid document, without inherited settings. */
+export const getOwnSettings = (definitions: JsonObject): FileSettings =>
+  (definitions.rmqctl as FileSettings | undefined) ?? {}
+
+/** Works out the settings of each document in turn, since a document inherits settings from earlier ones. */
+export class SettingsReader {
+  /** The last `rmqctl.cluster` of the documents so far. */
+  cluster: string | undefined
+  /** The settings of the previous document, which also apply to the following documents of its file. */
+  #previous: {file: string; settings: FileSettings} = {file: '', settings: {}}
+  /** The settings shared by all base files that have items without a virtual host. Override files inherit them. */
+  #commonSettings: FileSettings | undefined
+  /** Each value of `rmqctl.vhost` as it is written. */
+  readonly #redactedVhosts = new Map<string | undefined, string | undefined>()
+  readonly #matchBudget = new MatchBudget()
+  readonly #options: Omit<LoadOptions, 'access'>
+  readonly #log: LoadLog
+
+  constructor(options: Omit<LoadOptions, 'access'>, log: LoadLog) {
+    this.#options = options
+    this.#log = log
+  }
+
+  /** Returns the settings of the next document, and logs their problems. */
+  async read(document: ResolvedDocument): Promise<DocumentSettings> {
+    const {definitions, redacted, isExport} = document
+    const settings = this.#inherit(document)
+    if (settings.cluster !== undefined) await this.#setCluster(document, settings.cluster)
+
+    const namedVhost = this.#options.vhost ?? settings.vhost
+    // Otherwise, an export of one virtual host could be applied to a different one.
+    if (isExport && hasItemWithoutVhost(definitions) && namedVhost === undefined && !this.#options.isValidationOnly)
+      await this.#log.addProblem(document, [], 'this is an export of one virtual host: specify the target with --vhost')
+    const vhost = namedVhost ?? this.#options.defaultVhost
+    this.#redactedVhosts.set(getOwnSettings(definitions).vhost, getOwnSettings(redacted).vhost)
+
+    const ownsPattern = settings.owns?.name
+    const owns = ownsPattern === undefined ? undefined : await this.#compileOwns(document, ownsPattern)
+    return {namedVhost, vhost, redactedVhost: this.#redactedVhosts.get(vhost) ?? vhost, ownsPattern, owns}
+  }
+
+  /** Merges a document's own settings into the inherited ones, and remembers the result for later documents. */
+  #inherit({file, definitions, layer}: ResolvedDocument): FileSettings {
+    const fromOtherFiles = layer > 0 ? this.#commonSettings : {}
+    const inherited = file === this.#previous.file ? this.#previous.settings : fromOtherFiles
+    const settings = {...inherited, ...getOwnSettings(definitions)}
+    this.#previous = {file, settings}
+    if (layer === 0 && hasItemWithoutVhost(definitions))
+      this.#commonSettings = intersectSettings(settings, this.#commonSettings)
+    return settings
+  }
+
+  async #setCluster(document: ResolvedDocument, cluster: string): Promise<void> {
+    if (document.layer === 0 && this.cluster !== undefined && cluster !== this.cluster)
+      await this.#log.addProblem(
+        document,
+        ['rmqctl', 'cluster'],
+        `another file is for the cluster ${quote(this.cluster)}`,
+      )
+    this.cluster = cluster
+  }
+
+  async #compileOwns(document: DefinitionsDocument, pattern: string): Promise<NamePredicate | undefined> {
+    const path = ['rmqctl', 'owns', 'name']
+    const compile = (source: string) =>
+      createMatcher(new RegExp(source, 'u'), `${document.file}: rmqctl.owns.name`, this.#matchBudget)
+    const problem = findCatchAllProblem(pattern, compile)
+    if (problem) await this.#log.addProblem(document, path, `${quote(pattern)} ${problem}`)
+    try {
+      return compile(pattern)
+    } catch {
+      await this.#log.addProblem(document, path, `${quote(pattern)} is not a valid regular expression`)
+      return undefined
+    }
+  }
+}
+
+/** Returns the `vhost` and `owns` settings if all files agree on them, otherwise `{}`. */
+const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSettings = {vhost, owns}): FileSettings =>
+  vhost === commonSettings.vhost && owns?.name === commonSettings.owns?.name ? commonSettings : {}
+
+const hasItemWithoutVhost = (definitions: JsonObject) =>
+  categories.some((category) => lacksVhost(category, definitions[category]))
+
+const lacksVhost = (category: Category, items: unknown) =>
+  !clusterWideCategories.includes(category) &&
+  (items as JsonObject[] | undefined)?.some(({vhost}) => vhost === undefined) === true

@@ -1,0 +1,154 @@
+import {mapItems} from '../../../client/api/definitions/index.js'
+import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {supports} from '../../../model/capabilities.js'
+import {globalParameter, parameter, user} from '../kinds/index.js'
+import type {Kind} from '../kinds/kind.js'
+import type {DocumentPath} from '../kinds/values.js'
+import {ItemFilter} from '../plan/item_filter.js'
+import type {Access} from './access.js'
+import type {DefinitionsDocument} from './documents.js'
+import {findExcludedKind, isNameField} from './exclusions.js'
+import {type InterpolationResult, interpolate, type ResolvedReference} from './interpolation.js'
+import type {LoadLog} from './log.js'
+import {describeField} from './naming.js'
+import type {LoadOptions} from './options.js'
+import {expectsString, findSchemaViolations} from './schema.js'
+import {
+  describeMisplacedReference,
+  findSecrets,
+  registerSecrets,
+  restoreReferences,
+  selectSecretReferences,
+} from './secrets.js'
+
+/** A document that has passed the schema. Its `value` is still as it was written. */
+export interface ResolvedDocument extends DefinitionsDocument {
+  /** The contents, with values in place of references. */
+  definitions: JsonObject
+  /** The contents for display, in which references to secrets are unresolved. */
+  redacted: JsonObject
+  references: readonly ResolvedReference[]
+  /** The RabbitMQ version that exported the document; `undefined` if it is not an export. */
+  exportVersion: string | undefined
+  isExport: boolean
+  /** The position of its file among the `--override` files, starting at 1; 0 for all base files. */
+  layer: number
+}
+
+type Unresolved = InterpolationResult['unresolved']
+
+const credentialKinds = new Set<Kind | undefined>([user, parameter, globalParameter])
+
+/** Resolves the references in documents, validates the results and registers their secrets for redaction. */
+export class DocumentResolver {
+  readonly #options: Omit<LoadOptions, 'access'>
+  readonly #filter: ItemFilter
+  readonly #access: Access
+  readonly #fileNames: readonly string[]
+  readonly #log: LoadLog
+
+  constructor(options: Omit<LoadOptions, 'access'>, access: Access, fileNames: readonly string[], log: LoadLog) {
+    this.#options = options
+    this.#filter = options.filter ?? new ItemFilter()
+    this.#access = access
+    this.#fileNames = fileNames
+    this.#log = log
+  }
+
+  /** Resolves one document and logs its problems. Returns `undefined` if they make its items unusable. */
+  async resolve(source: DefinitionsDocument, layer: number): Promise<ResolvedDocument | undefined> {
+    const version = source.value.rabbitmq_version ?? source.value.rabbit_version
+    const isExport = version !== undefined
+    const {value, replaced, unresolved} = isExport
+      ? {value: normalizeExport(source.value), replaced: [], unresolved: []}
+      : await this.#interpolate(source)
+    const definitions = value as JsonObject
+    const secretReferences = selectSecretReferences(definitions, replaced, this.#fileNames)
+    const document = {
+      ...source,
+      definitions,
+      redacted: restoreReferences(definitions, source.value, secretReferences),
+      references: replaced,
+      exportVersion: isExport ? String(version) : undefined,
+      isExport,
+      layer,
+    }
+
+    if (!(await this.#checkSecretPositions(document, secretReferences))) return undefined
+    await this.#reportUnresolved(document, unresolved)
+    if (isExport) await this.#rejectReferences(document)
+    if (!(await this.#checkSchema(document, unresolved))) return undefined
+    registerSecrets(this.#options.context.io, definitions, secretReferences)
+    return document
+  }
+
+  async #interpolate({value, file}: DefinitionsDocument) {
+    // The guard needs rmqctl's credentials, for which it may have to prompt.
+    if (!toCanonicalJson(value).includes('${')) return {value, replaced: [], unresolved: []}
+    const guard = await this.#access.createGuard(value)
+    const resolve = (isSkipped?: (path: DocumentPath) => boolean) =>
+      interpolate(this.#options.context.env, value, file, expectsString, guard, isSkipped)
+    if (this.#filter.isEmpty) return resolve()
+    const {value: named} = resolve((path) => !isNameField(path))
+    // Other kinds are resolved if possible, to redact their values: risks show the settings of live queues and policies.
+    return resolve((path) => credentialKinds.has(findExcludedKind(this.#filter, named, path)))
+  }
+
+  /** Returns whether every secret is in a field where it can be redacted, and logs the first that is not. */
+  async #checkSecretPositions(
+    document: DefinitionsDocument,
+    references: readonly ResolvedReference[],
+  ): Promise<boolean> {
+    for (const reference of references) {
+      const problem = describeMisplacedReference(reference)
+      if (!problem) continue
+      await this.#log.addProblem(document, reference.path, problem)
+      return false
+    }
+    return true
+  }
+
+  async #reportUnresolved(document: ResolvedDocument, unresolved: Unresolved): Promise<void> {
+    for (const {path, message, isInvalid} of unresolved) {
+      if (!isInvalid && findExcludedKind(this.#filter, document.definitions, path)) continue
+      const hint = path[0] === 'users' ? '. Set it, or omit the password to keep the current one' : ''
+      if (isInvalid) await this.#log.addProblem(document, path, message)
+      else if (this.#options.isValidationOnly) await this.#log.addNote(document, path, message)
+      else await this.#log.addProblem(document, path, `${message}${hint}`)
+    }
+  }
+
+  /** Reports references in the secrets of an export. An export is not interpolated, so they would become the passwords. */
+  async #rejectReferences(document: DefinitionsDocument): Promise<void> {
+    for (const {path, text} of findSecrets(document.value))
+      if (/\$\{(?:env|file):/.test(text))
+        await this.#log.addProblem(
+          document,
+          path,
+          `${describeField(document.value, path)} has a reference, but references are not interpolated in exports. Delete rabbit_version and rabbitmq_version from the file to use references`,
+        )
+  }
+
+  /** Returns whether a document matches the schema, apart from its unresolved references, and logs the violations. */
+  async #checkSchema(document: ResolvedDocument, unresolved: Unresolved): Promise<boolean> {
+    const {definitions, redacted, isExport, layer} = document
+    const isUnresolved = (path: DocumentPath) =>
+      unresolved.some((reference) => reference.path.join('\0') === path.join('\0'))
+    const tolerance = isExport ? 'unknown' : layer > 0 ? 'incomplete' : undefined
+    const violations = findSchemaViolations(definitions, tolerance).filter(({path}) => !isUnresolved(path))
+    for (const {path, message} of violations)
+      await this.#log.addProblem(document, path, `${describeField(redacted, path)} ${message}`)
+    return violations.length === 0
+  }
+}
+
+/** Returns a copy of a definitions export with version-specific quirks corrected. */
+function normalizeExport(document: JsonObject): JsonObject {
+  const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
+  return mapItems(document, {
+    // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
+    users: (item) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...item} : item),
+    // RabbitMQ 3.10 exports the string `undefined` if the exchange was imported without this field.
+    exchanges: (exchange) => (exchange.auto_delete === 'undefined' ? {...exchange, auto_delete: false} : exchange),
+  })
+}
