@@ -90,45 +90,73 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 }
 
 /**
- * Loads the virtual hosts again immediately before changes, and finds the risks of the rest of the plan. One that the
- * command line does not allow fails the change of its object, or else all of these changes in its virtual host.
+ * Loads the virtual hosts again immediately before changes, and finds the risks of the rest of the plan. A risk that the
+ * command line does not allow fails the change of its object, or else all of `changes` in its virtual host.
  */
 export const checkRisks: Check = async (execution, changes) => {
-  const {client, outcomes, allowsLoss} = execution
-  const parameterChanges = changes.filter(({kind}) => kind === parameter)
-  const remaining = parameterChanges.length > 0 ? execution.changes.filter(outcomes.isPending) : []
-  const linkRisk = (await fetchLinkRisks(client, remaining, allowsLoss)).find((risk) => !allowsLoss(risk))
-  if (linkRisk)
-    for (const change of parameterChanges.filter(outcomes.isPending))
-      outcomes.fail(change, describeNewRisk(change, linkRisk))
-
+  const {client} = execution
+  await checkLinkRisks(execution, changes)
   // The policies of the plan end an idle period too. Waiting before the load keeps the counts of classic queues current.
   await awaitExactCounts(client, await observeDeletedQueues(client, changes))
   const since = clock.now()
-  for (const [name, group] of groupBy(changes.filter(needsState), vhostNameOf)) {
-    const planned = execution.changes.filter((change) => vhostNameOf(change) === name)
-    const isRefused = (risk: Risk) => {
-      if (risk.cause !== 'deletion') return !allowsLoss(risk)
-      // A deletion is checked when it is due, and loses messages only if the plan has said so.
-      const owner = group.find((change) => isRiskOf(change, risk))
-      return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
-    }
-    const findRisks = (state: VhostState) => findRemainingRisks(state, planned, outcomes).filter(isRefused)
-    const state = await loadAffectedState(client, name, planned).catch((error) => {
-      if (!(error instanceof VhostNotFound) || group.some(({action}) => action !== 'delete')) throw error
-      for (const change of group) outcomes.complete(change)
-    })
-    if (!state || (execution.allowsAnyLoss && !group.some(promisesNoLoss))) continue
-    // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
-    while (group.some(outcomes.isPending)) {
-      const {risks} = await measureChangeRisks(client, state, findRisks, since)
-      const pending = group.filter(outcomes.isPending)
-      if (risks.length === 0) break
-      for (const risk of risks) {
-        const owners = pending.filter((change) => isRiskOf(change, risk))
-        for (const change of owners.length > 0 ? owners : pending) outcomes.fail(change, describeNewRisk(change, risk))
-      }
-    }
+  for (const [name, group] of groupBy(changes.filter(needsState), vhostNameOf))
+    await checkVhostRisks(execution, name, group, since)
+}
+
+/** Fails the changes of parameters if a pending shovel or upstream has a risk that the command line does not allow. */
+const checkLinkRisks: Check = async (execution, changes) => {
+  const {client, outcomes, allowsLoss} = execution
+  const parameterChanges = changes.filter(({kind}) => kind === parameter)
+  if (parameterChanges.length === 0) return
+  const risks = await fetchLinkRisks(client, execution.changes.filter(outcomes.isPending), allowsLoss)
+  const refused = risks.find((risk) => !allowsLoss(risk))
+  if (!refused) return
+  for (const change of parameterChanges.filter(outcomes.isPending))
+    outcomes.fail(change, describeNewRisk(change, refused))
+}
+
+/**
+ * Does the work of `checkRisks` for the changes that are due in one virtual host.
+ *
+ * @param since as for `measureChangeRisks`
+ */
+async function checkVhostRisks(
+  execution: Execution,
+  name: string,
+  due: readonly Change[],
+  since: number,
+): Promise<void> {
+  const {client, outcomes} = execution
+  const planned = execution.changes.filter((change) => vhostNameOf(change) === name)
+  const state = await loadAffectedState(client, name, planned).catch((error) => {
+    if (!(error instanceof VhostNotFound) || due.some(({action}) => action !== 'delete')) throw error
+    for (const change of due) outcomes.complete(change)
+  })
+  if (!state || (execution.allowsAnyLoss && !due.some(promisesNoLoss))) return
+
+  const findRisks = (each: VhostState) =>
+    findRemainingRisks(each, planned, outcomes).filter((risk) => isRefused(execution, risk, due))
+  // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
+  while (due.some(outcomes.isPending)) {
+    const {risks} = await measureChangeRisks(client, state, findRisks, since)
+    if (risks.length === 0) break
+    failRiskyChanges(outcomes, due.filter(outcomes.isPending), risks)
+  }
+}
+
+/** Whether a risk stops any of the changes that are due. */
+function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]): boolean {
+  if (risk.cause !== 'deletion') return !allowsLoss(risk)
+  // A deletion is checked when it is due, and loses messages only if the plan has said so.
+  const owner = due.find((change) => isRiskOf(change, risk))
+  return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
+}
+
+/** Fails the change of each risk's object, or all changes if that object has none. */
+function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks: readonly Risk[]): void {
+  for (const risk of risks) {
+    const owners = changes.filter((change) => isRiskOf(change, risk))
+    for (const change of owners.length > 0 ? owners : changes) outcomes.fail(change, describeNewRisk(change, risk))
   }
 }
 
@@ -153,43 +181,58 @@ export interface CheckedChanges {
  * their checks first. It throws AlreadyApplied if the changes have become needless, and ChangeWithheld if they must not be
  * sent.
  */
-export function guardChanges(execution: Execution, {objects, risks, checkedAt}: CheckedChanges) {
-  const {client} = execution
-  // The plan lacks the temporary copies of policies.
-  const withSteps = {...execution, changes: [...new Set([...execution.changes, ...risks])]}
-  const createGuard = (changes: readonly Change[], check: Check) =>
-    repeatAfterDelay(client, () => revalidate(withSteps, changes, check), checkedAt)
-  const riskGuards = new Map<Change, Guard>()
-  const riskyChanges = risks.filter((change) => needsState(change) || change.kind === parameter)
-  for (const group of groupValues(riskyChanges, vhostNameOf)) {
-    const guard = createGuard(group, checkRisks)
-    for (const change of group) riskGuards.set(change, guard)
-  }
-  const overwritingChanges = new Set(objects.filter(mayOverwrite))
-
-  const createCheckGuards = (changes: Change[]): Guard[] => {
-    const overwriting = changes.filter((change) => overwritingChanges.has(change))
-    const risky = changes.filter((change) => riskGuards.has(change))
-    if (overwriting.length === 0) return [...new Set(risky.flatMap((change) => riskGuards.get(change) ?? []))]
-    // Two slow checks would keep outdating each other.
-    if (changes.length > 1 || changes.some(({effects}) => effects.contents))
-      return [
-        createGuard(changes, async () => {
-          await revalidate(withSteps, overwriting, checkObjects)
-          await revalidate(withSteps, risky, checkRisks)
-        }),
-      ]
-    return [
-      ...risky.flatMap((change) => riskGuards.get(change) ?? []),
-      untilWritten(createGuard(overwriting, checkObjects)),
-    ]
-  }
-  return (...changes: Change[]): HttpClient => {
+export function guardChanges(execution: Execution, checked: CheckedChanges): (...changes: Change[]) => HttpClient {
+  const repeatedChecks = new RepeatedChecks(execution, checked)
+  return (...changes) => {
     const guards = [
-      ...createCheckGuards(changes),
+      ...repeatedChecks.listGuards(changes),
       (hasWritten: boolean) => assertPending(execution, changes, hasWritten),
     ]
-    return guards.reduce((guarded, guard) => guarded.withGuard(guard), client)
+    return guards.reduce((guarded, guard) => guarded.withGuard(guard), execution.client)
+  }
+}
+
+/** Provides the guards that repeat `checkObjects` and `checkRisks` before a write that has been delayed. */
+class RepeatedChecks {
+  readonly #execution: Execution
+  readonly #checkedAt: number
+  readonly #overwritingChanges: ReadonlySet<Change>
+  /** The guard that repeats `checkRisks`, for each change that can have risks. A virtual host shares one guard. */
+  readonly #riskGuards = new Map<Change, Guard>()
+
+  constructor(execution: Execution, {objects, risks, checkedAt}: CheckedChanges) {
+    // The plan lacks the temporary copies of policies.
+    this.#execution = {...execution, changes: [...new Set([...execution.changes, ...risks])]}
+    this.#checkedAt = checkedAt
+    this.#overwritingChanges = new Set(objects.filter(mayOverwrite))
+    const riskyChanges = risks.filter((change) => needsState(change) || change.kind === parameter)
+    for (const group of groupValues(riskyChanges, vhostNameOf)) {
+      const guard = this.#createGuard(group, checkRisks)
+      for (const change of group) this.#riskGuards.set(change, guard)
+    }
+  }
+
+  /** Lists the guards for the requests of one change, or for one import of several changes. */
+  listGuards(changes: readonly Change[]): Guard[] {
+    const riskGuards = [...new Set(changes.flatMap((change) => this.#riskGuards.get(change) ?? []))]
+    const overwriting = changes.filter((change) => this.#overwritingChanges.has(change))
+    if (overwriting.length === 0) return riskGuards
+    const isObjectCheckSlow = changes.length > 1 || changes.some(({effects}) => effects.contents)
+    if (isObjectCheckSlow) return [this.#createCombinedGuard(changes, overwriting)]
+    return [...riskGuards, untilWritten(this.#createGuard(overwriting, checkObjects))]
+  }
+
+  /** Creates one guard for both checks, because two slow guards would keep outdating each other. */
+  #createCombinedGuard(changes: readonly Change[], overwriting: readonly Change[]): Guard {
+    const risky = changes.filter((change) => this.#riskGuards.has(change))
+    return this.#createGuard(changes, async (execution) => {
+      await revalidate(execution, overwriting, checkObjects)
+      await revalidate(execution, risky, checkRisks)
+    })
+  }
+
+  #createGuard(changes: readonly Change[], check: Check): Guard {
+    return repeatAfterDelay(this.#execution.client, () => revalidate(this.#execution, changes, check), this.#checkedAt)
   }
 }
 

@@ -42,51 +42,58 @@ export const isDefaultTypeSwitch = (
   differences.every(({path}) => path === 'default_queue_type') &&
   allChanges.some((other) => replacesQueue(other) && other.item.vhost === item.name)
 
-/** @param checkedAt when the first check of these changes began, by `clock.now` */
+/** Returns the client for the requests of some changes: see `guardChanges`. */
+type GetClient = (...changes: Change[]) => HttpClient
+
+/**
+ * Checks changes that may be applied concurrently against the broker again, applies them and records their outcomes. Each
+ * way of applying them takes the changes that the previous ways have left pending.
+ *
+ * @param checkedAt when the first check of these changes began, by `clock.now`
+ * @param changesToRevalidate the changes whose objects must still be as the plan found them
+ */
 export async function applyStage(
   execution: Execution,
   changes: readonly Change[],
   checkedAt: number,
   changesToRevalidate = changes,
-) {
-  const {client, outcomes, username, isAdministrator, signal} = execution
-  const listPending = (isSelected: (change: Change) => unknown) => changes.filter(outcomes.isPending).filter(isSelected)
+): Promise<void> {
+  const {isPending} = execution.outcomes
+  const isReplacement = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
+  const replacements = changes.filter(isReplacement)
+  const ordinary = changes.filter((change) => !isReplacement(change))
+  const importable = ordinary.filter(
+    ({kind, action}) => execution.isAdministrator && kind.isImportable && action !== 'delete',
+  )
+
+  await revalidate(execution, changes, () => waitBeforeOwnGrants(execution, changes))
+  await revalidate(execution, changesToRevalidate, checkObjects)
+  await revalidate(execution, ordinary.filter(hasRisksCheckedWithStage), checkRisks)
+
+  await createWithSpreadLeaders(execution, changes.filter(isPending))
+  const getClient = guardChanges(execution, {
+    objects: changesToRevalidate,
+    risks: ordinary.filter(isPending),
+    checkedAt,
+  })
+  await writeWithoutImport(execution, importable.filter(isPending), getClient)
+  await importInChunks(execution, importable.filter(isPending), getClient)
+  await applyReplacements(execution, replacements.filter(isPending))
+  await applyIndividually(execution, ordinary.filter(isPending), getClient)
+}
+
+/**
+ * Whether the risks of a change are checked at the start of its stage. A virtual host is checked right before its request
+ * instead, and policies before their first step.
+ */
+const hasRisksCheckedWithStage = ({kind}: Change) => kind !== vhost && !isPolicyKind(kind)
+
+/** Calls `waitForOtherCreators` for the virtual hosts in which the changes give the current user permissions. */
+function waitBeforeOwnGrants({client, username}: Execution, changes: readonly Change[]): Promise<void> {
   const grantedVhosts = changes
     .filter(({kind, action, item}) => kind === permission && action === 'create' && item.user === username)
     .map(({item}) => String(item.vhost))
-  await revalidate(execution, changes, () => waitForOtherCreators(client, grantedVhosts, username))
-  await revalidate(execution, changesToRevalidate, checkObjects)
-  const isReplaced = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
-  // The risks of the other changes are checked closer to their requests, or before their first step.
-  const isCheckedHere = (change: Change) => !isReplaced(change) && change.kind !== vhost && !isPolicyKind(change.kind)
-  await revalidate(execution, listPending(isCheckedHere), checkRisks)
-  await createWithSpreadLeaders(execution, changes.filter(outcomes.isPending))
-  const isImportable = (change: Change) =>
-    isAdministrator && change.kind.isImportable && change.action !== 'delete' && !isReplaced(change)
-  const risks = listPending((change) => !isReplaced(change))
-  const getClient = guardChanges(execution, {objects: changesToRevalidate, risks, checkedAt})
-  await writeWithoutImport(execution, listPending(isImportable), getClient)
-  const importableChanges = listPending(isImportable)
-  let importSize = minImportSize
-  while (importableChanges.length > 0 && !signal.aborted) {
-    const startedAt = clock.now()
-    // A repeated check may have failed later changes too.
-    const chunk = importableChanges.splice(0, importSize).filter(outcomes.isPending)
-    if (chunk.length > 0) await importChanges({...execution, client: getClient(...chunk)}, chunk)
-    const durationMs = Math.max(1, clock.now() - startedAt)
-    const idealSize = Math.ceil((importSize * targetImportDurationMs) / durationMs)
-    importSize = Math.min(maxImportSize, Math.max(minImportSize, idealSize))
-  }
-  await applyReplacements(execution, listPending(isReplaced))
-  const remainingChanges = listPending((change) => !isReplaced(change))
-  let isBrokerUnreachable = false
-  const applyOne = async (change: Change) => {
-    // The API has no conditional deletion for virtual hosts.
-    if (change.kind === vhost) await revalidate(execution, [change], checkRisks)
-    if (!outcomes.isPending(change)) return
-    if (!(await tryChange({...execution, client: getClient(change)}, change))) isBrokerUnreachable = true
-  }
-  await consumeConcurrently(remainingChanges, applyOne, () => !isBrokerUnreachable && !signal.aborted)
+  return waitForOtherCreators(client, grantedVhosts, username)
 }
 
 /**
@@ -124,7 +131,7 @@ const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined
 async function writeWithoutImport(
   execution: Execution,
   changes: readonly Change[],
-  getClient: (change: Change) => HttpClient,
+  getClient: GetClient,
 ): Promise<void> {
   const {client, outcomes, signal} = execution
   if (changes.length === 0 || changes.length > maxNamedObjects) return
@@ -150,11 +157,28 @@ async function writeWithoutImport(
     .catch(ignoreError(ChangeWithheld))
 }
 
+/** Imports changes of one kind in chunks, whose size adapts to the speed of the broker. */
+async function importInChunks(execution: Execution, changes: readonly Change[], getClient: GetClient): Promise<void> {
+  const {outcomes, signal} = execution
+  const remaining = [...changes]
+  let importSize = minImportSize
+  while (remaining.length > 0 && !signal.aborted) {
+    const startedAt = clock.now()
+    // A repeated check may have failed later changes too.
+    const chunk = remaining.splice(0, importSize).filter(outcomes.isPending)
+    if (chunk.length > 0) await importChanges({...execution, client: getClient(...chunk)}, chunk)
+    const durationMs = Math.max(1, clock.now() - startedAt)
+    const idealSize = Math.ceil((importSize * targetImportDurationMs) / durationMs)
+    importSize = Math.min(maxImportSize, Math.max(minImportSize, idealSize))
+  }
+}
+
 /**
  * Applies changes of one kind with a single definitions import. Changes that the broker rejects stay pending, so that
  * they are retried individually to obtain the reason.
  */
-async function importChanges({client, outcomes}: Execution, changes: readonly Change[]): Promise<void> {
+async function importChanges(execution: Execution, changes: readonly Change[]): Promise<void> {
+  const {client, outcomes} = execution
   const [{kind}] = changes as [Change, ...Change[]]
   for (const change of changes) outcomes.inFlight.add(change)
   try {
@@ -171,17 +195,40 @@ async function importChanges({client, outcomes}: Execution, changes: readonly Ch
   } catch (error) {
     // A repeated check has recorded the outcome of some changes. The others are applied individually.
     if (error instanceof AlreadyApplied || error instanceof ChangeWithheld) return
-    const planned = changes.map(({item}) => item)
-    const liveItems = isDataError(error) ? await fetchItems(client, kind, planned).catch(() => undefined) : undefined
-    if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
-    const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
-    const created = changes.filter(({action, item}) => action === 'create' && keys.has(keyOf(kind, item)))
-    for (const change of created) outcomes.complete(change)
-    // The broker has rejected the import only after these objects.
-    if (created.length > 0) client.changes.effectiveCount++
+    await recordFailedImport(execution, changes, error)
   } finally {
     for (const change of changes) outcomes.inFlight.delete(change)
   }
+}
+
+/** Completes the creations that the broker made before it rejected an import. If they are unknown, all changes fail. */
+async function recordFailedImport(
+  {client, outcomes}: Execution,
+  changes: readonly Change[],
+  error: unknown,
+): Promise<void> {
+  const [{kind}] = changes as [Change, ...Change[]]
+  const planned = changes.map(({item}) => item)
+  const liveItems = isDataError(error) ? await fetchItems(client, kind, planned).catch(() => undefined) : undefined
+  if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
+  const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
+  const created = changes.filter(({action, item}) => action === 'create' && keys.has(keyOf(kind, item)))
+  for (const change of created) outcomes.complete(change)
+  // The broker has rejected the import only after these objects.
+  if (created.length > 0) client.changes.effectiveCount++
+}
+
+/** Applies each change with its own requests, and stops once the broker is unreachable. */
+async function applyIndividually(execution: Execution, changes: Change[], getClient: GetClient): Promise<void> {
+  const {outcomes, signal} = execution
+  let isBrokerUnreachable = false
+  const applyOne = async (change: Change) => {
+    // The API has no conditional deletion for virtual hosts.
+    if (change.kind === vhost) await revalidate(execution, [change], checkRisks)
+    if (!outcomes.isPending(change)) return
+    if (!(await tryChange({...execution, client: getClient(change)}, change))) isBrokerUnreachable = true
+  }
+  await consumeConcurrently(changes, applyOne, () => !isBrokerUnreachable && !signal.aborted)
 }
 
 /**

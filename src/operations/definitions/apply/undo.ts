@@ -20,19 +20,7 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
     if (live) remember(kind, live)
     for (const dependent of effects.bindings ?? []) remember(binding, dependent)
     if (action !== 'delete' || !live) continue
-    if (kind === vhost)
-      for (const entry of await fetchVhostContents(client, String(live.name))) remember(entry.kind, entry.item)
-    // From RabbitMQ 4.3 on, topic permissions are deleted with their exchange.
-    if (kind === exchange)
-      for (const dependent of await topicPermission.list(client, [String(live.vhost)]))
-        if (dependent.exchange === live.name) remember(topicPermission, dependent)
-    if (kind === user)
-      for (const [grantKind, list] of [
-        [permission, permissions.listForUser],
-        [topicPermission, permissions.listTopicsForUser],
-      ] as const)
-        for (const grant of (await ignoreNotFound<JsonObject[]>(list(client, String(live.name)))) ?? [])
-          remember(grantKind, grant)
+    for (const dependent of await fetchDependents(client, kind, live)) remember(dependent.kind, dependent.item)
   }
   // A file leaves an omitted default queue type unchanged, and the API cannot remove one.
   for (const {live} of changes.filter(changesDefaultType)) remember(vhost, {default_queue_type: 'classic', ...live})
@@ -43,6 +31,25 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
     rmqctl: {absent: groupByCategory(creations.map(({kind, item}) => [kind.category, pickIdentityFields(kind, item)]))},
     ...groupByCategory([...previousItems.values()].map(({kind, item}) => [kind.category, toDefinition(kind, item)])),
   }
+}
+
+/** Fetches the objects that the broker deletes together with an object, other than the bindings in `Effects`. */
+async function fetchDependents(client: HttpClient, kind: Kind, live: JsonObject): Promise<DefinitionItem[]> {
+  if (kind === vhost) return fetchVhostContents(client, String(live.name))
+  if (kind === user) return fetchUserPermissions(client, String(live.name))
+  if (kind !== exchange) return []
+  // From RabbitMQ 4.3 on, topic permissions are deleted with their exchange.
+  const topicGrants = await topicPermission.list(client, [String(live.vhost)])
+  return topicGrants.filter((item) => item.exchange === live.name).map((item) => ({kind: topicPermission, item}))
+}
+
+async function fetchUserPermissions(client: HttpClient, name: string): Promise<DefinitionItem[]> {
+  const grants = (await ignoreNotFound(permissions.listForUser(client, name))) ?? []
+  const topicGrants = (await ignoreNotFound(permissions.listTopicsForUser(client, name))) ?? []
+  return [
+    ...grants.map((item) => ({kind: permission, item})),
+    ...topicGrants.map((item) => ({kind: topicPermission, item})),
+  ]
 }
 
 /** Returns the fields that identify an object under `rmqctl.absent`. For a parameter, they include the component. */
