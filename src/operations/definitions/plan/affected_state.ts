@@ -98,16 +98,21 @@ async function fetchCounts(client: HttpClient, vhost: string, names: readonly st
  */
 function listRelatedQueues(states: readonly VhostState[], names: readonly string[]): string[] {
   const routes = states.flatMap(groupByDeadLetterRoute)
-  const related = new Set(names)
-  const follow = (from: keyof SharedRoute, to: keyof SharedRoute) => {
-    for (const name of related) {
-      if (related.size > names.length + maxNamedObjects) return
-      for (const route of routes) if (route[from].has(name)) for (const next of route[to]) related.add(next)
-    }
+  const maxCount = names.length + maxNamedObjects
+  const reversed = routes.map(({sources, targets}) => ({sources: targets, targets: sources}))
+  const withUpstream = followRoutes(reversed, names, maxCount)
+  return followRoutes(routes, withUpstream, maxCount).slice(names.length)
+}
+
+/** Returns the named queues, followed by all that their routes lead to. It gives up beyond `maxCount` queues. */
+function followRoutes(routes: readonly SharedRoute[], names: readonly string[], maxCount: number): string[] {
+  const reached = new Set(names)
+  for (const name of reached) {
+    if (reached.size > maxCount) break
+    for (const {targets} of routes.filter(({sources}) => sources.has(name)))
+      for (const target of targets) reached.add(target)
   }
-  follow('targets', 'sources')
-  follow('sources', 'targets')
-  return [...related].slice(names.length)
+  return [...reached]
 }
 
 /**

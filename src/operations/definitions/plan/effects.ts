@@ -112,11 +112,10 @@ export async function analyseChanges(
 
 async function analyseVhost(
   client: HttpClient,
-  planned: [Change, ...Change[]],
+  planned: readonly Change[],
   {since, acceptsAllRisks}: {since: number; acceptsAllRisks: boolean},
   loaded: Partial<LoadedVhost> & {state: VhostState},
 ): Promise<Analysis> {
-  const name = vhostNameOf(planned[0])
   const before = await ignorePendingDeletions(client, loaded.state)
   const after = predictState(before, planned)
   const caller = await session.whoami(client)
@@ -125,26 +124,19 @@ async function analyseVhost(
   const findClientEffects = planned.some(replacesQueue)
     ? await fetchClientEffects(client, before, after, planned, loaded.clients).catch(ignoreError(StatisticsDisabled))
     : undefined
-  const replacesQuorumQueue = (change: Change) => keepsMessages(change) && change.live?.type === 'quorum'
   const downNodes = planned.some(replacesQuorumQueue) ? await listDownNodes(client) : []
 
   const changes: Change[] = []
   const clientRisks: Risk[] = []
   for (const each of planned) {
     const {users = [], receivers = [], ...behaviour} = (replacesQueue(each) && findClientEffects?.(each)) || {}
-    const contents = each.kind === vhost && each.action === 'delete' && (await fetchVhostContents(client, name))
-    const blockedUsers = users.filter((user) => user !== caller.name)
-    // The caller is never blocked, but its consumers are cancelled with their queue.
-    const interruptsClients = blockedUsers.length > 0 || receivers.length > 0
     const change = withEffects(each, {
       ...findStateEffects(each),
       ...behaviour,
-      ...(interruptsClients && {blockedUsers}),
-      ...(contents && {contents: new Set(contents.map(({kind, item}) => keyOf(kind, item)))}),
+      ...toBlockingEffects({users, receivers}, caller.name),
+      ...(await fetchContentEffects(client, each)),
     })
-    const ref = toResourceRef(change.item)
-    const staleReplica = replacesQuorumQueue(change) ? await findStaleReplicaRisk(client, ref, downNodes) : undefined
-    changes.push({...change, blocker: change.blocker ?? staleReplica ?? findUnwritableBinding(change)})
+    changes.push(await withReplacementBlocker(client, change, downNodes))
     const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, {users, receivers}))
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
   }
@@ -158,6 +150,29 @@ async function analyseVhost(
     risks: [...risks, ...clientRisks],
     notes: [...describeExcess(state, planned), ...returns.notes],
   }
+}
+
+const replacesQuorumQueue = (change: Change) => keepsMessages(change) && change.live?.type === 'quorum'
+
+/** Returns the users to block while a queue is replaced, or no effects if the replacement interrupts no client. */
+function toBlockingEffects({users, receivers}: QueueUsers, callerName: string): Effects {
+  const blockedUsers = users.filter((user) => user !== callerName)
+  // The caller is never blocked, but its consumers are cancelled with their queue.
+  return blockedUsers.length > 0 || receivers.length > 0 ? {blockedUsers} : {}
+}
+
+/** Fetches the `contents` of a virtual host that a change deletes. Other changes have none. */
+async function fetchContentEffects(client: HttpClient, change: Change): Promise<Effects> {
+  if (change.kind !== vhost || change.action !== 'delete') return {}
+  const contents = await fetchVhostContents(client, vhostNameOf(change))
+  return {contents: new Set(contents.map(({kind, item}) => keyOf(kind, item)))}
+}
+
+/** Blocks a replacement that would leave a stale replica on a node that is down, or could not restore a binding. */
+async function withReplacementBlocker(client: HttpClient, change: Change, downNodes: string[]): Promise<Change> {
+  const ref = toResourceRef(change.item)
+  const staleReplica = replacesQuorumQueue(change) ? await findStaleReplicaRisk(client, ref, downNodes) : undefined
+  return {...change, blocker: change.blocker ?? staleReplica ?? findUnwritableBinding(change)}
 }
 
 function toUsage(state: VhostState, queues: readonly QueueRecord[]): Effects {

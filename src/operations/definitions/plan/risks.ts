@@ -58,61 +58,119 @@ export async function observeDeletedQueues(client: HttpClient, changes: readonly
  * @param changes all pending changes of the virtual host, since one may restore what another breaks
  */
 export function findPlanRisks(before: VhostState, changes: readonly Change[]): Risk[] {
-  const after = predictState(before, changes)
-  const stages = listStages(changes).map((steps) => predictState(before, steps))
-  const withOldTypes = predictState(before, changes.map(withOldType))
-  const plannedItems = new Set<unknown>(changes.map(({item}) => item))
-
-  // Only a client could reach a delivery limit that ends when its queue becomes classic. The replacement raises it.
-  const becomesClassic = (change: Change) => replacesQueue(change) && change.item.type === 'classic'
-  const withoutClients = new Set(
-    changes.filter((change) => becomesClassic(change) && !change.effects.blockedUsers).map(({item}) => item.name),
-  )
-  const isUnreachable = ({cause, name}: Risk) =>
-    cause === 'delivery-limit' && withoutClients.has(name) && before.consumers(name) === 0
-  // An empty queue or an explicit TTL does not justify the loss of another queue's messages.
-  const isFull = (name: string) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before)
-  const backlogRisks: Risk[] = []
-  const findQueueRisks = (live: QueueRecord): Risk[] => {
-    const {name, type} = live
-    const successor = after.findQueue(name)
-    // The messages of a queue that is about to be deleted may still push out those of another.
-    const found = [after, ...stages].flatMap((state) =>
-      findChangeRisks(before, state, name)
-        .filter((risk) => successor || state === after || risk.displaced?.length)
-        .map((risk) => ({risk, isUpdate: state.findQueue(name) === live})),
-    )
-    if (found.length === 0) return []
-    backlogRisks.push(...found.map(({risk}) => risk).filter(dependsOnBacklog))
-    const sideEffects = successor && successor.type !== type ? findChangeRisks(withOldTypes, after, name) : []
-    const toOperation = ({cause}: Risk) => (sideEffects.some((each) => each.cause === cause) ? 'convert' : 'replace')
-    const isTtlExplicit = resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
-      [effective.policy, effective.operatorPolicy].some(
-        (each) => plannedItems.has(each) && each?.definition['message-ttl'] === effective.definition['message-ttl'],
-      ),
-    )
-    const circumstances = {isEmpty: before.isEmpty(name), isTtlExplicit}
-    const isAllowed = ({risk, isUpdate}: (typeof found)[number]) =>
-      isExempt(isUpdate ? 'update' : toOperation(risk), risk, risk.displaced?.some(isFull) ? {} : circumstances)
-    return found.filter((each) => !isAllowed(each) && !isUnreachable(each.risk)).map(({risk}) => risk)
-  }
-  const exchangeRisks = (before.facts.topology?.exchanges ?? [])
-    .flatMap(({name}) =>
-      [after, ...(after.routing.findExchange(name) ? stages : [])].flatMap((state) =>
-        findExchangeRisks(before, state, name),
-      ),
-    )
-    .filter((risk) => !isExempt('update', risk))
-  const queueRisks = selectExposedQueues(before, after, changes).flatMap(findQueueRisks)
+  const forecast = createForecast(before, changes)
+  const {after} = forecast
+  const exchangeRisks = findPlanExchangeRisks(forecast)
+  const candidates = selectExposedQueues(before, after, changes).map((live) => ({
+    live,
+    found: findQueueRisks(forecast, live),
+  }))
+  const queueRisks = candidates.flatMap(({live, found}) => omitExemptRisks(forecast, live, found))
+  // A risk that is exempt for an empty queue still endangers the messages that delay queues hold for that queue.
+  const backlogRisks = candidates.flatMap(({found}) => found.map(({risk}) => risk)).filter(dependsOnBacklog)
   const delayedRisks = findDelayedRisks(before, after, backlogRisks).filter(({name}) => !before.isEmpty(name))
+
   const changeRisks = [...queueRisks, ...delayedRisks, ...exchangeRisks]
   const replacementRisks = findReplacementRisks(before, after, changes)
-  // Accepting the risk of one queue does not allow it to push messages out of another.
-  const displaced = [...new Set([...changeRisks, ...replacementRisks].flatMap((risk) => risk.displaced ?? []))]
+  const displacementRisks = findDisplacementRisks(before, [...changeRisks, ...replacementRisks])
+  return [...groupValues(changeRisks, toRiskKey).map(([first]) => first), ...replacementRisks, ...displacementRisks]
+}
+
+/** The states through which the changes of a plan take one virtual host. */
+interface Forecast {
+  before: VhostState
+  /** The intermediate states: see `listStages`. */
+  stages: VhostState[]
+  after: VhostState
+  /** The final state if replaced queues kept their types. It reveals the side effects of a conversion. */
+  withOldTypes: VhostState
+  /** The `item` of every change. */
+  plannedItems: ReadonlySet<unknown>
+  /** The names of the queues that are replaced by classic queues, and have no clients to block. */
+  unusedClassicReplacements: ReadonlySet<unknown>
+}
+
+function createForecast(before: VhostState, changes: readonly Change[]): Forecast {
+  const classicReplacements = changes.filter((change) => replacesQueue(change) && change.item.type === 'classic')
+  return {
+    before,
+    after: predictState(before, changes),
+    stages: listStages(changes).map((steps) => predictState(before, steps)),
+    withOldTypes: predictState(before, changes.map(withOldType)),
+    plannedItems: new Set(changes.map(({item}) => item)),
+    unusedClassicReplacements: new Set(
+      classicReplacements.filter(({effects}) => !effects.blockedUsers).map(({item}) => item.name),
+    ),
+  }
+}
+
+/** Finds the risks of all exchanges that are not exempt. Intermediate states count only for an exchange that stays. */
+function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
+  const risks = (before.facts.topology?.exchanges ?? []).flatMap(({name}) => {
+    const states = after.routing.findExchange(name) ? [after, ...stages] : [after]
+    return states.flatMap((state) => findExchangeRisks(before, state, name))
+  })
+  return risks.filter((risk) => !isExempt('update', risk))
+}
+
+interface QueueRisk {
+  risk: Risk
+  /** Whether the risk arises while the queue has been neither replaced nor deleted. */
+  isUpdate: boolean
+}
+
+/** Finds the risks of a queue in the final and the intermediate states, including exempt risks. */
+function findQueueRisks({before, stages, after}: Forecast, live: QueueRecord): QueueRisk[] {
+  const {name} = live
+  const successor = after.findQueue(name)
+  // The messages of a queue that is about to be deleted may still push out those of another.
+  return [after, ...stages].flatMap((state) =>
+    findChangeRisks(before, state, name)
+      .filter((risk) => successor || state === after || risk.displaced?.length)
+      .map((risk) => ({risk, isUpdate: state.findQueue(name) === live})),
+  )
+}
+
+/** Returns the risks of a queue that need `--allow-data-loss`. */
+function omitExemptRisks(forecast: Forecast, live: QueueRecord, found: readonly QueueRisk[]): Risk[] {
+  if (found.length === 0) return []
+  const {before, after, withOldTypes} = forecast
+  const {name, type} = live
+  const successor = after.findQueue(name)
+  const sideEffects = successor && successor.type !== type ? findChangeRisks(withOldTypes, after, name) : []
+  const circumstances = {isEmpty: before.isEmpty(name), isTtlExplicit: hasExplicitTtl(forecast, live)}
+  const isAllowed = ({risk, isUpdate}: QueueRisk) => {
+    const replacement = sideEffects.some(({cause}) => cause === risk.cause) ? 'convert' : 'replace'
+    // An empty queue or an explicit TTL does not justify the loss of another queue's messages.
+    return isExempt(isUpdate ? 'update' : replacement, risk, overflowsFullQueue(forecast, risk) ? {} : circumstances)
+  }
+  return found.filter((each) => !isAllowed(each) && !isUnreachableLimit(forecast, each.risk)).map(({risk}) => risk)
+}
+
+/** Whether the `message-ttl` of a queue comes from a policy that the plan sets, whichever policy may apply. */
+const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueRecord): boolean =>
+  resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
+    [effective.policy, effective.operatorPolicy].some(
+      (each) => plannedItems.has(each) && each?.definition['message-ttl'] === effective.definition['message-ttl'],
+    ),
+  )
+
+/** Whether a risk sends messages to an existing queue that has no room for them. */
+const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): boolean =>
+  displaced.some((name) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before))
+
+/**
+ * Whether a risk is a delivery limit that no message can reach: the queue has no clients, the replacement raises the limit
+ * for its own deliveries, and the new classic queue has none.
+ */
+const isUnreachableLimit = ({before, unusedClassicReplacements}: Forecast, {cause, name}: Risk): boolean =>
+  cause === 'delivery-limit' && unusedClassicReplacements.has(name) && before.consumers(name) === 0
+
+/** Gives each queue that other risks may overflow a risk of its own, which the user must accept separately. */
+const findDisplacementRisks = (before: VhostState, risks: readonly Risk[]): Risk[] =>
+  [...new Set(risks.flatMap((risk) => risk.displaced ?? []))]
     .filter((name) => before.findQueue(name))
     .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
-  return [...groupValues(changeRisks, toRiskKey).map(([first]) => first), ...replacementRisks, ...displaced]
-}
 
 /**
  * Selects the queues whose risks need analysing. It omits empty queues that can only lose a dead-letter route on which

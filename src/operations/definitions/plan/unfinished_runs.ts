@@ -59,12 +59,11 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
   const changes: Recovery['changes'] = new Map()
   const risks: Risk[] = []
   const needs = new Set<RequiredFlag>()
-  for (const {item, isReplaced, hasTemporaryObject} of run.objects) {
+  for (const object of run.objects) {
+    const {item} = object
     const change = changesByKey.get(toKey(item))
     if (change && change.action !== 'delete') changes.set(item, change)
-    // A change does not count the messages in a temporary queue. The journal can ask for the flag, but not grant it.
-    const isLossy = change?.action === 'delete' || (item.allowsLoss && (change || isReplaced))
-    if (item.kind === 'queue' && hasTemporaryObject && isLossy)
+    if (mayLoseTemporaryMessages(object, change))
       risks.push(toRisk(item, duringReplacement('may lose the messages in the temporary queue of an interrupted run')))
   }
   if (risks.length > 0) needs.add('allow-data-loss')
@@ -79,6 +78,18 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
   const plannedType = changesByKey.get(keyOf(vhost, {name: run.journal.vhost}))?.item.default_queue_type
   const defaultType = plannedType === run.journal.defaultType ? run.journal.defaultType : undefined
   return {run, changes, blockedUsers, defaultType, steps, risks, needs: [...needs]}
+}
+
+/**
+ * Whether a recovery may lose the messages in the temporary queue of an object, which the plan's change does not count. A
+ * journal that allowed loss makes `--allow-data-loss` necessary again, but cannot grant it.
+ */
+function mayLoseTemporaryMessages(
+  {item, isReplaced, hasTemporaryObject}: UnfinishedRun['objects'][number],
+  change: Change | undefined,
+): boolean {
+  if (item.kind !== 'queue' || !hasTemporaryObject) return false
+  return change?.action === 'delete' || Boolean(item.allowsLoss && (change || isReplaced))
 }
 
 /** Whether a plan changes or blocks a user whom an unfinished replacement has blocked. */

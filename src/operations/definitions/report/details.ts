@@ -52,14 +52,8 @@ const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 
 /** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {
   const {action, kind} = change
-  const {queues = 0, messages, consumers, outage, bindings = [], blockedUsers = [], shovels = []} = change.effects
-  const verb = change.effects.hasRisk ? 'moves' : 'keeps'
-  const losses: string[] = []
-  if (messages) losses.push(`${keepsMessages(change) ? verb : 'loses'} ${describeMessages(messages)}`)
-  if (consumers === 'unknown')
-    losses.push(`may disconnect consumers, which are unknown because ${statisticsDisabledReason}`)
-  else if (consumers) losses.push(`disconnects ${pluralize(consumers, 'consumer')}`)
-
+  const {queues = 0, outage, bindings = [], blockedUsers = [], shovels = []} = change.effects
+  const losses = describeUsage(change)
   const effects: string[] = []
   if (queues > 0) effects.push(`${kind.name === 'vhost' ? 'deletes' : 'in effect on'} ${pluralize(queues, 'queue')}`)
   if (losses.length > 0) effects.push(losses.join(', '))
@@ -69,4 +63,17 @@ function describeEffects(change: Change): string[] {
   if (blockedUsers.length > 0) effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')}`)
   for (const {name} of shovels) effects.push(`temporarily deletes shovel ${name}`)
   return effects
+}
+
+/** Describes what a change does to the messages and consumers of its queue or virtual host. */
+function describeUsage(change: Change): string[] {
+  const {messages, consumers} = change.effects
+  const verb = change.effects.hasRisk ? 'moves' : 'keeps'
+  const losses: string[] = []
+  if (messages) losses.push(`${keepsMessages(change) ? verb : 'loses'} ${describeMessages(messages)}`)
+  if (consumers === 'unknown')
+    losses.push(`may disconnect consumers, which are unknown because ${statisticsDisabledReason}`)
+  else if (consumers) losses.push(`disconnects ${pluralize(consumers, 'consumer')}`)
+
+  return losses
 }
