@@ -35,27 +35,32 @@ export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingS
  * applications and the suggested command.
  */
 export function formatFindings(findings: readonly Finding[], style: FindingStyle): string[] {
-  const {width, colorize, isVerbose, showsRule} = style
   const categoryWidth = Math.max(0, ...findings.map(({category}) => category.length)) + 2
   const indent = ' '.repeat(categoryWidth)
-  const lines: string[] = []
-  for (const ruleFindings of groupValues(findings, ({rule}) => rule)) {
-    const visibleFindings = isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
-    for (const finding of visibleFindings) {
-      const {category, severity, clients, command} = finding
-      const sentence = escapeLineForTerminal(formatFindingSentence(finding) + (showsRule ? ` [${finding.rule}]` : ''))
-      const [firstLine = '', ...otherLines] = foldText(sentence, Math.max(20, width - categoryWidth)).split('\n')
-      lines.push(colorize(category, severity) + ' '.repeat(categoryWidth - category.length) + firstLine)
-      for (const line of otherLines) lines.push(indent + line)
-      for (const client of truncateClientList(clients.map(formatApplication), isVerbose))
-        for (const line of wrapLine(client, Math.max(20, width - categoryWidth - 2))) lines.push(`${indent}  ${line}`)
-      if (command) lines.push(`${indent}  ${escapeLineForTerminal(formatCommand(command))}`)
-    }
+  return groupValues(findings, ({rule}) => rule).flatMap((ruleFindings) => {
+    const visibleFindings = style.isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
+    const lines = visibleFindings.flatMap((finding) => formatFinding(finding, style, categoryWidth))
     const omittedCount = ruleFindings.length - visibleFindings.length
     if (omittedCount > 0)
       lines.push(`${indent}… and ${pluralize(omittedCount, 'more similar finding')}: use --verbose to show all`)
-  }
-  return lines
+    return lines
+  })
+}
+
+function formatFinding(finding: Finding, style: FindingStyle, categoryWidth: number): string[] {
+  const {width, colorize, isVerbose, showsRule} = style
+  const {category, severity, clients, command} = finding
+  const indent = ' '.repeat(categoryWidth)
+  const sentence = escapeLineForTerminal(formatFindingSentence(finding) + (showsRule ? ` [${finding.rule}]` : ''))
+  const [firstLine = '', ...otherLines] = foldText(sentence, Math.max(20, width - categoryWidth)).split('\n')
+  const applications = truncateClientList(clients.map(formatApplication), isVerbose)
+  const details = applications.flatMap((text) => wrapLine(text, Math.max(20, width - categoryWidth - 2)))
+  if (command) details.push(escapeLineForTerminal(formatCommand(command)))
+  return [
+    colorize(category, severity) + ' '.repeat(categoryWidth - category.length) + firstLine,
+    ...otherLines.map((line) => indent + line),
+    ...details.map((line) => `${indent}  ${line}`),
+  ]
 }
 
 /** Like `formatFindings`, with the errors and the warnings each under a heading. */

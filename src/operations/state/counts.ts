@@ -138,26 +138,43 @@ export async function awaitPendingCounts(
   signal: AbortSignal,
 ): Promise<void> {
   if (pendingCounts.size === 0 || signal.aborted) return
-  const pending = new Map(pendingCounts)
-  const firstCounts = new Map<ResourceRef, Count>()
-  const removeRefreshed = async (refreshMs: number) => {
-    for (const [queue, {changedAt}] of pending) if (clock.now() >= changedAt + refreshMs) pending.delete(queue)
-    for (const [vhost, group] of groupBy([...pending.keys()], (queue) => queue.vhost)) {
-      const names = group.map(({name}) => name)
-      const volumes = await fetchCounts(client, vhost, names)
-      for (const queue of group) {
-        const count = volumes.get(queue.name)?.messages ?? 'unknown'
-        const isExpected = count !== 0 && count === pending.get(queue)?.expected
-        if (isExpected || count !== getOrCompute(firstCounts, queue, () => count)) pending.delete(queue)
-      }
-    }
-  }
+  const watcher = new CountWatcher(pendingCounts)
   const wait = async () => {
     const refreshMs = await fetchQuorumRefreshMs(client)
-    const until = () => pending.size === 0 || client.remainingMs < 1000
-    await poll(() => removeRefreshed(refreshMs), {until, intervalMs: 500, signal})
+    const until = () => watcher.isFinished || client.remainingMs < 1000
+    await poll(() => watcher.update(client, refreshMs), {until, intervalMs: 500, signal})
   }
   await client.waitFor('the message counts of quorum queues', wait).catch(ignoreError(ToolError))
+}
+
+/** Tracks which quorum queues have not yet refreshed their counts after a change. */
+class CountWatcher {
+  readonly #pending: Map<ResourceRef, PendingCount>
+  readonly #firstCounts = new Map<ResourceRef, Count>()
+
+  constructor(pendingCounts: ReadonlyMap<ResourceRef, PendingCount>) {
+    this.#pending = new Map(pendingCounts)
+  }
+
+  get isFinished(): boolean {
+    return this.#pending.size === 0
+  }
+
+  /** Reads the counts once, and stops watching the queues that have refreshed or have had `refreshMs` to do so. */
+  async update(client: HttpClient, refreshMs: number): Promise<void> {
+    for (const [queue, {changedAt}] of this.#pending)
+      if (clock.now() >= changedAt + refreshMs) this.#pending.delete(queue)
+    for (const [vhost, group] of groupBy([...this.#pending.keys()], (queue) => queue.vhost)) {
+      const names = group.map(({name}) => name)
+      const volumes = await fetchCounts(client, vhost, names)
+      for (const queue of group) this.#record(queue, volumes.get(queue.name)?.messages ?? 'unknown')
+    }
+  }
+
+  #record(queue: ResourceRef, count: Count): void {
+    const isExpected = count !== 0 && count === this.#pending.get(queue)?.expected
+    if (isExpected || count !== getOrCompute(this.#firstCounts, queue, () => count)) this.#pending.delete(queue)
+  }
 }
 
 /** A queue whose message count, and optionally size in bytes, `fetchVolumes` is to measure. */

@@ -68,26 +68,38 @@ async function reportsMessages(client: HttpClient, {vhost, name}: ResourceRef): 
   return queue?.open_files !== undefined && Boolean(queue.messages)
 }
 
+/** How a queue reacts to a get: it responds, its process is gone (`dead`), or it does not respond in time (`silent`). */
+type ProbeResult = 'works' | 'dead' | 'silent'
+
 /** Tries to get a message from a queue. If there is one, that counts as a delivery of it. */
-async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'works' | 'dead' | 'silent'> {
+async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<ProbeResult> {
   const probeClient = client.withTimeout(probeTimeout)
   const probe = async () => {
     try {
       await messages.get(probeClient, queue, {count: 1, ackMode: 'keep', truncate: 1})
       return 'works'
     } catch (error) {
-      if (error instanceof TimedOut || error instanceof QueueUnavailable) return 'silent'
-      // Each further probe would count toward the delivery limit of a message that the API cannot return.
-      if (error instanceof messages.UnreadableMessages && (await reportsMessages(client, queue))) return 'works'
-      const response = [error, (error as Error).cause].find((each) => each instanceof HttpError)
-      if (response?.brokerCause === 'processNotFound') return 'dead'
-      // The broker returns internal errors while the queue process is terminating.
-      if (response?.status === 500 || response?.brokerCause === 'internalError') return undefined
-      // For example, a queue with single active consumer rejects the get.
-      if (response?.status === 400) return 'works'
-      if (await queues.exists(client, queue.vhost, queue.name)) throw error
-      return 'dead'
+      return interpretProbeError(client, queue, error)
     }
   }
   return (await poll(probe, {until: isDefined, intervalMs: 500})) ?? 'silent'
+}
+
+/** Returns what a failed get shows about a queue, or `undefined` if the probe must be repeated. */
+async function interpretProbeError(
+  client: HttpClient,
+  queue: ResourceRef,
+  error: unknown,
+): Promise<ProbeResult | undefined> {
+  if (error instanceof TimedOut || error instanceof QueueUnavailable) return 'silent'
+  // Each further probe would count toward the delivery limit of a message that the API cannot return.
+  if (error instanceof messages.UnreadableMessages && (await reportsMessages(client, queue))) return 'works'
+  const response = [error, (error as Error).cause].find((each) => each instanceof HttpError)
+  if (response?.brokerCause === 'processNotFound') return 'dead'
+  // The broker returns internal errors while the queue process is terminating.
+  if (response?.status === 500 || response?.brokerCause === 'internalError') return undefined
+  // For example, a queue with single active consumer rejects the get.
+  if (response?.status === 400) return 'works'
+  if (await queues.exists(client, queue.vhost, queue.name)) throw error
+  return 'dead'
 }

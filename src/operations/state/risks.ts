@@ -11,6 +11,7 @@ import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../model/queue_counts.js'
+import type {Retention} from '../../model/retention.js'
 import {findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
 import {dependsOnBacklog} from '../../model/risks/exemptions.js'
 import type {Risk} from '../../model/risks/risk.js'
@@ -248,19 +249,27 @@ export const selectRejecting = (state: VhostState, names: readonly string[]): st
 export async function assertDeadLettersArrive(client: HttpClient, {vhost, name}: ResourceRef): Promise<void> {
   const state = await loadVhost(client, vhost, {queues: [name]})
   const receivers = new Set<string>()
-  for (const {deadLetterExchange, deadLetterKey} of state.findQueue(name) ? state.possibleRetentions(name) : []) {
-    if (deadLetterExchange === undefined) continue
-    const routing = await fetchRouting(client, vhost, deadLetterExchange)
-    // Messages that were moved to the queue can have any routing key. The default exchange needs a particular one.
-    const needsKeys = deadLetterExchange === '' && deadLetterKey === undefined
-    const bound = needsKeys ? await listAttached(client, {vhost, name, kind: 'queue'}) : []
-    for (const routingKey of needsKeys ? [name, ...bound.map(({routing_key: key}) => key)] : [deadLetterKey])
-      for (const receiver of routing.findReachableQueues(deadLetterExchange, {routingKey})) receivers.add(receiver)
-  }
+  for (const retention of state.findQueue(name) ? state.possibleRetentions(name) : [])
+    for (const receiver of await fetchDeadLetterQueues(client, {vhost, name}, retention)) receivers.add(receiver)
   const [unavailableReceiver] = await listUnavailable(client, vhost, [...receivers])
   if (unavailableReceiver)
     throw new ToolError(
       `dead-letter ${describeOutage(unavailableReceiver)}, so rejected messages would be dropped: try again when it is running.`,
       'unavailable',
     )
+}
+
+/** Fetches the names of the queues that may get the dead letters of a queue with these settings. */
+async function fetchDeadLetterQueues(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  {deadLetterExchange, deadLetterKey}: Retention,
+): Promise<string[]> {
+  if (deadLetterExchange === undefined) return []
+  const routing = await fetchRouting(client, vhost, deadLetterExchange)
+  const listReachable = (routingKey?: string) => [...routing.findReachableQueues(deadLetterExchange, {routingKey})]
+  // Messages that were moved to the queue can have any routing key. The default exchange needs a particular one.
+  if (deadLetterExchange !== '' || deadLetterKey !== undefined) return listReachable(deadLetterKey)
+  const bindings = await listAttached(client, {vhost, name, kind: 'queue'})
+  return [name, ...bindings.map(({routing_key: key}) => key)].flatMap(listReachable)
 }
