@@ -1,5 +1,5 @@
 import {compareBytes} from '../lib/byte_order.js'
-import {getOrCompute} from '../lib/collections.js'
+import {getOrCompute, mapValues} from '../lib/collections.js'
 import {ToolError} from '../lib/errors.js'
 import type {Json, JsonObject} from '../lib/json.js'
 import {compileBytePatterns} from './byte_pattern.js'
@@ -195,17 +195,20 @@ const applyToByQueueType: Partial<Record<string, string>> = {
  * a minimum or the number of mirrors the larger value. For other settings, the operator policy takes precedence.
  */
 export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinition: JsonObject): JsonObject {
-  const mergedEntries = Object.entries(operatorDefinition).map(([name, limit]): [string, Json] => {
-    const value = policyDefinition[name]
-    if (value === undefined) return [name, limit]
-    if (name === 'ha-mode') return [name, ['all', 'exactly'].find((mode) => mode === value || mode === limit) ?? limit]
-    if (name === 'ha-params') return [name, rankMirrors(value) > rankMirrors(limit) ? value : limit]
-    // From 4.0 on a negative delivery limit means unlimited.
-    const prefersLarger = higherWinsSettings.has(name) || (name === 'delivery-limit' && [value, limit].some(isNegative))
-    if (!prefersLarger && !lowerWinsSettings.has(name)) return [name, limit]
-    return [name, Number(value) > Number(limit) === prefersLarger ? value : limit]
-  })
-  return {...policyDefinition, ...Object.fromEntries(mergedEntries)}
+  const merged = mapValues(operatorDefinition, (limit, name) => mergeSetting(name, policyDefinition[name], limit))
+  return {...policyDefinition, ...merged}
+}
+
+/** Chooses between the `value` of a policy and the `limit` of an operator policy for one setting. */
+function mergeSetting(name: string, value: Json | undefined, limit: Json): Json {
+  if (value === undefined) return limit
+  if (name === 'ha-mode') return ['all', 'exactly'].find((mode) => mode === value || mode === limit) ?? limit
+  if (name === 'ha-params') return rankMirrors(value) > rankMirrors(limit) ? value : limit
+  // From 4.0 on a negative delivery limit means unlimited.
+  const prefersLarger = higherWinsSettings.has(name) || (name === 'delivery-limit' && [value, limit].some(isNegative))
+  if (!prefersLarger && !lowerWinsSettings.has(name)) return limit
+  const isValueLarger = Number(value) > Number(limit)
+  return isValueLarger === prefersLarger ? value : limit
 }
 
 /**

@@ -127,11 +127,14 @@ function compareTypes(before: QueueState, after: QueueState): BehaviourChange[] 
     add('priorities', 'messages with a priority may overtake others')
   if (hasConsumerTimeout(after) && !hasConsumerTimeout(before))
     add('consumer-timeouts', 'messages that are not acknowledged within the consumer timeout are requeued')
-  for (const name of isTypeChanged ? Object.keys(from) : [])
-    if (name in to && !knownSettings.has(name))
-      add(name, `${name} is not known to work with ${after.queue.type} queues`)
-  return changes
+  return isTypeChanged ? [...changes, ...listUnknownSettings(from, to, after.queue.type)] : changes
 }
+
+/** Lists the settings that a queue keeps, but that are not known to work with its new type. */
+const listUnknownSettings = (from: EffectiveSettings, to: EffectiveSettings, type: string): BehaviourChange[] =>
+  Object.keys(from)
+    .filter((name) => name in to && !knownSettings.has(name))
+    .map((name) => ({feature: name, impact: 'notice', message: `${name} is not known to work with ${type} queues`}))
 
 const requeuesAtBack = ({queue, rules}: QueueState, settings: EffectiveSettings): boolean =>
   queue.type === 'quorum' && supports(rules.version, 'requeueAtTail') && !('delivery-limit' in settings)

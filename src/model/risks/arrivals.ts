@@ -1,5 +1,6 @@
 import {formatDuration, formatSize} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
+import type {Certainty} from '../binding_match.js'
 import {type Count, isAvailable, sumOf} from '../queue_counts.js'
 import {type Retention, timeLimits} from '../retention.js'
 import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
@@ -194,28 +195,42 @@ export function followDeadLetters(
   const {deadLetterExchange: exchange, deadLetterKey: routingKey = key} = retention
   if (exchange === undefined) return [hazard]
   const reaches = (counts: (queue: string) => boolean) => state.routing.reachesQueue(exchange, {routingKey}, counts)
-  if (reaches((target) => state.findQueue(target) !== undefined) === 'never')
-    return [retention.deadLettersAtLeastOnce ? {...hazard, messages: 'unknown'} : hazard]
+  const isUnroutable = reaches((target) => state.findQueue(target) !== undefined) === 'never'
+  if (isUnroutable) return [retention.deadLettersAtLeastOnce ? {...hazard, messages: 'unknown'} : hazard]
 
   const targets = state.routing.findReachableQueues(exchange, {routingKey})
   const uncertain = {...hazard, messages: 'unknown', isDeadLettered: true} as const
   if (targets.size > maxExaminedQueues) return [uncertain]
   chargeBudget(state, [...targets], path)
-  const displaced: string[] = []
-  const keptMs = new Map<string, number>()
-  let untilDisplacementMs = Number.POSITIVE_INFINITY
-  for (const target of targets) {
-    const hazards = findDeadLetterHazards(state, name, target, routingKey, path)
-    keptMs.set(target, findEarliestMs(hazards))
-    const overflows = hazards.filter(displacesOthers)
-    displaced.push(...listDisplaced(target, hazards))
-    untilDisplacementMs = Math.min(untilDisplacementMs, findEarliestMs(overflows))
-  }
-  const isKeptFor = (ms: number) => reaches((target) => Number(keptMs.get(target)) >= ms) === 'certainly'
-  const safeMs = Math.min(untilDisplacementMs, Math.max(0, ...[...new Set(keptMs.values())].filter(isKeptFor)))
+
+  const hazardsByTarget = new Map<string, Hazard[]>()
+  for (const target of targets)
+    hazardsByTarget.set(target, findDeadLetterHazards(state, name, target, routingKey, path))
+
+  const safeMs = Math.min(findKeptMs(hazardsByTarget, reaches), findDisplacementMs(hazardsByTarget))
   if (!Number.isFinite(safeMs)) return []
+  const displaced = [...hazardsByTarget].flatMap(([target, hazards]) => listDisplaced(target, hazards))
   return [{...uncertain, displaced: [...new Set(displaced)], delayMs: (hazard.delayMs ?? 0) + safeMs}]
 }
+
+/**
+ * Returns how long every dead letter is certain to be kept by at least one target: 0 if some may reach no target, and
+ * `Infinity` if none is ever lost.
+ *
+ * @param reaches tells whether the dead letters reach a queue that its argument selects
+ */
+function findKeptMs(
+  hazardsByTarget: ReadonlyMap<string, Hazard[]>,
+  reaches: (isSelected: (queue: string) => boolean) => Certainty,
+): number {
+  const keptMs = new Map([...hazardsByTarget].map(([target, hazards]) => [target, findEarliestMs(hazards)]))
+  const isKeptFor = (ms: number) => reaches((target) => Number(keptMs.get(target)) >= ms) === 'certainly'
+  return Math.max(0, ...[...new Set(keptMs.values())].filter(isKeptFor))
+}
+
+/** Returns the time until dead letters may push other messages out of a queue; `Infinity` if they never do. */
+const findDisplacementMs = (hazardsByTarget: ReadonlyMap<string, Hazard[]>): number =>
+  findEarliestMs([...hazardsByTarget.values()].flat().filter(displacesOthers))
 
 /** Returns the time until the first of the hazards takes effect; `Infinity` if there is none. */
 export const findEarliestMs = (hazards: readonly Hazard[]): number =>

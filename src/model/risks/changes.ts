@@ -131,12 +131,18 @@ function findLengthHazards(transition: Transition): Hazard[] {
     const fields = toFields(transition, cause, 'overflow')
     const hazard = {...excess, cause, fields, detail: undefined, isBelowLimit: !findExcess(withNextMessage(volume))}
     if (hazard.isBelowLimit) return hazard
-    const remaining = followDeadLetters(after, name, to, hazard)
-    if (!excess || remaining[0]) return remaining.map((each) => (excess ? {...each, delayMs: 0} : each))
-    // The excess leaves at once, so its route must not be changing at the same moment.
-    const detail = 'dead-letters its excess while its dead-letter route or queue is changing'
-    return hasStableTargets(transition) ? [] : {...hazard, messages: 'unknown', delayMs: 0, detail}
+    return excess ? followExcess(transition, hazard) : followDeadLetters(after, name, to, hazard)
   })
+}
+
+/** Returns what remains of the hazard of a queue that already exceeds its new length limit, after dead-lettering. */
+function followExcess(transition: Transition, hazard: Hazard): Hazard[] {
+  const {name, after, to} = transition
+  const remaining = followDeadLetters(after, name, to, hazard)
+  if (remaining.length > 0) return remaining.map((each) => ({...each, delayMs: 0}))
+  // The excess leaves at once, so its route must not be changing at the same moment.
+  const detail = 'dead-letters its excess while its dead-letter route or queue is changing'
+  return hasStableTargets(transition) ? [] : [{...hazard, messages: 'unknown', delayMs: 0, detail}]
 }
 
 function findLimitHazards(transition: Transition): Hazard[] {
