@@ -8,7 +8,7 @@ import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan
 import {UsageError} from '../lib/errors.js'
 import type {DesiredState} from '../operations/definitions/load/desired_state.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
-import {compare} from '../operations/definitions/plan/comparison.js'
+import {compareWithBroker} from '../operations/definitions/plan/comparison.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
@@ -76,7 +76,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   async #compare(options: AnalysisOptions) {
     const scope = toScopeOptions(this.flags)
     this.#desired ??= await loadDesiredState(this.args.file ?? [], {...this.#loadOptions, filter: scope.filter})
-    return compare(this.client, this.#desired, {...scope, ...options})
+    return compareWithBroker(this.client, this.#desired, {...scope, ...options})
   }
 
   /**

@@ -8,7 +8,7 @@ import {compilePattern} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {UsageError} from '../lib/errors.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
-import {compare} from '../operations/definitions/plan/comparison.js'
+import {compareWithBroker} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import type {Requirements} from '../operations/preflight.js'
@@ -95,7 +95,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       ignoresClients: flags['ignore-clients'],
     })
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    const comparison = await compare(client, {...desired, notes}, {...options, selection, loaded})
+    const comparison = await compareWithBroker(client, {...desired, notes}, {...options, selection, loaded})
     // Without definitions files, no object is unmanaged.
     return {...comparison, plan: {...comparison.plan, unmanaged: 0}}
   }

@@ -9,7 +9,7 @@ import {formatList} from '../lib/text.js'
 import {groupByCategory, toExport} from '../operations/definitions/apply/undo.js'
 import {kinds} from '../operations/definitions/kinds/index.js'
 import {loadDesiredState, toDesiredState} from '../operations/definitions/load/reader.js'
-import {type Comparison, compare} from '../operations/definitions/plan/comparison.js'
+import {type Comparison, compareWithBroker} from '../operations/definitions/plan/comparison.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
 import {hasWrites} from '../operations/definitions/plan/plan.js'
 import {assertSourceVhost, listReadableKinds} from '../operations/definitions/plan/readable_kinds.js'
@@ -77,7 +77,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
       overrides: flags.override,
       access: toAccessOptions(flags, this.context, this.connection.settings),
     }
-    if (flags.from === undefined) return compare(client, await loadDesiredState(files, options), scope)
+    if (flags.from === undefined) return compareWithBroker(client, await loadDesiredState(files, options), scope)
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})
     try {
@@ -92,7 +92,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
       const definitions = {rmqctl: {covers_vhosts: true}, ...groupByCategory([], readKinds), ...toExport('', items)}
       const desired = await toDesiredState(source.url, definitions, options)
       const pruning = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
-      return await compare(client, desired, {...scope, ...pruning})
+      return await compareWithBroker(client, desired, {...scope, ...pruning})
     } finally {
       await source.close()
     }

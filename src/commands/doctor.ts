@@ -13,7 +13,7 @@ import {prefetch} from '../lib/parallel.js'
 import {pluralize} from '../lib/text.js'
 import {addHistories} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
-import {type CheckResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
+import {type ConnectivityResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
 import {
   type Finding,
@@ -42,7 +42,7 @@ import {formatDescriptionList, getWrapWidth} from '../output/description_list.js
 import type {Output} from '../output/io.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
-interface Check extends CheckResult {
+interface Check extends ConnectivityResult {
   endpoint: string
 }
 
@@ -169,8 +169,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     }
   }
 
-  #describe(findings: readonly Finding[], checks: readonly CheckResult[]): string[] {
-    const has = (status: CheckResult['status']) => checks.some((check) => check.status === status)
+  #describe(findings: readonly Finding[], checks: readonly ConnectivityResult[]): string[] {
+    const has = (status: ConnectivityResult['status']) => checks.some((check) => check.status === status)
     if (findings.length === 0) return has('failed') ? [] : [`No ${has('warning') ? 'other ' : ''}problems found.`]
     const style = {...createFindingStyle(this.io.stdout, this.flags.verbose), showsRule: true}
     return [

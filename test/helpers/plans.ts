@@ -1,18 +1,21 @@
 import type {JsonObject} from '../../src/lib/json.js'
 import {toDesiredState} from '../../src/operations/definitions/load/reader.js'
-import {compare} from '../../src/operations/definitions/plan/comparison.js'
+import {compareWithBroker} from '../../src/operations/definitions/plan/comparison.js'
 import type {Plan} from '../../src/operations/definitions/plan/plan.js'
 import {createTestContext} from './context.js'
 import {writeDefinitionsFile} from './definitions_file.js'
 import {connectToMock} from './mock_client.js'
 
 /** Plans definitions for the virtual host `/` of the mocked API. */
-export async function planDefinitions(definitions: object, options: Parameters<typeof compare>[2] = {}): Promise<Plan> {
+export async function planDefinitions(
+  definitions: object,
+  options: Parameters<typeof compareWithBroker>[2] = {},
+): Promise<Plan> {
   const desired = await toDesiredState('desired.json', definitions as JsonObject, {
     context: createTestContext(),
     defaultVhost: '/',
   })
-  return (await compare(connectToMock(), desired, options)).plan
+  return (await compareWithBroker(connectToMock(), desired, options)).plan
 }
 
 export const toFile = (definitions: object): string => writeDefinitionsFile(JSON.stringify(definitions))

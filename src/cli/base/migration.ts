@@ -10,7 +10,7 @@ import {keyOf} from '../../model/topology.js'
 import {queue, user, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
-import {compare} from '../../operations/definitions/plan/comparison.js'
+import {compareWithBroker} from '../../operations/definitions/plan/comparison.js'
 import type {AnalysisOptions} from '../../operations/definitions/plan/effects.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 import {assertSourceVhost} from '../../operations/definitions/plan/readable_kinds.js'
@@ -142,7 +142,11 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     const isExcluded = ({action, kind, differences}: Change) =>
       action !== 'create' && (kind === user ? differences.some((each) => 'from' in each) : kind !== vhosts || !type)
     const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
-    const comparison = await compare(this.client, {...desired, notes}, {...options, isExcluded, findMigratedQueue})
+    const comparison = await compareWithBroker(
+      this.client,
+      {...desired, notes},
+      {...options, isExcluded, findMigratedQueue},
+    )
     const differences = comparison.excludedChanges.map(formatExclusionNote)
     if (this.step.createsQueues) {
       const linkedVhosts = [...desired.present.values()].flatMap(({kind, item}) =>

@@ -1,5 +1,5 @@
 import {pluralize} from '../../lib/text.js'
-import type {CheckResult} from '../../operations/diagnostics/connectivity/check_results.js'
+import type {ConnectivityResult} from '../../operations/diagnostics/connectivity/check_results.js'
 import {type Finding, isError} from '../../operations/diagnostics/finding.js'
 import {formatFindingSentence} from '../../operations/diagnostics/text.js'
 import type {PluginResult} from '../../output/nagios.js'
@@ -11,11 +11,11 @@ import type {PluginResult} from '../../output/nagios.js'
  * @param ignoredCount `undefined` without --ignore
  */
 export function toDoctorStatus(
-  checks: readonly CheckResult[],
+  checks: readonly ConnectivityResult[],
   report: {findings: readonly Finding[]; hidden: readonly string[]} | undefined,
   ignoredCount?: number,
 ): PluginResult {
-  const describeChecks = (status: CheckResult['status']) =>
+  const describeChecks = (status: ConnectivityResult['status']) =>
     checks.filter((each) => each.status === status).map(({check, detail}) => `${check}: ${detail}`)
   const failures = describeChecks('failed')
   if (!report) return {status: 'UNKNOWN', summary: failures.join('\n')}

@@ -10,7 +10,7 @@ import {type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {listItemFeatures} from '../../model/required_features.js'
 import {Redactor} from '../../output/redactor.js'
-import {compare, type Difference, toMap} from '../definitions/kinds/values.js'
+import {type Difference, listDifferences, toMap} from '../definitions/kinds/values.js'
 import {findSecrets, redactReason} from '../definitions/load/secrets.js'
 import {preflight} from '../preflight.js'
 
@@ -92,7 +92,7 @@ async function checkDeclaration(
 ): Promise<void> {
   const {noun} = kind
   if (liveValue) {
-    const differences = compare({value: normalize(kind, link.value)}, {value: normalize(kind, liveValue)})
+    const differences = listDifferences({value: normalize(kind, link.value)}, {value: normalize(kind, liveValue)})
     if (differences.length === 0) throw new AlreadyApplied()
     if (!options.replace)
       throw new ToolError(

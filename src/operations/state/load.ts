@@ -29,13 +29,13 @@ export interface Needs {
   exchanges?: readonly string[] | 'all'
   /** Queues that are about to be declared. In the state, they replace the existing ones. */
   declaredQueues?: readonly QueueDefinition[]
-  /** All queues with their `definitionFields`, if the caller has just listed them. Their counts are then unknown. */
+  /** All queues with their `recordFields`, if the caller has just listed them. Their counts are then unknown. */
   listedQueues?: readonly Queue[] | undefined
 }
 
 /** The queue fields of a `VhostState` that the broker can list without querying each queue. */
-export const definitionFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
-const queueFields = [...definitionFields, 'messages']
+export const recordFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
+const queueFields = [...recordFields, 'messages']
 
 /**
  * Reads the policies of a virtual host and the objects that `needs` names, with the dead-letter routes and consumer counts

@@ -2,7 +2,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {DefinitionItem, FindableKind} from '../kinds/kind.js'
-import {compare} from '../kinds/values.js'
+import {listDifferences} from '../kinds/values.js'
 import {findMissingReplicas} from '../plan/missing_replicas.js'
 
 /**
@@ -18,7 +18,7 @@ export async function declare(client: HttpClient, kind: FindableKind, desired: J
   if (!existing) await kind.create(client, desired)
   // A failed verification does not mean that the declaration failed.
   const live = existing ?? (await kind.find(client, desired).catch(() => undefined))
-  const differences = live ? compare(desired, live) : []
+  const differences = live ? listDifferences(desired, live) : []
   if (differences.length === 0) {
     if (live?.type === 'quorum') await checkReplicas(client, {kind, item: live})
     return !existing

@@ -3,7 +3,7 @@ import {NothingChanged} from '../../../lib/errors.js'
 import {resumeRun} from '../../replace/index.js'
 import type {ReplacementItem} from '../../replace/item.js'
 import {sortByKindAndName} from '../kinds/index.js'
-import {keyOf} from '../kinds/kind.js'
+import {itemKeyOf} from '../kinds/kind.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, listNeeds, movesMessages, type Plan, type Recovery, withEffects} from '../plan/plan.js'
 import {toReplacementItem} from './replacements.js'
@@ -41,7 +41,7 @@ export async function applyRecovery(
   })
 }
 
-const toKey = ({action, kind, item}: Change) => `${action} ${keyOf(kind, item)}`
+const toKey = ({action, kind, item}: Change) => `${action} ${itemKeyOf(kind, item)}`
 
 /**
  * Checks the plan that was made again after the recoveries of the `initial` plan, and adds the users that `initial`
@@ -73,8 +73,8 @@ export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewe
 
 /** Adds the recoveries of `initial`, and the changes that they have made, to the plan that followed and its outcomes. */
 export function withRecoveries(plan: Plan, {changes, recoveries, unchanged}: Plan, outcomes: Outcomes): Plan {
-  const laterKeys = new Set(plan.changes.map(({kind, item}) => keyOf(kind, item)))
-  const recovered = changes.filter(({kind, item}) => !laterKeys.has(keyOf(kind, item)))
+  const laterKeys = new Set(plan.changes.map(({kind, item}) => itemKeyOf(kind, item)))
+  const recovered = changes.filter(({kind, item}) => !laterKeys.has(itemKeyOf(kind, item)))
   for (const change of recovered) outcomes.complete(change)
   return {...plan, changes: sortByKindAndName([...plan.changes, ...recovered]), recoveries, unchanged}
 }

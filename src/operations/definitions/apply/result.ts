@@ -10,7 +10,7 @@ import {
   type QueueState,
 } from '../../../model/behaviour/settings.js'
 import {user} from '../kinds/index.js'
-import {keyOf} from '../kinds/kind.js'
+import {itemKeyOf} from '../kinds/kind.js'
 import {redactReason} from '../load/secrets.js'
 import type {Comparison} from '../plan/comparison.js'
 import {findMissingReplicas} from '../plan/missing_replicas.js'
@@ -28,10 +28,11 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
   const client = ownChange ? withNewPassword(execution.client, ownChange.item) : execution.client
   await verifyBehaviour({...execution, client}).catch(ignoreError(ToolError))
   const remainingPlan = await replan(client).catch(ignoreError(ToolError))
-  const keys = new Set(remainingPlan?.changes.map(({kind, item}) => keyOf(kind, item)))
+  const keys = new Set(remainingPlan?.changes.map(({kind, item}) => itemKeyOf(kind, item)))
   const reason = 'the broker accepted the change, but the object does not match the desired state'
   for (const change of changes.filter(outcomes.isDone))
-    if (keys.has(keyOf(change.kind, change.item))) outcomes.fail(change, `${reason}. Run diff to see the differences.`)
+    if (keys.has(itemKeyOf(change.kind, change.item)))
+      outcomes.fail(change, `${reason}. Run diff to see the differences.`)
   if (remainingPlan) await verifyReplicas({...execution, client}, remainingPlan)
 }
 
@@ -40,10 +41,11 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
  * state, and the broker still accepts its retry.
  */
 async function verifyReplicas({client, changes, outcomes}: Execution, {unchangedQuorumQueues}: Plan): Promise<void> {
-  const quorumKeys = new Set(unchangedQuorumQueues.map(({kind, item}) => keyOf(kind, item)))
+  const quorumKeys = new Set(unchangedQuorumQueues.map(({kind, item}) => itemKeyOf(kind, item)))
   // A replacement checks the queue itself before it moves messages back.
   const declared = changes.filter(
-    (change) => outcomes.isDone(change) && !movesMessages(change) && quorumKeys.has(keyOf(change.kind, change.item)),
+    (change) =>
+      outcomes.isDone(change) && !movesMessages(change) && quorumKeys.has(itemKeyOf(change.kind, change.item)),
   )
   for (const {queue, isBroken, description} of await findMissingReplicas(client, declared)) {
     if (isBroken) outcomes.fail(queue, `${description}.`)

@@ -11,8 +11,8 @@ import type {Io} from '../../../output/io.js'
 import {awaitExactCounts} from '../../state/idle_queues.js'
 import {measureChangeRisks} from '../../state/risks.js'
 import {parameter, queue, vhost} from '../kinds/index.js'
-import {fetchItems, keyOf} from '../kinds/kind.js'
-import {compare} from '../kinds/values.js'
+import {fetchItems, itemKeyOf} from '../kinds/kind.js'
+import {listDifferences} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
 import {loadAffectedState} from '../plan/affected_state.js'
 import {fetchLinkRisks} from '../plan/links.js'
@@ -63,9 +63,9 @@ export async function revalidate(execution: Execution, changes: readonly Change[
 export const checkObjects: Check = async ({client, outcomes}, changes) => {
   for (const [kind, group] of groupBy(changes.filter(mayOverwrite), (change) => change.kind)) {
     const items = group.map(({item}) => item)
-    const liveItems = new Map((await fetchItems(client, kind, items)).map((item) => [keyOf(kind, item), item]))
+    const liveItems = new Map((await fetchItems(client, kind, items)).map((item) => [itemKeyOf(kind, item), item]))
     for (const change of group) {
-      const liveItem = liveItems.get(keyOf(kind, change.item))
+      const liveItem = liveItems.get(itemKeyOf(kind, change.item))
       if (isSameJson(liveItem, outcomes.interimItems.get(change) ?? change.live)) continue
       if (isAlreadyApplied(change, liveItem)) outcomes.complete(change)
       else outcomes.fail(change, withAdvice('it has changed since the plan was made'))
@@ -73,7 +73,7 @@ export const checkObjects: Check = async ({client, outcomes}, changes) => {
   }
   for (const change of changes.filter(({effects}) => effects.contents).filter(outcomes.isPending)) {
     const contents = await fetchVhostContents(client, String(change.item.name))
-    const newItem = contents.find(({kind, item}) => !change.effects.contents?.has(keyOf(kind, item)))
+    const newItem = contents.find(({kind, item}) => !change.effects.contents?.has(itemKeyOf(kind, item)))
     if (newItem) outcomes.fail(change, withAdvice(`it has gained the ${describeItem(newItem)} since the plan was made`))
   }
 }
@@ -86,7 +86,7 @@ const mayOverwrite = ({kind, action}: Change) => action !== 'create' || kind.upd
 
 function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | undefined): boolean {
   if (action === 'delete' || liveItem === undefined) return action === 'delete' && liveItem === undefined
-  return compare(kind.align?.(item, liveItem) ?? item, liveItem).length === 0
+  return listDifferences(kind.align?.(item, liveItem) ?? item, liveItem).length === 0
 }
 
 /**

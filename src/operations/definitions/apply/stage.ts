@@ -16,7 +16,7 @@ import {consumeConcurrently} from '../../../lib/parallel.js'
 import {fetchNodeChooser} from '../../placement.js'
 import {selectBindingsToImport} from '../../state/topic_bindings.js'
 import {permission, queue, vhost} from '../kinds/index.js'
-import {fetchItems, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {fetchItems, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
 import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/plan.js'
 import {applyReplacements} from './replacements.js'
@@ -211,8 +211,8 @@ async function recordFailedImport(
   const planned = changes.map(({item}) => item)
   const liveItems = isDataError(error) ? await fetchItems(client, kind, planned).catch(() => undefined) : undefined
   if (!liveItems) for (const change of changes) outcomes.failWith(change, error)
-  const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
-  const created = changes.filter(({action, item}) => action === 'create' && keys.has(keyOf(kind, item)))
+  const keys = new Set(liveItems?.map((item) => itemKeyOf(kind, item)))
+  const created = changes.filter(({action, item}) => action === 'create' && keys.has(itemKeyOf(kind, item)))
   for (const change of created) outcomes.complete(change)
   // The broker has rejected the import only after these objects.
   if (created.length > 0) client.changes.effectiveCount++

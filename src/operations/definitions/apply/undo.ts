@@ -4,7 +4,7 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
-import {type Category, categories, type DefinitionItem, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {type Category, categories, type DefinitionItem, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import {type Change, changesDefaultType} from '../plan/plan.js'
 
@@ -15,7 +15,7 @@ import {type Change, changesDefaultType} from '../plan/plan.js'
 export async function buildUndoDefinitions(client: HttpClient, changes: readonly Change[]): Promise<JsonObject> {
   const {rabbitmq_version} = await overview.get(client)
   const previousItems = new Map<string, DefinitionItem>()
-  const remember = (kind: Kind, item: JsonObject) => previousItems.set(keyOf(kind, item), {kind, item})
+  const remember = (kind: Kind, item: JsonObject) => previousItems.set(itemKeyOf(kind, item), {kind, item})
   for (const {kind, action, live, effects} of changes) {
     if (live) remember(kind, live)
     for (const dependent of effects.bindings ?? []) remember(binding, dependent)

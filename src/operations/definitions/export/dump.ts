@@ -7,7 +7,7 @@ import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, sortByKindAndName, topicPermission, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {type DefinitionItem, isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
 import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
 import {fetchLiveState, type LiveState} from '../plan/live_state.js'
@@ -112,7 +112,7 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
   }
   const definition = toDefinition(kind, item)
   return mayContainSecrets(kind.category)
-    ? (references.replaceSecrets(definition, keyOf(kind, item)) as Template)
+    ? (references.replaceSecrets(definition, itemKeyOf(kind, item)) as Template)
     : definition
 }
 
@@ -139,7 +139,7 @@ class ReferenceFactory {
     return new InterpolatedString(this.#create(`${username}_password`, isUnambiguous ? undefined : username))
   }
 
-  /** Replaces the secrets in a definition, such as passwords in URIs, with references. @param key from `keyOf` */
+  /** Replaces the secrets in a definition, such as passwords in URIs, with references. @param key from `itemKeyOf` */
   replaceSecrets(definition: JsonObject, key: string) {
     const delimiter = randomUUID()
     return mapScalars(definition, (value, path) => {

@@ -3,8 +3,8 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {withNullsAsText} from '../../../client/table_values.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {createWithoutImport} from '../../state/topic_bindings.js'
-import {itemSchema, type Kind, keyOf, listAcrossVhosts} from './kind.js'
-import {formatValue, toMap} from './values.js'
+import {itemKeyOf, itemSchema, type Kind, listAcrossVhosts} from './kind.js'
+import {formatFieldValue, toMap} from './values.js'
 
 /** The `Kind` for bindings. A binding has no name: all of its fields identify it. */
 export const binding: Kind = {
@@ -15,7 +15,7 @@ export const binding: Kind = {
   access: 'management',
   title: ({source, destination}) => `${source} → ${destination}`,
   detail: ({routing_key, arguments: args}) => {
-    const formattedArgs = Object.entries(toMap(args)).map(([name, value]) => `${name}: ${formatValue(value)}`)
+    const formattedArgs = Object.entries(toMap(args)).map(([name, value]) => `${name}: ${formatFieldValue(value)}`)
     return [...(routing_key === '' ? [] : [String(routing_key)]), ...formattedArgs].join(', ')
   },
   schema: itemSchema(['source', 'destination'], {
@@ -34,7 +34,7 @@ export const binding: Kind = {
   async find(client, item) {
     const liveBindings = await bindings.listBetween(client, item as bindings.BindingIdentity)
     const liveItems = liveBindings.map((each) => binding.normalize({...each, vhost: item.vhost ?? ''}))
-    const isSame = (each: JsonObject) => keyOf(binding, each) === keyOf(binding, item)
+    const isSame = (each: JsonObject) => itemKeyOf(binding, each) === itemKeyOf(binding, item)
     // An export has text for a null argument.
     return liveItems.find(isSame) ?? liveItems.find((each) => isSame(withNullsAsText(each)))
   },

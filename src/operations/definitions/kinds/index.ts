@@ -3,7 +3,7 @@ import type {JsonObject} from '../../../lib/json.js'
 import {binding} from './bindings.js'
 import {exchange} from './exchanges.js'
 import {globalParameter} from './global_parameters.js'
-import {type Category, type DefinitionItem, type Kind, keyOf} from './kind.js'
+import {type Category, type DefinitionItem, itemKeyOf, type Kind} from './kind.js'
 import {parameter} from './parameters.js'
 import {permission, topicPermission} from './permissions.js'
 import {operatorPolicy, policy} from './policies.js'
@@ -53,6 +53,6 @@ export const kindOf = (category: Category, item: JsonObject): Kind =>
 /** Sorts by the creation order of kinds, then by key, so that equal plans and dumps print identically. */
 export const sortByKindAndName = <T extends DefinitionItem>(entries: readonly T[]): T[] =>
   entries
-    .map((entry) => ({entry, order: kinds.indexOf(entry.kind), key: keyOf(entry.kind, entry.item)}))
+    .map((entry) => ({entry, order: kinds.indexOf(entry.kind), key: itemKeyOf(entry.kind, entry.item)}))
     .sort((a, b) => a.order - b.order || compareBytes(a.key, b.key))
     .map(({entry}) => entry)

@@ -5,7 +5,7 @@ import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../../
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {FeatureName} from '../../../model/capabilities.js'
 import type {AccessLevel} from '../../preflight.js'
-import {isEmpty} from './values.js'
+import {isEmptyValue} from './values.js'
 
 /** The top-level lists of a definitions file, in the order in which RabbitMQ exports them. */
 export const categories = [
@@ -130,7 +130,7 @@ export async function fetchItems(client: HttpClient, kind: Kind, items: readonly
   if (items.length === 0) return []
   const {find} = kind
   const list = () => kind.list(client, [...new Set(items.map((item) => String(item.vhost)))])
-  const distinctItems = groupValues(items, (item) => keyOf(kind, item)).map(([first]) => first)
+  const distinctItems = groupValues(items, (item) => itemKeyOf(kind, item)).map(([first]) => first)
   return find ? findOrList(distinctItems, (item) => find(client, item), list) : list()
 }
 
@@ -141,7 +141,7 @@ export const isInVhost = ({identity}: Kind): boolean => identity[0] === 'vhost'
 export const toDefinition = (kind: Kind, item: JsonObject): JsonObject => kind.toDefinition?.(item) ?? item
 
 /** Returns a key that is unique to the object, built from its kind and its identity fields. */
-export const keyOf = (kind: Kind, item: JsonObject): string =>
+export const itemKeyOf = (kind: Kind, item: JsonObject): string =>
   kind.identity.reduce((key, field) => {
     const value = item[field]
     return `${key}\0${typeof value === 'string' ? value : toCanonicalJson(value)}`
@@ -152,4 +152,4 @@ export const nameOf = (item: JsonObject): string => String(item.destination ?? i
 
 /** Whether a field can be omitted from a file because its value is the default or empty. */
 export const isDefaultValue = ({schema}: Kind, name: string, value: Json): boolean =>
-  isEmpty(value) || isSameJson(value, (schema.properties as Record<string, {default?: Json}>)[name]?.default)
+  isEmptyValue(value) || isSameJson(value, (schema.properties as Record<string, {default?: Json}>)[name]?.default)

@@ -32,7 +32,7 @@ export interface Difference {
 /**
  * Lists the fields of `live` that must change to match `desired`. Top-level fields that `desired` omits are ignored.
  */
-export function compare(desired: JsonObject, live: JsonObject): Difference[] {
+export function listDifferences(desired: JsonObject, live: JsonObject): Difference[] {
   return Object.entries(desired).flatMap(([name, to]) => {
     const from = live[name]
     if (isSameJson(to, from)) return []
@@ -54,11 +54,11 @@ function compareMaps(name: string, to: JsonObject, from: JsonObject): Difference
 }
 
 /** Whether a value is an empty string, array or object. */
-export const isEmpty = (value: Json): boolean =>
+export const isEmptyValue = (value: Json): boolean =>
   value === '' || (typeof value === 'object' && value !== null && Object.keys(value).length === 0)
 
 /** Formats a value for display: a non-empty string without quotes, anything else as JSON. */
-export const formatValue = (value: Json): string =>
+export const formatFieldValue = (value: Json): string =>
   typeof value === 'string' && value !== '' ? value : toCanonicalJson(value)
 
 /** Returns a copy of a value in which `replace` has replaced everything other than arrays and objects. */

@@ -1,5 +1,5 @@
 import {isSameJson, type JsonObject} from '../../../lib/json.js'
-import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
+import {type Category, categories, isInVhost, itemKeyOf, type Kind, nameOf} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
 import {ItemFilter} from '../plan/item_filter.js'
 import {listOverreaches, vhostOf} from './confinement.js'
@@ -114,7 +114,7 @@ export class DesiredStateBuilder {
     const missingField = kind.identity.find((field) => newItem.item[field] === undefined)
     if (missingField) return this.#log.addItemProblem(newItem, `${kind.name} has no ${missingField}`)
 
-    const key = keyOf(kind, newItem.item)
+    const key = itemKeyOf(kind, newItem.item)
     const existingItem = this.#desired[presence].get(key)
     const isOverriding = existingItem !== undefined && existingItem.layer < layer
     const desiredItem = isOverriding ? applyOverride(existingItem, newItem, patch) : newItem

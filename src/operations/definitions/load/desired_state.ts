@@ -47,7 +47,7 @@ export interface DesiredState {
   scopes: ManagedScope[]
   /** All virtual hosts to compare, including those in which the files only mark objects as absent. */
   vhosts: Set<string>
-  /** The objects that must exist, indexed by `keyOf`. */
+  /** The objects that must exist, indexed by `itemKeyOf`. */
   present: Map<string, DesiredItem>
   absent: Map<string, DesiredItem>
   /** The changes made by `--override` files. */

@@ -2,15 +2,15 @@ import {getItems} from '../../../client/api/definitions/index.js'
 import {groupValues} from '../../../lib/collections.js'
 import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
 import {kindOf} from '../kinds/index.js'
-import {type Category, categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
-import {type DocumentPath, isEmpty, toMap} from '../kinds/values.js'
+import {type Category, categories, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
+import {type DocumentPath, isEmptyValue, toMap} from '../kinds/values.js'
 import {provenanceFields} from './schema.js'
 
 /** Finds the fields of a valid document that have no effect. Each is reported once, for the first item that has it. */
 export function findIgnoredFields(document: JsonObject, isExport: boolean): DocumentPath[] {
   const knownFields = ['rmqctl', ...categories, ...(isExport ? provenanceFields : [])]
   const paths: DocumentPath[] = Object.entries(document).flatMap(([name, value]) =>
-    knownFields.includes(name) || isEmpty(value) ? [] : [[name]],
+    knownFields.includes(name) || isEmptyValue(value) ? [] : [[name]],
   )
   const {absent, covers_vhosts} = toMap(document.rmqctl)
   if (covers_vhosts && getItems(document, 'vhosts').length === 0) paths.push(['rmqctl', 'covers_vhosts'])
@@ -44,15 +44,15 @@ const findIgnoredInAbsentList = (absent: JsonObject, category: Category): Docume
  */
 function findIgnoredInItem(kind: Kind, item: JsonObject, isAbsent: boolean): DocumentPath[] {
   const otherValue = '\0'
-  const evaluate = (fields: JsonObject) => (isAbsent ? keyOf(kind, kind.normalize(fields)) : kind.normalize(fields))
+  const evaluate = (fields: JsonObject) => (isAbsent ? itemKeyOf(kind, kind.normalize(fields)) : kind.normalize(fields))
   const hasNoEffect = (patch: JsonObject) => isSameJson(evaluate({...item, ...patch}), evaluate(item))
   const definition = toDefinition(kind, kind.normalize(item))
   return Object.entries(item).flatMap(([name, value]): DocumentPath[] => {
     const isKept = isSameJson(value, definition[name]) || isSameJson(value, toMap(item.metadata)[name])
-    if (isEmpty(value) || (isKept && (!isAbsent || name === 'component' || name === 'name'))) return []
+    if (isEmptyValue(value) || (isKept && (!isAbsent || name === 'component' || name === 'name'))) return []
     if (!isObject(value)) return hasNoEffect({[name]: otherValue}) ? [[name]] : []
     const keys = Object.keys(value).filter(
-      (key) => !isEmpty(value[key] as Json) && hasNoEffect({[name]: {...value, [key]: otherValue}}),
+      (key) => !isEmptyValue(value[key] as Json) && hasNoEffect({[name]: {...value, [key]: otherValue}}),
     )
     return keys.length === Object.keys(value).length ? [[name]] : keys.map((key) => [name, key])
   })

@@ -3,7 +3,7 @@
 import {groupBy} from '../../../lib/collections.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import type {DefinitionItem} from '../kinds/kind.js'
-import {compare} from '../kinds/values.js'
+import {listDifferences} from '../kinds/values.js'
 import {describeItem} from './naming.js'
 
 /** The changes that an override file makes to one object of an earlier file. */
@@ -30,7 +30,7 @@ export function mergePatch(value: Json | undefined, patch: JsonObject): JsonObje
 
 /** Lists the paths of the fields that differ between two versions of an object. */
 export const listChangedFields = (after: JsonObject, before: JsonObject): string[] => [
-  ...compare(after, before).map(({path}) => path),
+  ...listDifferences(after, before).map(({path}) => path),
   ...Object.keys(before).filter((name) => !(name in after)),
 ]
 

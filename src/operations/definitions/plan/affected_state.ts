@@ -10,7 +10,7 @@ import {compileBytePattern} from '../../../model/byte_pattern.js'
 import type {Queue} from '../../../model/queue.js'
 import {isAvailable} from '../../../model/queue_counts.js'
 import type {VhostState} from '../../../model/vhost_state.js'
-import {definitionFields} from '../../state/load.js'
+import {recordFields} from '../../state/load.js'
 import {type Change, isPolicyKind} from './plan.js'
 import {predictState} from './prediction.js'
 import {loadPlanState, removesObject} from './risks.js'
@@ -33,7 +33,7 @@ export async function loadAffectedState(
   const exchangePolicies = policies.filter((each) => ['exchanges', 'all'].includes(String(each['apply-to'])))
   const hasOnlyPolicies = changes.every(({kind}) => isPolicyKind(kind))
   const [listed, listedExchanges] = await Promise.all([
-    queuePolicies.length > 0 ? queues.list(client, vhost, hasOnlyPolicies ? definitionFields : ['name']) : [],
+    queuePolicies.length > 0 ? queues.list(client, vhost, hasOnlyPolicies ? recordFields : ['name']) : [],
     exchangePolicies.length > 0 ? exchanges.list(client, vhost, ['name']) : [],
   ])
   if (selectMatching(exchangePolicies, listedExchanges).length > 0) return loadPlanState(client, vhost, changes)

@@ -20,7 +20,7 @@ import {listAmqp10Notes} from '../../state/amqp10.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
 import {exchange, kinds, parameter, queue, vhost as vhostKind} from '../kinds/index.js'
-import {type DefinitionItem, keyOf} from '../kinds/kind.js'
+import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
 import {listDependencies} from './dependencies.js'
@@ -78,7 +78,7 @@ export interface Comparison {
  *
  * @throws ToolError (65) if an object depends on a missing one; ConfigError (78) if the files are for another cluster
  */
-export async function compare(
+export async function compareWithBroker(
   client: HttpClient,
   desired: DesiredState,
   options: ComparisonOptions,
@@ -221,10 +221,10 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
   for (const {kind, item} of live.list()) {
     if (findNullEntry(item.arguments) === undefined) continue
     const exported = withNullsAsText(item)
-    const entry = desired.present.get(keyOf(kind, exported))
+    const entry = desired.present.get(itemKeyOf(kind, exported))
     if (!entry?.isAmbiguous || !isSameJson(entry.item.arguments, exported.arguments)) continue
-    if (!live.find(kind, exported)) present.delete(keyOf(kind, exported))
-    present.set(keyOf(kind, item), {...entry, item: {...entry.item, arguments: item.arguments ?? {}}})
+    if (!live.find(kind, exported)) present.delete(itemKeyOf(kind, exported))
+    present.set(itemKeyOf(kind, item), {...entry, item: {...entry.item, arguments: item.arguments ?? {}}})
   }
   return {...desired, present}
 }
@@ -247,10 +247,11 @@ async function analyseShovels(
   const queues = replacements.map(({item}) => toResourceRef(item))
   // The preflight check refuses a user who may not list shovels.
   const shovels = (await listShovels(client, queues).catch(ignoreStatus(401, 403))) ?? []
-  const managedKeys = new Set([...listedItems, ...changes].map(({kind, item}) => keyOf(kind, item)))
+  const managedKeys = new Set([...listedItems, ...changes].map(({kind, item}) => itemKeyOf(kind, item)))
   const vhosts = new Set(queues.map(({vhost}) => vhost))
   const notes = (await mapConcurrently(vhosts, (vhost) => listAmqp10Notes(client, vhost))).flat()
-  const isManaged = ({vhost, component, name}: Shovel) => managedKeys.has(keyOf(parameter, {vhost, component, name}))
+  const isManaged = ({vhost, component, name}: Shovel) =>
+    managedKeys.has(itemKeyOf(parameter, {vhost, component, name}))
   const withShovels = (change: Change): Change => {
     const item = {kind: 'queue', ...toResourceRef(change.item)} as const
     for (const {vhost, name} of shovels.filter((shovel) => usesItem(shovel, item, 'remote') && !mustStop(shovel, item)))

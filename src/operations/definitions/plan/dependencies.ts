@@ -5,7 +5,7 @@ import {ProblemList, type ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
 import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, isInVhost, type Kind, keyOf} from '../kinds/kind.js'
+import {type DefinitionItem, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import {describeItem} from '../load/naming.js'
@@ -15,7 +15,7 @@ import type {LiveState} from './live_state.js'
 function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: LiveState): boolean {
   // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its client.
   if (kind === exchange && exchange.isBuiltIn?.(item)) return true
-  const key = keyOf(kind, item)
+  const key = itemKeyOf(kind, item)
   return desired.present.has(key) || (!desired.absent.has(key) && live?.find(kind, item) !== undefined)
 }
 
@@ -44,7 +44,7 @@ export async function createMissingDependencyError(
 ): Promise<ToolError> {
   const pairs = items.map((each) => ({each, missing: findMissingDependency(each, desired, live) as DefinitionItem}))
   const lines = await formatMissingDependencies(pairs, ({kind, item}) => {
-    if (desired.absent.has(keyOf(kind, item))) return ', which is listed under absent: list both there, or neither'
+    if (desired.absent.has(itemKeyOf(kind, item))) return ', which is listed under absent: list both there, or neither'
     const advice = ` (add it to the files as vhosts: [{name: ${JSON.stringify(item.name)}}], or create it with add_vhost)`
     return `${kind === vhost ? advice : ''}, which is neither in the files nor on the broker`
   })

@@ -29,7 +29,7 @@ import {loadWholeVhost} from '../../state/load.js'
 import {assumeChangeRisks, measureChangeRisks} from '../../state/risks.js'
 import {isRmqctlObject, isTemporary} from '../../temporary.js'
 import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
-import {keyOf, nameOf} from '../kinds/kind.js'
+import {itemKeyOf, nameOf} from '../kinds/kind.js'
 import {isPluginQueue} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
 import {loadAffectedState} from './affected_state.js'
@@ -165,7 +165,7 @@ function toBlockingEffects({users, receivers}: QueueUsers, callerName: string): 
 async function fetchContentEffects(client: HttpClient, change: Change): Promise<Effects> {
   if (change.kind !== vhost || change.action !== 'delete') return {}
   const contents = await fetchVhostContents(client, vhostNameOf(change))
-  return {contents: new Set(contents.map(({kind, item}) => keyOf(kind, item)))}
+  return {contents: new Set(contents.map(({kind, item}) => itemKeyOf(kind, item)))}
 }
 
 /** Blocks a replacement that would leave a stale replica on a node that is down, or could not restore a binding. */

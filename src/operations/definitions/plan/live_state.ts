@@ -8,7 +8,7 @@ import {temporaryObjectName} from '../../replace/item.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {isRmqctlObject} from '../../temporary.js'
 import {binding, exchange, kinds, parameter, policy, queue, vhost} from '../kinds/index.js'
-import {type DefinitionItem, fetchItems, isInVhost, type Kind, keyOf} from '../kinds/kind.js'
+import {type DefinitionItem, fetchItems, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
 import {findExportedParameters} from '../kinds/parameters.js'
 import {toLiveItem} from '../kinds/queues.js'
 import {fetchVhostItems} from '../kinds/vhosts.js'
@@ -30,7 +30,7 @@ export class LiveState {
    *
    * @param item an item with at least its identity fields
    */
-  find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(keyOf(kind, item))
+  find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(itemKeyOf(kind, item))
 
   /** Lists the fetched objects, in the order of their kinds. */
   list = (): DefinitionItem[] =>
@@ -100,15 +100,17 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
 
 /** Omits the lasting exchanges that lead only to their queues, and their bindings, unless they are among `named`. */
 function withoutLastingExchanges(objects: Map<Kind, Map<string, JsonObject>>, named: readonly DefinitionItem[]) {
-  const namedKeys = new Set(named.filter(({kind}) => kind === exchange).map(({item}) => keyOf(exchange, item)))
+  const namedKeys = new Set(named.filter(({kind}) => kind === exchange).map(({item}) => itemKeyOf(exchange, item)))
   const groupByVhost = (kind: Kind) => groupBy([...(objects.get(kind)?.values() ?? [])], (item) => item.vhost)
   const bindingsByVhost = groupByVhost(binding)
   for (const [vhostName, liveExchanges] of groupByVhost(exchange)) {
-    const exchanges = liveExchanges.filter((item) => !namedKeys.has(keyOf(exchange, item)))
+    const exchanges = liveExchanges.filter((item) => !namedKeys.has(itemKeyOf(exchange, item)))
     const bindings = bindingsByVhost.get(vhostName) ?? []
     const names = findLastingExchanges({exchanges, bindings} as unknown as ExchangeTopology)
-    for (const item of exchanges) if (names.has(String(item.name))) objects.get(exchange)?.delete(keyOf(exchange, item))
-    for (const item of bindings) if (names.has(String(item.source))) objects.get(binding)?.delete(keyOf(binding, item))
+    for (const item of exchanges)
+      if (names.has(String(item.name))) objects.get(exchange)?.delete(itemKeyOf(exchange, item))
+    for (const item of bindings)
+      if (names.has(String(item.source))) objects.get(binding)?.delete(itemKeyOf(binding, item))
   }
   return objects
 }
@@ -151,4 +153,4 @@ export const isInternalItem = (item: JsonObject) =>
 export const toResourceRef = (item: JsonObject): ResourceRef => ({vhost: String(item.vhost), name: String(item.name)})
 
 const indexVisible = (kind: Kind, items: readonly JsonObject[]) =>
-  new Map(items.filter((item) => kind === vhost || !isInternalItem(item)).map((item) => [keyOf(kind, item), item]))
+  new Map(items.filter((item) => kind === vhost || !isInternalItem(item)).map((item) => [itemKeyOf(kind, item), item]))

@@ -10,8 +10,16 @@ import type {ItemRef} from '../../replace/item.js'
 import type {UnfinishedRun} from '../../replace/recovery.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {binding, operatorPolicy, permission, policy, queue, sortByKindAndName, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, keyOf, nameOf, toDefinition} from '../kinds/kind.js'
-import {compare, type Difference} from '../kinds/values.js'
+import {
+  type DefinitionItem,
+  isDefaultValue,
+  isInVhost,
+  itemKeyOf,
+  type Kind,
+  nameOf,
+  toDefinition,
+} from '../kinds/kind.js'
+import {type Difference, listDifferences} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
 import {createMissingDependencyError, findMissingDependency, listDependencies} from './dependencies.js'
@@ -259,7 +267,7 @@ function planChange(
   ].find((reason) => reason !== undefined)
   const commonFields = {kind, item, redactedItem, isSecret, blocker, effects: {}}
   if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item)}
-  const differences = compare(kind.align?.(item, live) ?? item, live)
+  const differences = listDifferences(kind.align?.(item, live) ?? item, live)
   if (differences.length === 0) return undefined
   if (kind.update) return {...commonFields, action: 'update', live, differences}
   return {...commonFields, action: 'replace', live, differences}
@@ -271,14 +279,14 @@ function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
     ([name, value]) => !kind.identity.includes(name) && !isDefaultValue(kind, name, value),
   )
   const emptyMaps = fields.flatMap(([name, value]) => (isObject(value) ? [[name, {}] as const] : []))
-  return compare(Object.fromEntries(fields), Object.fromEntries(emptyMaps))
+  return listDifferences(Object.fromEntries(fields), Object.fromEntries(emptyMaps))
 }
 
 /** Finds the live objects that are in the scopes of the files but that no file mentions. */
 function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveState, options: PlanOptions) {
   const scopeKeys = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
   const unmanaged = live.list().filter(({kind, item}) => {
-    const key = keyOf(kind, item)
+    const key = itemKeyOf(kind, item)
     if (!scopeKeys.has(`${kind.category} ${item.vhost}`) || present.has(key) || absent.has(key)) return false
     return !kind.isBuiltIn?.(item) && options.isSelected(kind, item)
   })
@@ -286,8 +294,8 @@ function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveS
 
   // An object that a listed item depends on, such as the queue of a binding, counts as mentioned.
   const dependencies = [...present.values()].flatMap(({kind, item}) => listDependencies(kind, item))
-  const dependencyKeys = new Set(dependencies.map(({kind, item}) => keyOf(kind, item)))
-  return unmanaged.filter(({kind, item}) => !dependencyKeys.has(keyOf(kind, item)))
+  const dependencyKeys = new Set(dependencies.map(({kind, item}) => itemKeyOf(kind, item)))
+  return unmanaged.filter(({kind, item}) => !dependencyKeys.has(itemKeyOf(kind, item)))
 }
 
 const isPruneRequested = (kind: Kind, {prune, pruneUsers, pruneVhosts}: PlanOptions): boolean =>
@@ -328,7 +336,7 @@ const isExemptFromPrune = (kind: Kind, item: JsonObject, live: LiveState): boole
  * a queue.
  */
 function omitCascadingDeletions(deletedItems: readonly DefinitionItem[]): DefinitionItem[] {
-  const keys = new Set(deletedItems.map(({kind, item}) => keyOf(kind, item)))
-  const isDeleted = ({kind, item}: DefinitionItem) => keys.has(keyOf(kind, item))
+  const keys = new Set(deletedItems.map(({kind, item}) => itemKeyOf(kind, item)))
+  const isDeleted = ({kind, item}: DefinitionItem) => keys.has(itemKeyOf(kind, item))
   return deletedItems.filter(({kind, item}) => !listDependencies(kind, item).some(isDeleted))
 }

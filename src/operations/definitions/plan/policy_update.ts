@@ -2,12 +2,12 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import {isSameJson, type JsonObject, omitFields} from '../../../lib/json.js'
 import {findClosestMatch} from '../../../lib/suggestion.js'
-import {type Kind, keyOf} from '../kinds/kind.js'
+import {itemKeyOf, type Kind} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {findSchemaViolations} from '../load/schema.js'
 import {findTypos} from '../load/typos.js'
-import {type Comparison, compare} from './comparison.js'
+import {type Comparison, compareWithBroker} from './comparison.js'
 import type {AnalysisOptions} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 
@@ -51,7 +51,7 @@ export async function planPolicyUpdate(
     ...findTypos(kind, {definition: set}),
   ]
   const desired = toSingleItemState(kind, {...live, ...fields, definition}, notes)
-  const comparison = await compare(client, desired, {...options, filter: new ItemFilter([kind.plural])})
+  const comparison = await compareWithBroker(client, desired, {...options, filter: new ItemFilter([kind.plural])})
   // The plan has read the policy again, and would revert a change made between the two reads.
   if (comparison.plan.changes.some((change) => !isSameJson(change.live, live)))
     throw new NothingChanged(`${kind.name} '${name}' is being changed concurrently. Run the command again.`)
@@ -85,7 +85,7 @@ function toSingleItemState(kind: Kind, item: JsonObject, notes: string[]): Desir
   return {
     scopes: [{category: kind.category}],
     vhosts: new Set([String(item.vhost)]),
-    present: new Map([[keyOf(kind, item), {kind, item, raw: item, ...origin}]]),
+    present: new Map([[itemKeyOf(kind, item), {kind, item, raw: item, ...origin}]]),
     absent: new Map(),
     overrides: [],
     builtIn: [],

@@ -1,7 +1,7 @@
 import {groupBy} from '../../../lib/collections.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
-import {type Kind, keyOf} from '../kinds/kind.js'
+import {itemKeyOf, type Kind} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
 import type {Change} from './plan.js'
 
@@ -16,9 +16,9 @@ export function predictState(state: VhostState, changes: readonly Step[]): Vhost
   const apply = <T extends object>(kind: Kind, objects: readonly T[]): readonly T[] => {
     const steps = changesByKind.get(kind)
     if (!steps) return objects
-    const byKey = new Map(objects.map((object) => [keyOf(kind, {...object, vhost: vhostName}), object]))
+    const byKey = new Map(objects.map((object) => [itemKeyOf(kind, {...object, vhost: vhostName}), object]))
     for (const {action, item} of steps) {
-      const key = keyOf(kind, item)
+      const key = itemKeyOf(kind, item)
       if (action === 'delete') byKey.delete(key)
       else if (action !== 'create' || !byKey.has(key)) byKey.set(key, item as T)
     }

@@ -13,17 +13,17 @@ import {
 } from '../../replace/recovery.js'
 import {usesItem} from '../../replace/shovels.js'
 import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, keyOf} from '../kinds/kind.js'
+import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import {selectMatching} from './affected_state.js'
 import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
 import {duringReplacement} from './replacement_risks.js'
 
-const toKey = ({kind, vhost, name}: ItemRef) => keyOf(kind === 'queue' ? queue : exchange, {vhost, name})
+const toKey = ({kind, vhost, name}: ItemRef) => itemKeyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 
 /** Selects the queues and exchanges among some definitions. */
 export function toSelection(items: readonly DefinitionItem[]): RunSelection {
   const resources = items.filter(({kind}) => kind === queue || kind === exchange)
-  const keys = new Set(resources.map(({kind, item}) => keyOf(kind, item)))
+  const keys = new Set(resources.map(({kind, item}) => itemKeyOf(kind, item)))
   return {
     includes: (item) => keys.has(toKey(item)),
     includesVhost: (name) => resources.some(({item}) => item.vhost === name),
@@ -55,7 +55,7 @@ export async function planRecoveries(
 }
 
 function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery {
-  const changesByKey = new Map(allChanges.map((change) => [keyOf(change.kind, change.item), change]))
+  const changesByKey = new Map(allChanges.map((change) => [itemKeyOf(change.kind, change.item), change]))
   const changes: Recovery['changes'] = new Map()
   const risks: Risk[] = []
   const needs = new Set<RequiredFlag>()
@@ -75,7 +75,7 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
   if (blockedUsers.length > 0) needs.add('disconnect')
   if (journaledUsers.length > 0)
     steps.unshift(`temporarily blocks clients of ${formatList(journaledUsers.map(quoteName))}`)
-  const plannedType = changesByKey.get(keyOf(vhost, {name: run.journal.vhost}))?.item.default_queue_type
+  const plannedType = changesByKey.get(itemKeyOf(vhost, {name: run.journal.vhost}))?.item.default_queue_type
   const defaultType = plannedType === run.journal.defaultType ? run.journal.defaultType : undefined
   return {run, changes, blockedUsers, defaultType, steps, risks, needs: [...needs]}
 }

@@ -3,7 +3,7 @@ import {isSameJson, type Json} from '../../../lib/json.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {pluralize} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
-import {type Difference, formatValue, mapScalars} from '../kinds/values.js'
+import {type Difference, formatFieldValue, mapScalars} from '../kinds/values.js'
 import {type Change, keepsMessages} from '../plan/plan.js'
 
 /** Redacts the values of a difference. Returns only the path if the field is secret, or if only secrets differ. */
@@ -47,7 +47,7 @@ function formatField(change: Change, difference: Difference): string {
 export const formatDifference = ({path, from, to}: Difference) =>
   from === undefined && to === undefined ? path : `${path}: ${formatOptionalValue(from)} → ${formatOptionalValue(to)}`
 
-const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 'none' : formatValue(value))
+const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 'none' : formatFieldValue(value))
 
 /** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {

@@ -18,7 +18,7 @@ import {prefetch} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
 import {isTested, seriesOf, testedVersions} from '../../../model/capabilities.js'
 import type {Io} from '../../../output/io.js'
-import {type CheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
+import {type ConnectivityResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
 
 const maxSkewSeconds = 60
 
@@ -31,7 +31,7 @@ export async function checkBroker(
   target: Target,
   settings: Settings,
   timeoutMs: number,
-): Promise<CheckResult[]> {
+): Promise<ConnectivityResult[]> {
   const endpoint = new Endpoint(
     target,
     {...defaultLimits, connectMs: timeoutMs},
@@ -45,8 +45,8 @@ export async function checkBroker(
   const sentAt = Date.now()
   const timeBudget = {endpointMs: timeoutMs, remainingMs: timeoutMs, totalMs: timeoutMs}
   let response: HttpResponse
-  let pathResult: CheckResult
-  let userCheck: Promise<CheckResult[]> | undefined
+  let pathResult: ConnectivityResult
+  let userCheck: Promise<ConnectivityResult[]> | undefined
   try {
     const credentials = await endpoint.resolveCredentials()
     const attempt = await endpoint.send(request, timeBudget, credentials)
@@ -98,7 +98,7 @@ async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, cre
  * Checks whether the version in an overview response is tested. Returns `undefined` if the response is not from
  * RabbitMQ.
  */
-function checkVersion(response: HttpResponse): CheckResult | undefined {
+function checkVersion(response: HttpResponse): ConnectivityResult | undefined {
   if (response.status !== 200 || isHtml(response)) return undefined
   let overview: {node?: unknown; rabbitmq_version?: unknown; erlang_version?: unknown} | null
   try {
@@ -123,7 +123,7 @@ function checkVersion(response: HttpResponse): CheckResult | undefined {
  * Compares the broker's clock with the local clock. It tolerates small differences: the `Date` header has a resolution
  * of one second and can be a second old, and the request takes time.
  */
-function checkClock({header}: HttpResponse, sentAt: number): CheckResult {
+function checkClock({header}: HttpResponse, sentAt: number): ConnectivityResult {
   const serverTime = Date.parse(header('date'))
   if (Number.isNaN(serverTime))
     return warningResult('clock', 'the response has no Date header', 'no action is needed unless you use tokens')
@@ -136,7 +136,7 @@ function checkClock({header}: HttpResponse, sentAt: number): CheckResult {
   return warningResult('clock', detail, 'synchronise both clocks with NTP: certificates and tokens depend on them')
 }
 
-async function checkUser(io: Io, target: Target, settings: Settings): Promise<CheckResult[]> {
+async function checkUser(io: Io, target: Target, settings: Settings): Promise<ConnectivityResult[]> {
   const client = connect(io, {...settings, targets: [target], retries: 0})
   try {
     const user = await session.whoami(client)
@@ -157,7 +157,7 @@ async function checkUser(io: Io, target: Target, settings: Settings): Promise<Ch
   }
 }
 
-async function checkStatistics(client: HttpClient): Promise<CheckResult[]> {
+async function checkStatistics(client: HttpClient): Promise<ConnectivityResult[]> {
   if (await statistics.areCollected(client)) return []
   const detail = 'a node has stopped collecting statistics, so requests that need them return 500'
   const advice = "on every node, run rabbitmqctl eval 'rabbit_mgmt_agent_sup_sup:start_child().', or restart the node"
@@ -165,7 +165,7 @@ async function checkStatistics(client: HttpClient): Promise<CheckResult[]> {
 }
 
 /** Checks that the selected node is running in the cluster. Otherwise, every other command fails. */
-async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<CheckResult> {
+async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<ConnectivityResult> {
   try {
     await nodes.assertRunning(client, await nodes.qualifyName(client, name))
     return okResult('node', `${name} is running in this cluster`)

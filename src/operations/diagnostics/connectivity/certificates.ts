@@ -9,7 +9,7 @@ import {splitCertificates} from '../../../config/system_ca.js'
 import {clock} from '../../../lib/clock.js'
 import {TimedOut} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
-import {type CheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
+import {type ConnectivityResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
 import {toSocketAddress} from './network.js'
 
 const dayMs = 86_400_000
@@ -21,7 +21,7 @@ const expiryWarningDays = 30
  *
  * @param proxied the connection through an HTTP proxy, if one is used
  */
-export async function checkTls(target: Target, timeoutMs: number, proxied?: Duplex): Promise<CheckResult[]> {
+export async function checkTls(target: Target, timeoutMs: number, proxied?: Duplex): Promise<ConnectivityResult[]> {
   const {url, proxy, tunnel} = target
   const startMs = clock.now()
   let socket: TLSSocket
@@ -46,7 +46,7 @@ export async function checkTls(target: Target, timeoutMs: number, proxied?: Dupl
  * Turns a failed certificate check into a warning, for `--insecure`, with which an invalid certificate stops no
  * command.
  */
-const downgradeToWarning = (result: CheckResult): CheckResult =>
+const downgradeToWarning = (result: ConnectivityResult): ConnectivityResult =>
   result.status === 'failed'
     ? warningResult(result.check, `${result.detail}; accepted because of --insecure`, result.advice)
     : result
@@ -71,7 +71,7 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
 }
 
 /** Reports OpenSSL's verification result for the chain. Validity errors are left to `checkExpiry`. */
-function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): CheckResult {
+function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): ConnectivityResult {
   const isValidityError = /EXPIRED|NOT_YET_VALID/.test(error)
   const isTrusted = isValidityError ? hasTrustedRoot(certificate, tls) : error === '' || /ALTNAME/.test(error)
   const issuerText = `issued by ${formatName(certificate.issuer)}`
@@ -103,7 +103,7 @@ function hasTrustedRoot(leaf: DetailedPeerCertificate, {ca = '', getSystemCa}: T
   })
 }
 
-function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): CheckResult {
+function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): ConnectivityResult {
   const host = tls.servername ?? toSocketAddress(url).host
   const names = certificate.subjectaltname ?? `CN:${formatName(certificate.subject)}`
   if (!findNameMismatch(certificate, host, tls.alternativeName)) return okResult('hostname', `for ${names}`)
@@ -113,7 +113,7 @@ function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): C
 }
 
 /** Checks the validity period of the whole chain, because one expired certificate invalidates it. */
-function checkExpiry(leaf: DetailedPeerCertificate): CheckResult {
+function checkExpiry(leaf: DetailedPeerCertificate): ConnectivityResult {
   const chain = listChain(leaf)
   const notBefore = Math.max(...chain.map(({valid_from: date}) => Date.parse(date)))
   const notAfter = Math.min(...chain.map(({valid_to: date}) => Date.parse(date)))

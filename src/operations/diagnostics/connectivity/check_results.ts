@@ -1,7 +1,7 @@
 import {isAccessDenied, ToolError} from '../../../lib/errors.js'
 
 /** The result of one connectivity check. All fields except `isAccessDenied` appear in the output of `doctor`. */
-export interface CheckResult {
+export interface ConnectivityResult {
   check:
     | 'config'
     | 'tunnel'
@@ -28,10 +28,10 @@ export interface CheckResult {
   isAccessDenied?: boolean
 }
 
-type CheckName = CheckResult['check']
+type CheckName = ConnectivityResult['check']
 
-function createFactory(status: CheckResult['status']) {
-  return (check: CheckName, detail: string, advice = ''): CheckResult => ({check, status, detail, advice})
+function createFactory(status: ConnectivityResult['status']) {
+  return (check: CheckName, detail: string, advice = ''): ConnectivityResult => ({check, status, detail, advice})
 }
 
 /** Creates the result of a check that passed. */
@@ -44,7 +44,7 @@ export const warningResult = createFactory('warning')
 export const failedResult = createFactory('failed')
 
 /** Converts a `ToolError` to a failed result. Rethrows any other error. */
-export function errorToResult(check: CheckName, error: unknown): CheckResult {
+export function errorToResult(check: CheckName, error: unknown): ConnectivityResult {
   if (!(error instanceof ToolError)) throw error
   const result = error.detail ? failedResult(check, error.summary, error.detail) : failedResult(check, error.message)
   return {...result, ...(isAccessDenied(error) && {isAccessDenied: true})}

@@ -5,7 +5,7 @@ import type {Settings} from '../../../config/resolve.js'
 import type {Io} from '../../../output/io.js'
 import {checkBroker} from './broker.js'
 import {checkTls} from './certificates.js'
-import {type CheckResult, errorToResult, okResult, warningResult} from './check_results.js'
+import {type ConnectivityResult, errorToResult, okResult, warningResult} from './check_results.js'
 import {checkDns, checkTcp, toSocketAddress} from './network.js'
 
 const maxStepTimeout = 10
@@ -14,9 +14,9 @@ const maxStepTimeout = 10
  * Checks DNS and TCP or else the tunnel, then TLS and the broker for one endpoint, and stops at the first step that fails.
  * Each step but the login of a tunnel times out after at most 10 seconds.
  */
-export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<CheckResult[]> {
+export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<ConnectivityResult[]> {
   const timeoutMs = Math.min(settings.timeout ?? maxStepTimeout, maxStepTimeout) * 1000
-  const results: CheckResult[] = []
+  const results: ConnectivityResult[] = []
   for (const check of [checkNetwork, checkTransport]) {
     results.push(...(await check(target, timeoutMs)))
     if (results.some(({status}) => status === 'failed')) return results
@@ -24,7 +24,7 @@ export async function checkEndpoint(io: Io, target: Target, settings: Settings):
   return [...results, ...(await checkBroker(io, target, settings, timeoutMs))]
 }
 
-async function checkNetwork({url, proxy, tunnel}: Target, timeoutMs: number): Promise<CheckResult[]> {
+async function checkNetwork({url, proxy, tunnel}: Target, timeoutMs: number): Promise<ConnectivityResult[]> {
   if (tunnel) {
     try {
       await tunnel.open?.()
@@ -39,7 +39,7 @@ async function checkNetwork({url, proxy, tunnel}: Target, timeoutMs: number): Pr
   return dnsResult.status === 'failed' ? [dnsResult] : [dnsResult, await checkTcp(address.port, addresses, timeoutMs)]
 }
 
-async function checkTransport(target: Target, timeoutMs: number): Promise<CheckResult[]> {
+async function checkTransport(target: Target, timeoutMs: number): Promise<ConnectivityResult[]> {
   const {url, proxy, tunnel} = target
   if (url.protocol === 'https:') {
     if (!proxy) return checkTls(target, timeoutMs)

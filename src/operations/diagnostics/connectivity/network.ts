@@ -2,7 +2,7 @@ import {lookup} from 'node:dns/promises'
 import {connect, isIP} from 'node:net'
 import {getHost, getPort} from '../../../config/urls.js'
 
-import {type CheckResult, failedResult, okResult, warningResult} from './check_results.js'
+import {type ConnectivityResult, failedResult, okResult, warningResult} from './check_results.js'
 
 export interface SocketAddress {
   /** A hostname or an IP address. IPv6 addresses have no brackets. */
@@ -14,7 +14,7 @@ export interface SocketAddress {
 export const toSocketAddress = (url: URL): SocketAddress => ({host: getHost(url), port: getPort(url)})
 
 /** Resolves a host, and returns the check result with the addresses. There are no addresses if the check fails. */
-export async function checkDns(host: string): Promise<{result: CheckResult; addresses: string[]}> {
+export async function checkDns(host: string): Promise<{result: ConnectivityResult; addresses: string[]}> {
   if (isIP(host)) return {result: okResult('dns', `${host} is an IP address`), addresses: [host]}
   try {
     const records = await lookup(host, {all: true})
@@ -28,7 +28,11 @@ export async function checkDns(host: string): Promise<{result: CheckResult; addr
 }
 
 /** Connects to each address. Fails if none accepts the connection, and warns if only some do. */
-export async function checkTcp(port: number, addresses: readonly string[], timeoutMs: number): Promise<CheckResult> {
+export async function checkTcp(
+  port: number,
+  addresses: readonly string[],
+  timeoutMs: number,
+): Promise<ConnectivityResult> {
   const errors = await Promise.all(addresses.map((address) => probePort({host: address, port}, timeoutMs)))
   const unreachable = errors.flatMap((error, index) => (error ? `${addresses[index]} (${error.code ?? 'failed'})` : []))
   if (unreachable.length === 0) return okResult('tcp', `port ${port} accepts connections`)
