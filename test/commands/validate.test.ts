@@ -136,7 +136,7 @@ describe('validate', () => {
     })
     const other = write('other.yaml', 'rmqctl: {vhost: orders}\nqueues: [{name: a, type: classic}]')
     expect((await run('validate', base, other)).stderr).toBe(
-      `Error: ${other}:2: queue "a" is also in ${base}:2, with different fields. To replace them, pass the later file with --override.\n`,
+      `Error: ${other}:2: queue "a" is also in ${base}:2, with different fields. To replace the earlier fields, pass the later file with --override.\n`,
     )
   })
 

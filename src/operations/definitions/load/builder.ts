@@ -49,7 +49,7 @@ export class DesiredStateBuilder {
       return this.#log.addProblem(
         document,
         ['rmqctl', 'covers_vhosts'],
-        '--vhost cannot select from a file that covers other virtual hosts: omit it, or dump only that one',
+        '--vhost cannot select from a file that covers other virtual hosts: omit --vhost, or dump only that virtual host',
       )
 
     for (const category of categories) {
@@ -154,7 +154,10 @@ export class DesiredStateBuilder {
   /** Checks that two items of the same layer that describe the same object are identical. */
   async #checkDuplicate(desiredItem: DesiredItem, existingItem: DesiredItem): Promise<void> {
     if (isSameJson(existingItem.item, desiredItem.item)) return
-    const hint = existingItem.file === desiredItem.file ? '' : '. To replace them, pass the later file with --override'
+    const hint =
+      existingItem.file === desiredItem.file
+        ? ''
+        : '. To replace the earlier fields, pass the later file with --override'
     const location = await existingItem.where()
     const problem = `${describeItem(desiredItem)} is also in ${location}, with different fields${hint}`
     await this.#log.addItemProblem(desiredItem, problem)
