@@ -10,6 +10,7 @@ import * as users from '../client/api/users/index.js'
 import * as versions from '../client/api/versions.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
+import {getOrCompute} from '../lib/collections.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
@@ -157,8 +158,7 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
   const matchers = new Map<string, ReturnType<typeof compileBytePatterns>>()
   const isPermitted = ({vhost, access, name}: (typeof required)[number]) => {
     const pattern = grants.find((grant) => grant.vhost === vhost)?.[access] ?? ''
-    const match = matchers.get(pattern) ?? compileBytePatterns([pattern])
-    matchers.set(pattern, match)
+    const match = getOrCompute(matchers, pattern, () => compileBytePatterns([pattern]))
     // An empty pattern denies everything.
     return pattern !== '' && match(name)(0)
   }
