@@ -26,11 +26,15 @@ const normalizeOldQueue: Normalizer = (queue, isRequested) => {
 }
 
 /** Adds the activity fields that old versions omit from a consumer. Before 3.8, all consumers are active. */
-const normalizeConsumer: Normalizer = (consumer, isRequested) => ({
-  ...(isRequested('active') && {active: true}),
-  ...(isRequested('activity_status') && {activity_status: 'up'}),
-  ...consumer,
-})
+const normalizeConsumer: Normalizer = (consumer, isRequested) => {
+  // Copies of 100,000 consumers would take 30 MB more.
+  if ('active' in consumer || 'activity_status' in consumer) return consumer
+  return {
+    ...(isRequested('active') && {active: true}),
+    ...(isRequested('activity_status') && {activity_status: 'up'}),
+    ...consumer,
+  }
+}
 
 /** Converts the single memory total and the single log file that 3.6 reports for a node to the present shape. */
 const normalizeNode: Normalizer = ({log_file: logFile, ...node}) => {

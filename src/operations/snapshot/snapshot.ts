@@ -246,7 +246,7 @@ export async function addObjects(
   const list = createSnapshotLists(client, vhost, hidden)
   // First, so that the consumers and connections are not older than the counts of their channels.
   const channels = listedChannels ?? (await listCountedChannels(client, base, vhost))
-  const [consumers, listed, connections, exchanges, policies, operatorPolicies] = await Promise.all([
+  const [consumers, queues, connections, exchanges, policies, operatorPolicies] = await Promise.all([
     list.consumers(),
     listIfVisible('queues', fetchQueues(client, vhost, !lacksStatistics && !isAdministrator), hidden),
     list.connections(),
@@ -254,7 +254,7 @@ export async function addObjects(
     list.policies(),
     list.operatorPolicies(),
   ])
-  const queues = !lacksStatistics && isAdministrator ? withConsumerCounts(listed, consumers) : listed
+  if (!lacksStatistics && isAdministrator) setConsumerCounts(queues, consumers)
   const snapshot = {...base, queues, consumers, channels, connections, exchanges, policies, operatorPolicies}
   snapshot.bindings = await listBindings(client, snapshot)
   if (base.nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition))
@@ -337,7 +337,8 @@ export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Sna
   return exchanges.length < (await overview.countObjects(client, 'exchanges'))
 }
 
-function withConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): QueueSnapshot[] {
+/** Sets `consumers` on each available queue. It changes the queues in place, because copies take much more memory. */
+function setConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): void {
   const counts = countBy(consumers, ({queue}) => keyOf(queue))
-  return queues.map((queue) => (isAvailable(queue) ? {...queue, consumers: counts.get(keyOf(queue)) ?? 0} : queue))
+  for (const queue of queues.filter(isAvailable)) queue.consumers = counts.get(keyOf(queue)) ?? 0
 }
