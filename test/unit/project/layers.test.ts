@@ -1,8 +1,8 @@
 import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {posix} from 'node:path'
 import {fileURLToPath} from 'node:url'
-
 import {describe, expect, it} from 'vitest'
+import {readCommands} from '../../../scripts/manifest.js'
 
 import {features} from '../../../src/model/capabilities.js'
 
@@ -68,6 +68,39 @@ function importsWithin(directory: string): Import[] {
     .map(({from, to}) => ({from: subdirectoryOf(from), to: subdirectoryOf(to)}))
     .filter(({from, to}) => from !== to)
 }
+
+/** Returns the files that some files import, directly or not, including themselves. */
+function listReachable(entries: string[]): Set<string> {
+  const reachable = new Set(entries)
+  for (const file of reachable) for (const {from, to} of imports) if (from === file) reachable.add(to)
+  return reachable
+}
+
+describe('the rabbitmqctl clone', () => {
+  const extensionDirectories = /^(operations|cli\/(plans|top|runners\/batch))\//
+  /** The exceptions: checks and tables of names that both halves use. */
+  const sharedOperations = [
+    /^operations\/(state\/|preflight\.ts|temporary\.ts)/,
+    // Completion, and the hints of set_policy
+    /^operations\/definitions\/(kinds\/(kind|known_settings|values)|load\/typos)\.ts/,
+    /^operations\/diagnostics\/(displaced_policies|upgrade\/versions)\.ts/,
+    // check_port_connectivity and resolve_hostname
+    /^operations\/diagnostics\/connectivity\/(check_results|network)\.ts/,
+    // rabbitmqadmin get
+    /^operations\/messages\/(peek|lasting_exchange|backup\/recovery_buffer|move\/(delivery_limit|route))\.ts/,
+  ]
+  const belongsToExtensions = (file: string) =>
+    extensionDirectories.test(file) && !sharedOperations.some((pattern) => pattern.test(file))
+
+  it('imports nothing that belongs to the extensions', () => {
+    const commands = Object.values(readCommands()).filter(({isExtension}) => !isExtension)
+    const clone = listReachable(['start.ts', ...commands.map(({id}) => `commands/${id.replace(':', '/')}.ts`)])
+    expect([...clone]).toEqual(expect.arrayContaining(['cli/base/status.ts', 'client/api/queues/mirrors.ts']))
+    expect(
+      findImports(({from, to}) => clone.has(from) && !belongsToExtensions(from) && belongsToExtensions(to)),
+    ).toEqual([])
+  })
+})
 
 describe('src', () => {
   it.each(Object.entries(mayImport))('lets %s import only %j', (directory, allowed) => {
