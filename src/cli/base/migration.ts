@@ -17,7 +17,7 @@ import {assertSourceVhost} from '../../operations/definitions/plan/readable_kind
 import {OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {assertShovelsVisible, type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
-import {fetchLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
+import {fetchStoredLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {vhost} from '../parser/flags.js'
 import {type PlanFlags, PlanRunner, planExits} from '../plans/plan_runner.js'
@@ -101,7 +101,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
       explicitVhost !== undefined && !this.step.createsQueues && (await vhostExists(this.client, explicitVhost))
     if (!isMigrated) await assertSourceVhost(this.old.client, explicitVhost)
     this.io.hasUntrustedInput = true
-    this.stored = await fetchLinks(this.old, this.client, this.selectedVhost)
+    this.stored = await fetchStoredLinks(this.old, this.client, this.selectedVhost)
     for (const {vhost, name} of this.stored.ignored)
       this.warn(`shovel '${name}' in vhost '${vhost}' is not part of the migration from ${this.old.name}.`)
   }

@@ -5,7 +5,7 @@ import {formatApplication} from '../../model/application.js'
 import {countOf, describeOutage} from '../../model/queue_counts.js'
 import {removeLinks} from '../../operations/migrate/links.js'
 import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
-import {fetchLinks, listVhostsLinkedElsewhere} from '../../operations/migrate/stored_links.js'
+import {fetchStoredLinks, listVhostsLinkedElsewhere} from '../../operations/migrate/stored_links.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
   static override summary = 'Finish a migration and remove its shovels'
@@ -44,7 +44,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
 
   async #assertUnused() {
     const {old, clients, explicitVhost} = this
-    const stored = await fetchLinks(old, clients.new, explicitVhost)
+    const stored = await fetchStoredLinks(old, clients.new, explicitVhost)
     const unswitched = stored.links.find(({active}) => active === 'old')
     if (unswitched)
       throw this.#createRefusalError(

@@ -19,7 +19,7 @@ import {
 } from '../../operations/migrate/queue_pairs.js'
 import {type MigrationStep, preflightOwnCredentials} from '../../operations/migrate/requirements.js'
 import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.js'
-import {fetchLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
+import {fetchStoredLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Start a blue-green migration: copy definitions and connect the queues'
@@ -98,7 +98,7 @@ export default class Start extends MigrationCommand<typeof Start> {
   async #connectQueues() {
     const {old, client} = this
     // Copying the definitions takes time, during which a queue may have been switched.
-    const {links} = await fetchLinks(old, client, this.explicitVhost)
+    const {links} = await fetchStoredLinks(old, client, this.explicitVhost)
     const linked = new Set(links.map(keyOf))
     const queues: QueuePair[] = []
     const blockers: string[] = []
@@ -120,7 +120,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
       exchanges.push(await this.#connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost)))
     }
-    const current = await fetchLinks(old, client, this.explicitVhost)
+    const current = await fetchStoredLinks(old, client, this.explicitVhost)
     const [stuck] = await waitForLinks(this.clients, current.links)
     if (stuck)
       throw new ToolError(

@@ -82,7 +82,7 @@ function chooseLastingNames(topology: ExchangeTopology, queues: readonly Resourc
   return ({name}) => exchangesByQueue.get(name) as string
 }
 
-/** Declares the lasting exchanges, and an exchange that only marks the virtual host as migrating; see `fetchLinks`. */
+/** Declares the lasting exchanges, and an exchange that only marks the virtual host as migrating; see `fetchStoredLinks`. */
 async function prepareVhost(
   client: HttpClient,
   vhost: string,

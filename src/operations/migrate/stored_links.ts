@@ -62,7 +62,11 @@ export interface StoredLinks {
  * @param onlyVhost `undefined` for all virtual hosts
  * @throws ToolError (64) if a selected virtual host of the old cluster is linked to another cluster
  */
-export async function fetchLinks(old: OldCluster, newClient: HttpClient, onlyVhost?: string): Promise<StoredLinks> {
+export async function fetchStoredLinks(
+  old: OldCluster,
+  newClient: HttpClient,
+  onlyVhost?: string,
+): Promise<StoredLinks> {
   const shovels = await (onlyVhost === undefined
     ? parameters.list(newClient, undefined, 'shovel')
     : parameters.listInVhost(newClient, onlyVhost, 'shovel').catch(ignoreError(VhostNotFound)))

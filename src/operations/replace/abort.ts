@@ -74,12 +74,12 @@ async function unblockWithoutLease(
 }
 
 /** What has become of each item; the error if it could not be rolled back. */
-type Outcomes = Map<ReplacementItem, AbortOutcome | ToolError>
+type AbortOutcomes = Map<ReplacementItem, AbortOutcome | ToolError>
 
 async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortSignal): Promise<void> {
   const {client, journal, saveJournal} = run
   const {items, defaultType} = journal
-  const outcomes: Outcomes = new Map()
+  const outcomes: AbortOutcomes = new Map()
   try {
     if (items.length === 0) return
     await saveJournal()
@@ -111,7 +111,7 @@ async function tryToAbortExchange(client: HttpClient, item: ReplacementItem): Pr
   }
 }
 
-async function toAbortedItems(client: HttpClient, vhost: string, outcomes: Outcomes): Promise<AbortedItem[]> {
+async function toAbortedItems(client: HttpClient, vhost: string, outcomes: AbortOutcomes): Promise<AbortedItem[]> {
   const listQueueNames = (item: ReplacementItem) =>
     item.kind === 'queue' ? [item.name, temporaryObjectName(item)] : []
   const counts = await countMessages(client, vhost, new Set([...outcomes.keys()].flatMap(listQueueNames)))

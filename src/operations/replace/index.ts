@@ -25,7 +25,7 @@ import {type ProgressOptions, replaceQueues} from './queues/replace.js'
 import {abortQueues} from './queues/rollback.js'
 import {inspectObjects, type UnfinishedRun} from './recovery.js'
 import {ReplacementRun} from './run.js'
-import {finishPendingMoves, listShovelsToStop, restoreShovels, type Shovel} from './shovels.js'
+import {finishPendingMoves, listShovelsToStop, restoreShovels, type ShovelParameter} from './shovels.js'
 
 export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
@@ -56,7 +56,7 @@ export async function replaceAll(
   requestedItems: readonly ReplacementItem[],
   options: ReplaceOptions = {},
 ): Promise<boolean> {
-  const items = requestedItems.filter((item) => isAddressable(item, options))
+  const items = requestedItems.filter((item) => isItemAddressable(item, options))
   const [firstItem] = items
   if (!firstItem) return false
   const shovels = await listShovelsToStop(client, items, options.shovels ?? [])
@@ -140,7 +140,7 @@ async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<Too
 async function stopClients(
   run: ReplacementRun,
   changedItems: readonly ItemRef[],
-  shovels: readonly Shovel[],
+  shovels: readonly ShovelParameter[],
   options: ReplaceOptions,
 ) {
   const {client, journal} = run
@@ -162,7 +162,7 @@ async function stopClients(
 async function restoringClients<T>(
   io: Io,
   run: ReplacementRun,
-  shovels: readonly Shovel[],
+  shovels: readonly ShovelParameter[],
   work: () => Promise<T>,
 ): Promise<T> {
   const {client, journal} = run
@@ -193,7 +193,7 @@ async function restoringClients<T>(
 }
 
 /** Whether a request for the item would reach that item and no other object. */
-function isAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOptions): boolean {
+function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOptions): boolean {
   try {
     assertNoNewline(item.name)
     return path`/${item.vhost}/${item.name}` !== ''

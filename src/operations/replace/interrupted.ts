@@ -13,7 +13,14 @@ import type {QueueSnapshot} from '../snapshot/history.js'
 import {listIfVisible, type Snapshot} from '../snapshot/snapshot.js'
 import {isRmqctlObject, isStagingQueue, isTemporary, isUnusedMovePolicy, toMoveNamePattern} from '../temporary.js'
 import {temporaryObjectName} from './item.js'
-import {describeJournal, isEmpty, isVerified, type Journal, readJournals, type UnusableJournal} from './journal.js'
+import {
+  describeJournal,
+  isEmptyJournal,
+  isVerified,
+  type Journal,
+  readJournals,
+  type UnusableJournal,
+} from './journal.js'
 import {isLeaseHeld} from './lease.js'
 
 /** A replaced queue and the temporary queue that still holds some of its messages. */
@@ -120,7 +127,7 @@ export async function findInterrupted(
     listStaleDeletionMarks(client, vhost),
   ])
   for (const stored of journals.filter(
-    ({journal}) => (vhost ?? journal.vhost) === journal.vhost && !isEmpty(journal),
+    ({journal}) => (vhost ?? journal.vhost) === journal.vhost && !isEmptyJournal(journal),
   )) {
     const {name, journal} = stored
     if (await mayBeActive(client, journal.vhost, name)) runningJournals.push(journal)

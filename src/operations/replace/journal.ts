@@ -75,7 +75,7 @@ export async function readJournals(
         command: ['clear_global_parameter', name],
         problem: `the global parameter ${quoteName(name)} is not a valid journal, and is ignored`,
       })
-    else if (isEmpty(journal) && journal.shovels?.length)
+    else if (isEmptyJournal(journal) && journal.shovels?.length)
       unusable.push({command: ['list_global_parameters'], problem: describeKeptShovels({name, journal})})
     else journals.push({name, journal})
   }
@@ -87,7 +87,8 @@ export const listJournals = async (client: HttpClient): Promise<StoredJournal[]>
   (await readJournals(client)).journals
 
 /** Whether a journal asks for nothing. It is empty while its checksum store is created or deleted. */
-export const isEmpty = ({items, blockedUsers}: Journal): boolean => items.length === 0 && blockedUsers.length === 0
+export const isEmptyJournal = ({items, blockedUsers}: Journal): boolean =>
+  items.length === 0 && blockedUsers.length === 0
 
 /** Omits the owner, which decides nothing in a recovery. */
 export const checksumOf = ({name, journal}: StoredJournal): string =>
@@ -101,7 +102,7 @@ export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJourn
 
 /** Whether a journal was written by a user who could make its changes without it. False for 1.0.0-rc.3 and earlier. */
 export const isVerified = async (client: HttpClient, stored: StoredJournal): Promise<boolean> =>
-  isEmpty(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))
+  isEmptyJournal(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))
 
 /**
  * Returns a journal if it is verified, or else a later version that is: an active run may have replaced the journal and

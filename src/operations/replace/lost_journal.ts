@@ -6,7 +6,7 @@ import type {ResourceRef} from '../state/counts.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
 import {journalPrefix, listJournals, type StoredJournal, toRecord} from './journal.js'
 import {waitForLeaseRelease} from './lease.js'
-import {definitionFields} from './queues/definition.js'
+import {comparedFields} from './queues/definition.js'
 import {clearRunPolicies, type ReplacementRun} from './run.js'
 
 // Any policymaker can delete a journal. The temporary queues still have the messages and bindings, and their names tell
@@ -40,7 +40,7 @@ export async function reconstructJournal(
   vhost: string,
   journals: readonly StoredJournal[],
 ): Promise<StoredJournal | undefined> {
-  const allQueues = (await queues.list(client, vhost, definitionFields)).map((queue) => ({...queue, vhost}))
+  const allQueues = (await queues.list(client, vhost, comparedFields)).map((queue) => ({...queue, vhost}))
   const orphanNames = new Set(selectOrphans(allQueues, journals).map(({name}) => name))
   const items = allQueues
     .filter(({name}) => orphanNames.has(temporaryObjectName({kind: 'queue', name})))

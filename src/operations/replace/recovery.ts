@@ -10,7 +10,7 @@ import {listBlockedUsers} from './block_clients.js'
 import {matchesExchange} from './exchange.js'
 import {type ItemRef, type ReplacementItem, temporaryObjectName} from './item.js'
 import {checksumOf, describeJournal, findVerified, type Journal, quoteName, type StoredJournal} from './journal.js'
-import {definitionFields, isReplaced} from './queues/definition.js'
+import {comparedFields, isReplaced} from './queues/definition.js'
 
 /** The objects that a command line names. */
 export interface RunSelection {
@@ -93,8 +93,8 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
   const has = (kind: string) => items.some((item) => item.kind === kind)
   const byName = <T extends {name: string}>(objects: T[]) => new Map(objects.map((object) => [object.name, object]))
   const live = {
-    queue: byName(has('queue') ? await queues.list(client, vhost, definitionFields) : []),
-    exchange: byName(has('exchange') ? await exchanges.list(client, vhost, [...definitionFields, 'internal']) : []),
+    queue: byName(has('queue') ? await queues.list(client, vhost, comparedFields) : []),
+    exchange: byName(has('exchange') ? await exchanges.list(client, vhost, [...comparedFields, 'internal']) : []),
   }
   return items.map((item) => {
     const [queue, exchange] = [live.queue.get(item.name), live.exchange.get(item.name)]

@@ -15,7 +15,7 @@ import {
   checksumStoreOf,
   describeJournal,
   findVerified,
-  isEmpty,
+  isEmptyJournal,
   type Journal,
   journalPrefix,
   journalPurpose,
@@ -195,7 +195,7 @@ export function areConflicting(a: Journal, b: Journal): boolean {
   const sharesObject = (item: ReplacementItem) =>
     b.items.some((other) => item.kind === 'exchange' || other.kind === 'exchange' || item.name === other.name)
   // A shovel that one run restores may use a queue of the other, and would declare it while it is missing.
-  const mayShareShovel = [a, b].some((each) => each.hasStoppedShovels) && ![a, b].some(isEmpty)
+  const mayShareShovel = [a, b].some((each) => each.hasStoppedShovels) && ![a, b].some(isEmptyJournal)
   return (
     (a.vhost === b.vhost && (a.items.some(sharesObject) || mayShareShovel)) ||
     a.blockedUsers.some(({user}) => b.blockedUsers.some((other) => other.user === user))

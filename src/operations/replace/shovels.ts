@@ -14,14 +14,14 @@ import {type ItemRef, temporaryObjectName} from './item.js'
 import {quoteName} from './journal.js'
 
 /** The runtime parameter of a dynamic shovel. Its value may contain passwords. */
-export type Shovel = parameters.Parameter
+export type ShovelParameter = parameters.Parameter
 
 /**
  * Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters/shovel`.
  *
  * @throws ToolError (69) if one in the virtual host of an object is too large to read. Those of other tenants are omitted.
  */
-export async function listShovels(client: HttpClient, objects: readonly ResourceRef[]): Promise<Shovel[]> {
+export async function listShovels(client: HttpClient, objects: readonly ResourceRef[]): Promise<ShovelParameter[]> {
   const requiredVhosts = objects.map(({vhost}) => vhost)
   return parameters.list(client, requiredVhosts, 'shovel')
 }
@@ -33,7 +33,7 @@ const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost
  *
  * @param location `local` for an end whose URI has no host, and so is in this cluster; `remote` for the others
  */
-export function usesItem(shovel: Pick<Shovel, 'value'>, item: ItemRef, location: 'local' | 'remote'): boolean {
+export function usesItem(shovel: Pick<ShovelParameter, 'value'>, item: ItemRef, location: 'local' | 'remote'): boolean {
   const names: unknown[] = item.kind === 'queue' ? [item.name, temporaryObjectName(item)] : []
   return [toEnd(shovel, 'src'), toEnd(shovel, 'dest')]
     .flatMap(({queue, locations}) => (names.includes(queue) ? locations : []))
@@ -41,10 +41,11 @@ export function usesItem(shovel: Pick<Shovel, 'value'>, item: ItemRef, location:
 }
 
 /** Whether a shovel is one with which rmqctl moves messages in an item's virtual host. */
-const isTemporaryShovel = (shovel: Shovel, {vhost}: ItemRef) => shovel.vhost === vhost && isTemporary(shovel.name)
+const isTemporaryShovel = (shovel: ShovelParameter, {vhost}: ItemRef) =>
+  shovel.vhost === vhost && isTemporary(shovel.name)
 
 /** Whether a shovel would declare a replaced queue with its own settings while that is missing. */
-export const mustStop = (shovel: Shovel, item: ItemRef): boolean =>
+export const mustStop = (shovel: ShovelParameter, item: ItemRef): boolean =>
   !isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local')
 
 /** Explains why a queue cannot be replaced, and what to do, without a final period. */
@@ -63,9 +64,9 @@ export async function listShovelsToStop(
   client: HttpClient,
   items: readonly ItemRef[],
   planned: readonly ResourceRef[],
-): Promise<Shovel[]> {
+): Promise<ShovelParameter[]> {
   if (!items.some(({kind}) => kind === 'queue')) return []
-  const result: Shovel[] = []
+  const result: ShovelParameter[] = []
   for (const shovel of await listShovels(client, items)) {
     const item = items.find((each) => mustStop(shovel, each))
     if (!item) continue
@@ -77,7 +78,7 @@ export async function listShovelsToStop(
 }
 
 /** Creates the shovels that this process has deleted, unless someone has done so. Requires the administrator tag. */
-export async function restoreShovels(client: HttpClient, stoppedShovels: readonly Shovel[]): Promise<void> {
+export async function restoreShovels(client: HttpClient, stoppedShovels: readonly ShovelParameter[]): Promise<void> {
   const liveShovels = stoppedShovels.length > 0 ? await listShovels(client, []) : []
   const missingShovels = stoppedShovels.filter((shovel) => !liveShovels.some(isSameShovel(shovel)))
   // An administrator can import a shovel without permissions in its virtual host.
@@ -124,14 +125,14 @@ export async function runTestShovel(client: HttpClient, queue: ResourceRef): Pro
  */
 export async function finishPendingMoves(client: HttpClient, items: readonly ItemRef[]): Promise<void> {
   if (!items.some(({kind}) => kind === 'queue')) return
-  const isPending = (shovel: Shovel) =>
+  const isPending = (shovel: ShovelParameter) =>
     items
       .filter((item) => item.kind === 'queue' && isTemporaryShovel(shovel, item))
       .some((item) => usesItem(shovel, item, 'local') || toMoveNamePattern(item).test(shovel.name))
   await awaitAll((await listShovels(client, [])).filter(isPending).map((shovel) => finishMove(client, shovel)))
 }
 
-async function finishMove(client: HttpClient, {vhost, name, value}: Shovel): Promise<void> {
+async function finishMove(client: HttpClient, {vhost, name, value}: ShovelParameter): Promise<void> {
   const source = {vhost, name: String((value as JsonObject)['src-queue'])}
   await waitForEarlierShovel(client, name, source).catch(ignoreError(ToolError))
   await removeShovel(client, {vhost, name})

@@ -53,7 +53,7 @@ export class LeaseHeldError extends ToolError {
 const prefix = `rmqctl-${purpose}-`
 
 /** Omits the parameters that do not have the shape of a journal, since any policymaker can write one. */
-const listJournals = async (client: HttpClient) =>
+const listRestartJournals = async (client: HttpClient) =>
   (await parameters.listGlobalByPrefix(client, prefix)).filter(
     ({name, value}) => /^[\w-]{1,64}$/.test(name) && isProgress(value),
   ) as StoredRestartJournal[]
@@ -109,12 +109,12 @@ const isUnchanged = ({name, value}: StoredRestartJournal, earlier: readonly Stor
  * @throws LeaseHeldError if a run is alive
  */
 export async function listInterrupted(client: HttpClient): Promise<StoredRestartJournal[]> {
-  const initial = await listJournals(client)
+  const initial = await listRestartJournals(client)
   const isAlive = (journals: StoredRestartJournal[]) => !journals.every((journal) => isUnchanged(journal, initial))
   const until = (journals: StoredRestartJournal[]) =>
     isAlive(journals) || journals.every(({value}) => value.heartbeat === null)
   const latest = await client.waitFor('the lease of another rolling restart to expire', () =>
-    poll(() => listJournals(client), {initial, until, intervalMs: 1000, timeoutMs: leaseTtlMs}),
+    poll(() => listRestartJournals(client), {initial, until, intervalMs: 1000, timeoutMs: leaseTtlMs}),
   )
   if (isAlive(latest)) throw new LeaseHeldError()
   return latest.sort((a, b) => compareBytes(a.name, b.name))
@@ -198,7 +198,7 @@ export class RestartJournal {
   }
 
   async #assertOnlyRun(client: HttpClient): Promise<void> {
-    const journals = await listJournals(client)
+    const journals = await listRestartJournals(client)
     const others = journals.filter(({name}) => name !== this.name)
     // A run that took over may have finished already, or have stopped in its turn.
     const isReplaced =

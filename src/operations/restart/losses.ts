@@ -1,9 +1,9 @@
 import {type Count, countOf, describeMessages, isAvailable} from '../../model/queue_counts.js'
-import {describeQueue, hasSingleCopy, type QueueState} from './queues.js'
+import {formatQueueName, hasSingleCopy, type ObservedQueue} from './queues.js'
 
 /** Messages that a restart would lose. */
 export interface MessageLoss {
-  queue: QueueState
+  queue: ObservedQueue
   messages: Count
   cause: keyof typeof causeTexts
 }
@@ -23,7 +23,7 @@ const causeTexts = {
  * @see https://www.rabbitmq.com/docs/queues#durability
  */
 export function listLosses(
-  queues: readonly QueueState[],
+  queues: readonly ObservedQueue[],
   nodeNames: readonly string[],
   stopping: readonly string[],
 ): MessageLoss[] {
@@ -45,7 +45,7 @@ export function listLosses(
  * The broker collects `messages` and `messages_persistent` on separate timers (seen on 3.10.8 and 4.2.5), so their
  * difference is reliable only for a queue whose length does not change.
  */
-function countTransient(queue: QueueState): Count {
+function countTransient(queue: ObservedQueue): Count {
   const {messages, messages_persistent: persistent, consumers} = queue.statistics
   if (messages === undefined || persistent === undefined) return 'unknown'
   if (reportsTransient(queue)) return messages > persistent ? messages - persistent : 'unknown'
@@ -54,12 +54,12 @@ function countTransient(queue: QueueState): Count {
 }
 
 /** Compares only fields that are collected together. Messages with an empty body show only in `messages_ram`. */
-const reportsTransient = ({statistics}: QueueState): boolean =>
+const reportsTransient = ({statistics}: ObservedQueue): boolean =>
   statistics.message_bytes !== statistics.message_bytes_persistent ||
   Number(statistics.messages_ram) > Number(statistics.messages_persistent)
 
 /** Whether the statistics of a classic queue may not describe the messages that it holds now. */
-export function hasOutdatedStatistics(queue: QueueState): boolean {
+export function hasOutdatedStatistics(queue: ObservedQueue): boolean {
   const {type, messages, statistics} = queue
   if (type !== 'classic' || !isAvailable(queue) || messages === 0) return false
   return messages !== statistics.messages || (messages !== statistics.messages_persistent && !reportsTransient(queue))
@@ -67,4 +67,4 @@ export function hasOutdatedStatistics(queue: QueueState): boolean {
 
 /** Describes a loss as a clause. */
 export const describeLoss = ({queue, messages, cause}: MessageLoss): string =>
-  `${describeQueue(queue)} on ${queue.node} would lose ${describeMessages(messages)}, because ${causeTexts[cause]}`
+  `${formatQueueName(queue)} on ${queue.node} would lose ${describeMessages(messages)}, because ${causeTexts[cause]}`

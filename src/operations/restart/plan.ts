@@ -19,7 +19,7 @@ import {describeJournal, listJournals} from '../replace/journal.js'
 import {type CurrentNode, listInterrupted, listUnverified, type Progress, type StoredRestartJournal} from './journal.js'
 import {hasOutdatedStatistics, listLosses, type MessageLoss} from './losses.js'
 import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, type NodeState} from './nodes.js'
-import {fetchQueueStates, hasSingleCopy, type QueueState} from './queues.js'
+import {fetchObservedQueues, hasSingleCopy, type ObservedQueue} from './queues.js'
 import {listQuorumRisks} from './replicas.js'
 
 /** A restart is recognised by the uptime, which only the statistics have. */
@@ -64,7 +64,7 @@ export interface RestartPlan {
   /** The node behind the only URL. The API is unreachable while it is drained or down. */
   apiNode: string | undefined
   /** The queues that are unavailable while their node is down, or do not survive that if they are not durable. */
-  singleCopyQueues: QueueState[]
+  singleCopyQueues: ObservedQueue[]
   /** Whether the broker confirms and drops messages for these queues while they are unavailable. */
   dropsPublishes: boolean
   losses: MessageLoss[]
@@ -102,7 +102,7 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
   const problems = await listClusterProblems(client, states, exempt)
   const queues = await fetchSettledQueues(client, {isNeeded: problems.length === 0 && !options.allowsLoss})
   const usesKhepri = (await features.listFlags(client)).some(features.isKhepriEnabled)
-  const isUsable = ({online}: QueueState, node: string) =>
+  const isUsable = ({online}: ObservedQueue, node: string) =>
     nodeNames.includes(node) && (node === exempt || problems.length > 0 || !online || online.includes(node))
   const versionObstacle = options.targetVersion && findSingleStepObstacle(listVersions(states), options.targetVersion)
   return {
@@ -174,11 +174,11 @@ async function planNode(
 }
 
 /** Waits for the next statistics if they would not show the transient messages that were published just now. */
-async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<QueueState[]> {
-  const queues = await fetchQueueStates(client)
+async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<ObservedQueue[]> {
+  const queues = await fetchObservedQueues(client)
   if (!isNeeded || !queues.some(hasOutdatedStatistics)) return queues
   await client.waitFor('the statistics of queues', () => clock.sleep(statisticsDelayMs))
-  return fetchQueueStates(client)
+  return fetchObservedQueues(client)
 }
 
 /** Lists the conversions and other replacements that are in progress or were interrupted, as clauses with advice. */
@@ -203,7 +203,7 @@ const listAmbiguousCommands = (nodes: readonly PlannedNode[]): string[] =>
         `--exec is the same command for ${formatList(group.map(({name}) => name))}, which share a host: use {node}`,
     )
 
-function listUnknownLag(states: readonly NodeState[], queues: readonly QueueState[], usesKhepri: boolean): string[] {
+function listUnknownLag(states: readonly NodeState[], queues: readonly ObservedQueue[], usesKhepri: boolean): string[] {
   const hasType = (wanted: string) => queues.some(({type}) => type === wanted)
   return [
     ...(hasType('quorum') && !supports(listVersions(states), 'quorumStatus') ? ['quorum queues'] : []),

@@ -7,7 +7,7 @@ import {availabilityFields, isAvailable} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 
 /** A queue with its current count and replicas. `statistics` is seconds old, and empty for a new queue. */
-export type QueueState = Queue & {statistics: Partial<Queue>}
+export type ObservedQueue = Queue & {statistics: Partial<Queue>}
 
 const replicaFields = ['members', 'online', 'slave_nodes', 'synchronised_slave_nodes']
 const currentFields = ['vhost', 'name', 'durable', 'messages', ...availabilityFields, ...replicaFields]
@@ -28,7 +28,7 @@ const statisticsFields = [
  * Fetches the queues of all virtual hosts, sorted: `GET /api/queues`, with totals, with statistics, and with neither.
  * Only the last has the current mirrors. With totals, a queue reports those that it once had (seen on 3.13.7).
  */
-export async function fetchQueueStates(client: HttpClient): Promise<QueueState[]> {
+export async function fetchObservedQueues(client: HttpClient): Promise<ObservedQueue[]> {
   const request = createRequest(client, '/queues')
   const [[withTotals, declared], withStatistics] = await Promise.all([
     listWithAndWithoutTotals(client, request, currentFields),
@@ -65,7 +65,7 @@ export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type
  * @param nodeNames all cluster members
  * @see https://www.rabbitmq.com/docs/3.13/ha#mirroring-arguments
  */
-export function countRequiredMirrors(queue: QueueState, nodeNames: readonly string[]): number | undefined {
+export function countRequiredMirrors(queue: ObservedQueue, nodeNames: readonly string[]): number | undefined {
   if (!queue.slave_nodes || queue.exclusive) return 0
   const {'ha-mode': mode, 'ha-params': params} = queue.statistics.effective_policy_definition ?? {}
   if (mode === 'all') return nodeNames.length - 1
@@ -76,9 +76,9 @@ export function countRequiredMirrors(queue: QueueState, nodeNames: readonly stri
 }
 
 /** Whether a queue exists on one node only, and its policy does not ask for more. */
-export const hasSingleCopy = (queue: QueueState, nodeNames: readonly string[]): boolean =>
+export const hasSingleCopy = (queue: ObservedQueue, nodeNames: readonly string[]): boolean =>
   !needsQuorum(queue) && !queue.slave_nodes?.length && countRequiredMirrors(queue, nodeNames) === 0
 
 /** Such as `queue 'orders' in vhost '/'`. */
-export const describeQueue = ({type, vhost, name}: Pick<Queue, 'type' | 'vhost' | 'name'>): string =>
+export const formatQueueName = ({type, vhost, name}: Pick<Queue, 'type' | 'vhost' | 'name'>): string =>
   `${type === 'stream' ? 'stream' : 'queue'} '${name}' in vhost '${vhost}'`

@@ -16,7 +16,7 @@ import {
   type NodeState,
 } from './nodes.js'
 import {listConversions, type PlannedNode, type RestartOptions} from './plan.js'
-import {fetchQueueStates} from './queues.js'
+import {fetchObservedQueues} from './queues.js'
 import {listQuorumRisks, ReplicaMonitor} from './replicas.js'
 import {type Check, StepFailed, summarize} from './wait.js'
 
@@ -48,7 +48,7 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
     const problems = [...(await listClusterProblems(client, states, current?.name)), ...(await listConversions(client))]
     if (problems.length > 0) return problems
     const nodeNames = states.map((node) => node.name)
-    const queues = await fetchQueueStates(client)
+    const queues = await fetchObservedQueues(client)
     const losses = allowsLoss ? [] : listLosses(queues, nodeNames, [name])
     // Consumers may yet take the messages, and the statistics may be outdated. Nothing else changes by itself.
     const lasting = losses.filter(({queue}) => queue.statistics.consumers === 0 && !hasOutdatedStatistics(queue))
@@ -84,7 +84,7 @@ export function isComplete({targetVersion}: RestartOptions): Check {
       if (process && targetVersion && !matchesTarget(process.version, targetVersion))
         throw new StepFailed(`node ${name} runs RabbitMQ ${process.version} instead of ${targetVersion}`)
     const problems = await listClusterProblems(client, states)
-    return problems.length > 0 ? problems : replicas.listLagging(client, states, await fetchQueueStates(client))
+    return problems.length > 0 ? problems : replicas.listLagging(client, states, await fetchObservedQueues(client))
   }
 }
 
@@ -123,7 +123,7 @@ export function isBack(node: PlannedNode, before: NodeProcess, options: RestartO
     if (outage) return [outage]
     const downVhosts = await vhosts.listDownOn(client, name)
     if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${name}`)
-    const queues = await fetchQueueStates(client)
+    const queues = await fetchObservedQueues(client)
     const unrecovered = queues.filter((queue) => queue.type === 'classic' && queue.node === name && !isAvailable(queue))
     if (unrecovered.length > 0) return unrecovered.map(describeOutage)
     const lagging = await replicas.listLagging(client, states, queues)

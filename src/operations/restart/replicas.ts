@@ -9,7 +9,7 @@ import {supports} from '../../model/capabilities.js'
 import {countSpareMembers, describeOutage, describeState, isAvailable} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 import {listVersions, type NodeState} from './nodes.js'
-import {countRequiredMirrors, describeQueue, hasSingleCopy, needsQuorum, type QueueState} from './queues.js'
+import {countRequiredMirrors, formatQueueName, hasSingleCopy, needsQuorum, type ObservedQueue} from './queues.js'
 
 const isReported = (members: string[] | undefined): members is string[] => members !== undefined && members.length > 0
 
@@ -20,8 +20,8 @@ const isReported = (members: string[] | undefined): members is string[] => membe
  * @param isUsable whether a member counts
  */
 export function listQuorumRisks(
-  queues: readonly QueueState[],
-  isUsable: (queue: QueueState, node: string) => boolean,
+  queues: readonly ObservedQueue[],
+  isUsable: (queue: ObservedQueue, node: string) => boolean,
 ): string[] {
   return queues.filter(needsQuorum).flatMap((queue) => {
     const {members} = queue
@@ -34,7 +34,7 @@ export function listQuorumRisks(
       missing.length > 0
         ? `it has no running member on ${formatList(missing)}`
         : `it has ${pluralize(members.length, 'member')}, on ${formatList(members)}: grow it to three with ${command}`
-    return `${describeQueue(queue)} would lose its quorum, because ${cause}`
+    return `${formatQueueName(queue)} would lose its quorum, because ${cause}`
   })
 }
 
@@ -61,12 +61,12 @@ export class ReplicaMonitor {
   async listLagging(
     client: HttpClient,
     nodes: readonly NodeState[],
-    allQueues: readonly QueueState[],
+    allQueues: readonly ObservedQueue[],
   ): Promise<string[]> {
     const queues = allQueues.filter(({members}) => !isReported(members) || members.some(this.#isRelevant))
     const nodeNames = nodes.map(({name}) => name)
     await this.#synchronise(client, queues)
-    const findProblem = (queue: QueueState) =>
+    const findProblem = (queue: ObservedQueue) =>
       needsQuorum(queue) ? this.#findOfflineMember(queue, nodeNames) : this.#findMissingCopy(queue, nodeNames)
     const lagging = queues.flatMap((queue) => findProblem(queue) ?? [])
     if (lagging.length > 0 || !supports(listVersions(nodes), 'quorumStatus')) return lagging
@@ -79,12 +79,12 @@ export class ReplicaMonitor {
     return lagging.sort()
   }
 
-  #listUnsynchronised = ({slave_nodes: all = [], synchronised_slave_nodes: synchronised = []}: QueueState) =>
+  #listUnsynchronised = ({slave_nodes: all = [], synchronised_slave_nodes: synchronised = []}: ObservedQueue) =>
     all.filter((node) => this.#isRelevant(node) && !synchronised.includes(node))
 
   /** A queue is blocked while it synchronises, and holds a batch of messages in memory, so only a few do so at once. */
-  async #synchronise(client: HttpClient, queues: readonly QueueState[]): Promise<void> {
-    const isDue = (queue: QueueState) =>
+  async #synchronise(client: HttpClient, queues: readonly ObservedQueue[]): Promise<void> {
+    const isDue = (queue: ObservedQueue) =>
       clock.now() - (this.#syncRequestedAt.get(keyOf(queue)) ?? Number.NEGATIVE_INFINITY) > syncRetryMs
     const unsynchronised = queues.filter((queue) => this.#listUnsynchronised(queue).length > 0)
     const idle = unsynchronised.filter(({state, statistics}) => !mirrors.isSynchronising({...statistics, state}))
@@ -95,43 +95,43 @@ export class ReplicaMonitor {
     }
   }
 
-  #findMissingCopy(queue: QueueState, nodeNames: readonly string[]): string | undefined {
+  #findMissingCopy(queue: ObservedQueue, nodeNames: readonly string[]): string | undefined {
     const {node = '', slave_nodes: existing = []} = queue
     // A broken queue without mirrors has nothing to catch up on, and the restart of its node may repair it.
     if (!isAvailable(queue)) return existing.length > 0 && this.#isRelevant(node) ? describeOutage(queue) : undefined
     if (hasSingleCopy(queue, nodeNames)) return undefined
     const unsynchronised = this.#listUnsynchronised(queue)
     if (unsynchronised.length > 0)
-      return `${describeQueue(queue)} has an unsynchronised mirror on ${formatList(unsynchronised)}`
+      return `${formatQueueName(queue)} has an unsynchronised mirror on ${formatList(unsynchronised)}`
     const requiredCount = countRequiredMirrors(queue, nodeNames) ?? 1
     return existing.length < requiredCount
-      ? `${describeQueue(queue)} on ${node} has ${existing.length} of ${pluralize(requiredCount, 'mirror')}`
+      ? `${formatQueueName(queue)} on ${node} has ${existing.length} of ${pluralize(requiredCount, 'mirror')}`
       : undefined
   }
 
-  #findOfflineMember(queue: QueueState, nodeNames: readonly string[]): string | undefined {
+  #findOfflineMember(queue: ObservedQueue, nodeNames: readonly string[]): string | undefined {
     const {members, online} = queue
-    if (!isReported(members) || !online) return `${describeQueue(queue)} does not report its members`
+    if (!isReported(members) || !online) return `${formatQueueName(queue)} does not report its members`
     const offline = members.filter(
       (node) => nodeNames.includes(node) && this.#isRelevant(node) && !online.includes(node),
     )
-    if (offline.length > 0) return `${describeQueue(queue)} has no running member on ${formatList(offline)}`
-    return isAvailable(queue) ? undefined : `${describeQueue(queue)} ${describeState(queue)}`
+    if (offline.length > 0) return `${formatQueueName(queue)} has no running member on ${formatList(offline)}`
+    return isAvailable(queue) ? undefined : `${formatQueueName(queue)} ${describeState(queue)}`
   }
 
   /** `online` lists members that are drained or still recovering, and the broker's health checks ignore lag. */
-  async #findLag(client: HttpClient, queue: QueueState, nodeNames: readonly string[]): Promise<string | undefined> {
+  async #findLag(client: HttpClient, queue: ObservedQueue, nodeNames: readonly string[]): Promise<string | undefined> {
     const {replicas, isPartial} = await quorumStatus.get(client, queue.vhost, queue.name)
-    if (isPartial) return `${describeQueue(queue)} does not report the state of its members`
+    if (isPartial) return `${formatQueueName(queue)} does not report the state of its members`
     const leader = replicas.find((replica) => replica['Raft State'] === 'leader')
-    if (!leader) return `${describeQueue(queue)} has no leader`
+    if (!leader) return `${formatQueueName(queue)} has no leader`
     const leaderIndex = leader['Last Written']
-    if (typeof leaderIndex !== 'number') return `${describeQueue(queue)} does not report the log index of its leader`
+    if (typeof leaderIndex !== 'number') return `${formatQueueName(queue)} does not report the log index of its leader`
     const target = getOrCompute(this.#targets, keyOf(queue), () => leaderIndex)
     for (const {'Node Name': name, 'Raft State': state, 'Last Written': written, Membership: membership} of replicas) {
       const node = String(name)
       if (!nodeNames.includes(node) || !this.#isRelevant(node)) continue
-      const member = `the member of ${describeQueue(queue)} on ${node}`
+      const member = `the member of ${formatQueueName(queue)} on ${node}`
       if (state !== 'leader' && state !== 'follower') return `${member} is in state ${state}`
       if (typeof written !== 'number' || written < target)
         return `${member} has written ${written} of ${pluralize(target, 'log entry', 'log entries')}`

@@ -6,7 +6,7 @@ import {sortVersions} from '../../model/capabilities.js'
 import {findingToJson, formatCommand, formatFindingSentence} from '../diagnostics/text.js'
 import {describeLoss} from './losses.js'
 import type {PlannedNode, RestartOptions, RestartPlan} from './plan.js'
-import type {QueueState} from './queues.js'
+import type {ObservedQueue} from './queues.js'
 import type {RestartResult} from './restart.js'
 import {settlingTimeMs} from './wait.js'
 
@@ -56,7 +56,7 @@ function formatSection(heading: string, lines: readonly string[], maxLines = max
     : ['', `${heading}:`, ...[...lines.slice(0, maxLines), ...rest].map((line) => `  ${line}`)]
 }
 
-const formatQueuesByNode = (queues: readonly QueueState[]): string[] =>
+const formatQueuesByNode = (queues: readonly ObservedQueue[]): string[] =>
   groupValues(queues, ({node, vhost}) => `${node}\0${vhost}`)
     .map((group) => {
       const [{node, vhost}] = group
@@ -158,7 +158,7 @@ export function reportToJson(
   result: RestartResult | undefined,
   connectionArgs: readonly string[],
 ): JsonObject {
-  const toRef = ({vhost, name, node}: QueueState) => ({vhost, name, node: node ?? null})
+  const toRef = ({vhost, name, node}: ObservedQueue) => ({vhost, name, node: node ?? null})
   const pending = result?.pendingFeatureFlags ?? []
   return {
     status,

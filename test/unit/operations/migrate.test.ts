@@ -5,7 +5,7 @@ import {disableDefaultDeliveryLimit} from '../../../src/operations/migrate/deliv
 import {createLinks, removeLinks} from '../../../src/operations/migrate/links.js'
 import {listQueuePairs} from '../../../src/operations/migrate/queue_pairs.js'
 import {ensureShovelUser, removeShovelUsers} from '../../../src/operations/migrate/shovel_users.js'
-import {fetchLinks} from '../../../src/operations/migrate/stored_links.js'
+import {fetchStoredLinks} from '../../../src/operations/migrate/stored_links.js'
 import {createTestContext} from '../../helpers/context.js'
 import {createMigrationShovel, mockClusters, recordWrites} from '../../helpers/migration.js'
 import {connectToMock} from '../../helpers/mock_client.js'
@@ -204,7 +204,7 @@ describe('a link', () => {
     ['web', {'src-uri': 'amqp:///web', 'dest-uri': 'amqp://third/web'}],
   ])('is not read from a shovel in %s with %j', async (vhost, fields) => {
     mockClusters({blue: {}, green: {'/api/parameters': [{...shovel, vhost, value: {...shovel.value, ...fields}}]}})
-    expect(await fetchLinks(await connectOld(), connect().new)).toMatchObject({links: [], ignored: [{vhost}]})
+    expect(await fetchStoredLinks(await connectOld(), connect().new)).toMatchObject({links: [], ignored: [{vhost}]})
   })
 })
 

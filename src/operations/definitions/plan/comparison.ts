@@ -15,7 +15,7 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import {listEncodings} from '../../../output/redactor.js'
 import {quoteName} from '../../replace/journal.js'
 import type {RunSelection} from '../../replace/recovery.js'
-import {describeUnmanagedShovel, listShovels, mustStop, type Shovel, usesItem} from '../../replace/shovels.js'
+import {describeUnmanagedShovel, listShovels, mustStop, type ShovelParameter, usesItem} from '../../replace/shovels.js'
 import {listAmqp10Notes} from '../../state/amqp10.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
@@ -250,7 +250,7 @@ async function analyseShovels(
   const managedKeys = new Set([...listedItems, ...changes].map(({kind, item}) => itemKeyOf(kind, item)))
   const vhosts = new Set(queues.map(({vhost}) => vhost))
   const notes = (await mapConcurrently(vhosts, (vhost) => listAmqp10Notes(client, vhost))).flat()
-  const isManaged = ({vhost, component, name}: Shovel) =>
+  const isManaged = ({vhost, component, name}: ShovelParameter) =>
     managedKeys.has(itemKeyOf(parameter, {vhost, component, name}))
   const withShovels = (change: Change): Change => {
     const item = {kind: 'queue', ...toResourceRef(change.item)} as const

@@ -25,7 +25,7 @@ import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} fr
 /** Finite, because a queue without a limit requeues at its tail, and because -1 requires 4.0. */
 export const raisedLimit = 1_000_000
 
-type QueueDefinition = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
+type SourceQueue = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 
 /** How a move deals with the delivery limit of its source. Empty if there is no limit. */
 export interface DeliveryLimitPlan {
@@ -44,14 +44,14 @@ export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): Deliver
 })
 
 /** Omits the policies of other moves, which can be deleted at any time. */
-const listPermanentPolicies = (queue: QueueDefinition, rules: PolicyRules) =>
+const listPermanentPolicies = (queue: SourceQueue, rules: PolicyRules) =>
   rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
 
 /**
  * Returns the settings of a queue under each permanent policy that may apply. Its `effective_policy_definition` would lag
  * by up to one statistics interval.
  */
-export function listPermanentRetentions(queue: QueueDefinition, rules: PolicyRules): Retention[] {
+export function listPermanentRetentions(queue: SourceQueue, rules: PolicyRules): Retention[] {
   const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
   return resolvePossiblePolicies({queue: queue.name, type: queue.type}, permanentRules).map(
     (policy) => new Retention(queue, policy, rules.version),
@@ -65,7 +65,7 @@ export function listPermanentRetentions(queue: QueueDefinition, rules: PolicyRul
  */
 export async function fetchDeadLetterQueues(
   client: HttpClient,
-  queue: QueueDefinition,
+  queue: SourceQueue,
   {mayWait}: {mayWait: boolean},
 ): Promise<string[]> {
   const {vhost, name} = queue
@@ -94,11 +94,11 @@ export const describeDeadLettering = (name: string, deadLetterQueues: readonly s
  *
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
-export const planDeliveryLimit = async (client: HttpClient, queue: QueueDefinition): Promise<DeliveryLimitPlan> =>
+export const planDeliveryLimit = async (client: HttpClient, queue: SourceQueue): Promise<DeliveryLimitPlan> =>
   queue.type === 'quorum' ? toDeliveryLimitPlan(queue, await fetchPolicyRules(client, queue.vhost)) : {}
 
 /** Like `planDeliveryLimit`, for a quorum queue and the policies of its virtual host. */
-export function toDeliveryLimitPlan(queue: QueueDefinition, rules: PolicyRules): DeliveryLimitPlan {
+export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
   const {vhost, name, type} = queue
   const permanentPolicies = listPermanentPolicies(queue, rules)
   const resolve = (policies: NamedPolicy[]) => resolvePossiblePolicies({queue: name, type}, {...rules, policies})

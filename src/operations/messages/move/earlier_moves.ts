@@ -97,7 +97,7 @@ async function listLeftovers(client: HttpClient, vhost: string, isSelected: (nam
   }
 }
 
-async function listShovels(client: HttpClient, source: ResourceRef): Promise<parameters.Parameter[]> {
+async function listMoveShovels(client: HttpClient, source: ResourceRef): Promise<parameters.Parameter[]> {
   const pattern = toMoveNamePattern(source)
   return (await parameters.listInVhost(client, source.vhost, 'shovel')).filter(({name}) => pattern.test(name))
 }
@@ -107,7 +107,7 @@ async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readon
   const pattern = toMoveNamePattern(source)
   const [found, shovels] = await Promise.all([
     mapConcurrently(vhosts, (each) => listLeftovers(client, each, (name) => pattern.test(name))),
-    listShovels(client, source),
+    listMoveShovels(client, source),
   ])
   const objects = [...found.flatMap((each) => [...each.exchanges, ...each.queues, ...each.policies]), ...shovels]
   const toMoveName = ({name}: {name: string}) => pattern.exec(name)?.[0] ?? name
@@ -123,7 +123,7 @@ async function waitForMoves(client: HttpClient, source: Source, vhosts: readonly
   let activeAt = clock.now()
   const observe = async () => {
     const {names, shovels, isRollingBack} = await findMoves(client, source, vhosts)
-    for (const shovel of shovels) await waitForShovel(client, source, shovel)
+    for (const shovel of shovels) await waitForMoveShovel(client, source, shovel)
     if (shovels.length > 0 || names.some((name) => !seen.has(name))) activeAt = clock.now()
     for (const name of names) seen.add(name)
     const waitsForCounts = source.type === 'quorum' || isRollingBack
@@ -142,7 +142,7 @@ async function waitForMoves(client: HttpClient, source: Source, vhosts: readonly
   }
 }
 
-async function waitForShovel(client: HttpClient, source: ResourceRef, {name, value}: parameters.Parameter) {
+async function waitForMoveShovel(client: HttpClient, source: ResourceRef, {name, value}: parameters.Parameter) {
   const {vhost} = source
   const queue = String(isObject(value) && value['src-queue'])
   const isDelivering = isStagingQueue(queue) && (await queues.exists(client, vhost, queue))

@@ -22,7 +22,7 @@ import {
   withKeyedQueue,
 } from './source_destination.js'
 import {type BindingPattern, StagedRoute} from './staged_route.js'
-import {type Target, toExchangeTarget} from './staging_queues.js'
+import {type TransferTarget, toExchangeTarget} from './staging_queues.js'
 
 /**
  * A route cannot guard queues behind an exchange that it does not own.
@@ -164,7 +164,7 @@ export async function openExchangeDestination(
   const stillRoutes = isRouted ? stillRoutesAll : undefined
   if (!request.filter)
     return {...destination, stillRoutes, route: await TemporaryRoute.toExchange(client, source, entry)}
-  const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
+  const openRoute: TransferTarget['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
   return openFilteredDestination(client, {vhost, name, receivers, openRoute, stillRoutes}, request)
 }
 
@@ -190,7 +190,7 @@ async function openSortedDestination(
   const stillRoutes = async () =>
     (await keepsQueueBindings(client, entry, bindings)) ||
     routesPatterns(await loadRoutes(client, entry, request), name, bindings)
-  const openRoute: Target['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
+  const openRoute: TransferTarget['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
   await route.openStaged({type, alternate: 'unmatched', queueCount: 3}, async () => {
     await route.addReturnPath('unmatched')
     await route.addOnlyTarget({vhost, name, receivers, openRoute, stillRoutes}, bindings)

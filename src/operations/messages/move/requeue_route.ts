@@ -12,7 +12,7 @@ import type {BindingDestination} from './route.js'
 import {StagedRoute, type StagingOptions} from './staged_route.js'
 import {countStaged, type StagingQueue, toExchangeTarget, toQueueTarget} from './staging_queues.js'
 
-interface RequeueOptions extends StagingOptions {
+interface RequeueRouteOptions extends StagingOptions {
   origins: Origins
   /** Returns those of the newly found origins to which messages may return. */
   approve: (queues: readonly string[]) => Promise<readonly string[]>
@@ -37,7 +37,7 @@ export class RequeueRoute extends StagedRoute {
   /** The origins that a framework has named, rather than the broker. */
   readonly frameworkOrigins = new Set<string>()
   readonly #client: HttpClient
-  readonly #options: RequeueOptions
+  readonly #options: RequeueRouteOptions
   readonly #stagingByOrigin = new Map<string, BindingDestination>()
   /** The headers that have a binding, as canonical JSON. */
   readonly #boundHeaders = new Set<string>()
@@ -45,7 +45,7 @@ export class RequeueRoute extends StagedRoute {
   #copies!: ResourceRef
   #evidenceExchange: string | undefined
 
-  constructor(client: HttpClient, source: ResourceRef, options: RequeueOptions) {
+  constructor(client: HttpClient, source: ResourceRef, options: RequeueRouteOptions) {
     super(client, source, options)
     this.#client = client
     this.#options = options

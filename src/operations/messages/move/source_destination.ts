@@ -25,7 +25,7 @@ import type {HeaderFilter} from './header_filter.js'
 import {smallestSelection} from './header_filter.js'
 import {dataLossError, type MoveResult, TemporaryRoute} from './route.js'
 import {StagedRoute} from './staged_route.js'
-import {type Target, toQueueTarget} from './staging_queues.js'
+import {type TransferTarget, toQueueTarget} from './staging_queues.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 
@@ -89,7 +89,7 @@ export interface MoveDestination {
   /** Loads the receivers again. Returns why they would lose some of so many messages, unless that is allowed. */
   findLoss: (messages: number) => Promise<string | undefined>
   /** For an exchange that gets messages without staging: whether each of them still reaches a queue. */
-  stillRoutes?: Target['stillRoutes']
+  stillRoutes?: TransferTarget['stillRoutes']
   /** Whether messages may return to the source, because they are rejected. */
   mayRequeue: boolean
   /** Returns how many messages the route has returned to the source so far. */
@@ -152,7 +152,7 @@ export async function openQueueDestination(
 /** Stages the selected messages, so that their target is checked for their actual number. */
 export async function openFilteredDestination(
   client: HttpClient,
-  target: Target,
+  target: TransferTarget,
   request: MoveRequest,
 ): Promise<MoveDestination> {
   const route = new StagedRoute(client, request.source, request)

@@ -44,8 +44,8 @@ import {
   type Staging,
   type StagingQueue,
   selectExisting,
-  type Target,
   type Transfer,
+  type TransferTarget,
   toQueueTarget,
   toStagingPrefix,
   transferStaged,
@@ -78,7 +78,7 @@ interface Layout {
 interface Lane extends Omit<Transfer, 'count'> {
   /** Whether the target was checked for all messages before the move. Otherwise it is checked for each transfer. */
   isChecked: boolean
-  /** Has copies of the staged messages until the target is known to have routed them; see `Target.stillRoutes`. */
+  /** Has copies of the staged messages until the target is known to have routed them; see `TransferTarget.stillRoutes`. */
   copies?: StagingQueue | undefined
 }
 
@@ -187,7 +187,7 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /** Declares the staging queue of a target, and returns it. */
-  async addTarget(to: Target, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
+  async addTarget(to: TransferTarget, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
     const from = await this.addStagingQueue()
     this.#lanes.push({from, to, isChecked})
     return {name: from.name, type: 'queue'}
@@ -198,7 +198,7 @@ export class StagedRoute extends TemporaryRoute {
    *
    * @throws ToolError (77) if the user may not deliver to the target
    */
-  async addOnlyTarget(to: Target, patterns: readonly BindingPattern[]): Promise<void> {
+  async addOnlyTarget(to: TransferTarget, patterns: readonly BindingPattern[]): Promise<void> {
     const from = await this.addStagingQueue()
     const copies = to.stillRoutes && (await this.addQueueForCopies())
     this.#lanes.push({from, to, copies, isChecked: !this.#options.filter})
@@ -421,7 +421,7 @@ export class StagedRoute extends TemporaryRoute {
     return transferStaged(this.#client, this.#staging, transfer, options)
   }
 
-  async #explainFailure({vhost, name, receivers, stillRoutes}: Target, cause: ToolError): Promise<ToolError> {
+  async #explainFailure({vhost, name, receivers, stillRoutes}: TransferTarget, cause: ToolError): Promise<ToolError> {
     // An exchange may have the name of its queue, and its error says where the messages are.
     const isQueue = !stillRoutes && receivers.includes(name)
     const isDeleted = isQueue && !(await queues.exists(this.#client, vhost, name).catch(() => true))
@@ -453,7 +453,7 @@ export class StagedRoute extends TemporaryRoute {
   }
 }
 
-const hasLostRoute = async ({stillRoutes}: Target) => stillRoutes !== undefined && !(await stillRoutes())
+const hasLostRoute = async ({stillRoutes}: TransferTarget) => stillRoutes !== undefined && !(await stillRoutes())
 
 /** The broker finishes only the running shovel by itself. */
 function explainOutage(error: unknown): never {

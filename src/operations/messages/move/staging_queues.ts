@@ -50,7 +50,7 @@ export async function countStaged(client: HttpClient, queue: StagingQueue): Prom
 }
 
 /** The queue or exchange to which the messages of a staging queue go. */
-export interface Target extends ResourceRef {
+export interface TransferTarget extends ResourceRef {
   /** The queues that may receive them. */
   receivers: readonly string[]
   /** Replaces their routing keys. */
@@ -63,7 +63,10 @@ export interface Target extends ResourceRef {
 }
 
 /** Returns the target for a queue, which messages reach through its lasting exchange. */
-export const toQueueTarget = ({vhost, name}: ResourceRef, operation: Target['operation'] = 'move'): Target => ({
+export const toQueueTarget = (
+  {vhost, name}: ResourceRef,
+  operation: TransferTarget['operation'] = 'move',
+): TransferTarget => ({
   vhost,
   name,
   receivers: [name],
@@ -72,7 +75,7 @@ export const toQueueTarget = ({vhost, name}: ResourceRef, operation: Target['ope
 })
 
 /** Returns the target for an exchange that belongs to the route of the move. */
-export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly string[]): Target => ({
+export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly string[]): TransferTarget => ({
   vhost,
   name,
   receivers,
@@ -82,7 +85,7 @@ export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly
 /** The messages of a staging queue, on their way to their target. */
 export interface Transfer {
   from: StagingQueue
-  to: Target
+  to: TransferTarget
   count: number
 }
 
@@ -104,7 +107,7 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
  * Returns how many messages a target can take before a rejection duplicates one: the staging queue keeps a rejected message,
  * although another receiver, or the dead-letter queue of `reject-publish-dlx`, has it too.
  */
-async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: Target): Promise<number> {
+async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: TransferTarget): Promise<number> {
   if (receivers.length === 0) return Number.POSITIVE_INFINITY
   const state = await loadVhost(client, vhost, {queues: receivers})
   const existing = receivers.filter((name) => state.findQueue(name))

@@ -8,13 +8,13 @@ import {createRedeclaredError} from '../errors.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from '../item.js'
 
 /** An item, and the queue that has its name. */
-type QueueState = {item: ReplacementItem; queue?: Queue | undefined}
+type ItemWithQueue = {item: ReplacementItem; queue?: Queue | undefined}
 
 /** The delivery limit of a temporary queue. */
-export const deliveryLimit = 1_000_000
+export const temporaryDeliveryLimit = 1_000_000
 
 /** The fields of a queue that `matchesDefinition` compares, and its name. */
-export const definitionFields = ['name', 'type', 'durable', 'auto_delete', 'arguments']
+export const comparedFields = ['name', 'type', 'durable', 'auto_delete', 'arguments']
 
 /** Whether a queue is as defined. A definition without a queue type matches any type. */
 export function matchesDefinition(queue: Queue, definition: ResourceDefinition): boolean {
@@ -25,11 +25,11 @@ export function matchesDefinition(queue: Queue, definition: ResourceDefinition):
 }
 
 /** Whether the new queue exists. */
-export const isReplaced = ({queue, item}: QueueState): boolean =>
+export const isReplaced = ({queue, item}: ItemWithQueue): boolean =>
   queue !== undefined && matchesDefinition(queue, item.to)
 
 /** Whether a queue has to be deleted before the new one can be declared. */
-export const hasOldQueue = (replacement: QueueState): boolean =>
+export const hasOldQueue = (replacement: ItemWithQueue): boolean =>
   replacement.queue !== undefined && !isReplaced(replacement)
 
 /** Describes a queue that need not exist, for computing its policies and limits. */
@@ -43,7 +43,7 @@ export const toPlannedQueue = (name: string, definition: ResourceDefinition): Qu
 export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKey}: Retention): QueueDefinition {
   const args = omitUndefined({
     'x-queue-type': 'quorum',
-    'x-delivery-limit': deliveryLimit,
+    'x-delivery-limit': temporaryDeliveryLimit,
     'x-dead-letter-exchange': deadLetterExchange,
     'x-dead-letter-routing-key': deadLetterKey,
   })

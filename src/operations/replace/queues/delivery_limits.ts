@@ -21,7 +21,7 @@ import {
 import {fetchCountIfKnown} from '../../state/counts.js'
 import {type ItemRef, temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
-import {definitionFields, deliveryLimit} from './definition.js'
+import {comparedFields, temporaryDeliveryLimit} from './definition.js'
 
 // Closing a consumer's connection requeues messages, and so does a shovel that fails. An old quorum queue would drop
 // those that are at its delivery limit.
@@ -49,10 +49,10 @@ export function planReplacementLimits(
 
 /** Whether an operator policy may lower the delivery limit of the temporary queue of a queue. */
 export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean {
-  const tempQueue = {type: 'quorum', arguments: {'x-delivery-limit': deliveryLimit}} as const
+  const tempQueue = {type: 'quorum', arguments: {'x-delivery-limit': temporaryDeliveryLimit}} as const
   const target = {queue: temporaryObjectName({kind: 'queue', name}), type: tempQueue.type}
   return resolvePossiblePolicies(target, {...rules, policies: []}).some(
-    (policy) => new Retention(tempQueue, policy, rules.version).limit('delivery-limit') < deliveryLimit,
+    (policy) => new Retention(tempQueue, policy, rules.version).limit('delivery-limit') < temporaryDeliveryLimit,
   )
 }
 
@@ -69,7 +69,7 @@ export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: rea
   const items = journal.items.filter((item) => item.kind === 'queue' && changedNames.has(item.name))
   if (items.length === 0) return
   const rules = await fetchPolicyRules(client, vhost)
-  const liveQueues = new Map((await queues.list(client, vhost, definitionFields)).map((queue) => [queue.name, queue]))
+  const liveQueues = new Map((await queues.list(client, vhost, comparedFields)).map((queue) => [queue.name, queue]))
   const copies: NamedPolicy[] = []
   await consumeConcurrently(items, async (item) => {
     const queue = liveQueues.get(item.name)

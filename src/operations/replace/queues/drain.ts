@@ -9,7 +9,7 @@ import {countReady, fetchDepth, fetchQuorumRefreshMs} from '../../state/counts.j
 import {listBindingCopies, moveBindings} from '../bindings.js'
 import {hasOldQueue} from './definition.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
-import {moveMessages} from './moves.js'
+import {moveMemberMessages} from './moves.js'
 
 /** How long to wait for clients to return their unacknowledged messages. */
 const drainTimeoutMs = 10_000
@@ -51,7 +51,7 @@ async function moveListedMessages(group: QueueGroup, member: QueueReplacement): 
 
 function moveOut(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   member.hasBacklog = true
-  return moveMessages(group, member, 'out')
+  return moveMemberMessages(group, member, 'out')
 }
 
 /**

@@ -5,12 +5,12 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {clock} from '../../../lib/clock.js'
 import type {Queue} from '../../../model/queue.js'
 import {type PendingRequest, removeOrphanedQueue} from '../../state/orphaned_queue.js'
-import {definitionFields, isReplaced} from './definition.js'
+import {comparedFields, isReplaced} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /** Lists the queues of the virtual host, and updates what the members know about theirs. */
 export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queue>> {
-  const listedQueues = await queues.list(group.client, group.vhost, [...definitionFields, 'node'])
+  const listedQueues = await queues.list(group.client, group.vhost, [...comparedFields, 'node'])
   const queuesByName = new Map(listedQueues.map((queue) => [queue.name, {...queue, vhost: group.vhost}]))
   for (const member of group.members) {
     member.queue = queuesByName.get(member.item.name)

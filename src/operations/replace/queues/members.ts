@@ -8,7 +8,7 @@ import type {ResourceRef} from '../../state/counts.js'
 // same name with the old Raft log, and loses messages (seen on 4.2.5).
 // See https://github.com/rabbitmq/rabbitmq-server/issues/12366.
 
-const defaultGroupSize = 3
+const defaultReplicaCount = 3
 
 /** Lists the nodes that are down. Users without the monitoring tag see none, and need --allow-data-loss anyway. */
 export const listDownNodes = async (client: HttpClient): Promise<string[]> =>
@@ -30,8 +30,10 @@ export async function findStaleReplicaRisk(
 }
 
 /** Returns the arguments that keep a temporary queue off the nodes that are down. The broker prefers running ones. */
-export async function fetchGroupSizeArguments(client: HttpClient): Promise<JsonObject> {
+export async function fetchReplicaArguments(client: HttpClient): Promise<JsonObject> {
   const states = (await nodes.listStates(client)) ?? []
   const runningCount = states.filter(({running}) => running).length
-  return runningCount < states.length ? {'x-quorum-initial-group-size': Math.min(defaultGroupSize, runningCount)} : {}
+  return runningCount < states.length
+    ? {'x-quorum-initial-group-size': Math.min(defaultReplicaCount, runningCount)}
+    : {}
 }

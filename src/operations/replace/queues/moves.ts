@@ -12,7 +12,7 @@ import type {QueueGroup, QueueReplacement} from './group.js'
  * @param guard applies to the start of the shovel
  * @returns whether the broker was unreachable or stalled during the move
  */
-export async function moveMessages(
+export async function moveMemberMessages(
   {client, context: {shovels, signal, onQuorumQueueFilled}}: QueueGroup,
   {item, queue, tempQueue}: QueueReplacement,
   direction: 'out' | 'back',

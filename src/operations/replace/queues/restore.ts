@@ -21,7 +21,7 @@ import {isReplaced, toPlannedQueue} from './definition.js'
 import {limitsTemporaryQueue} from './delivery_limits.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {refreshQueues} from './inspect.js'
-import {moveMessages} from './moves.js'
+import {moveMemberMessages} from './moves.js'
 
 class LossPredicted extends Error {
   /** @param reason a clause */
@@ -39,7 +39,7 @@ class LossPredicted extends Error {
 export async function restoreQueues(
   group: QueueGroup,
   moveBacklog = (member: QueueReplacement, guard: Guard): Promise<unknown> =>
-    moveMessages(group, member, 'back', guard),
+    moveMemberMessages(group, member, 'back', guard),
 ): Promise<void> {
   const {client, vhost} = group
   await sleepUntil(Math.max(...group.members.map(({durableAt}) => durableAt)))
@@ -104,7 +104,7 @@ async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement
         remainingCount,
       )
     previousCount = remainingCount
-    await moveMessages(group, member, 'back')
+    await moveMemberMessages(group, member, 'back')
   }
 }
 

@@ -8,7 +8,7 @@ import {finishPendingMoves} from '../shovels.js'
 import {isReplaced, matchesDefinition} from './definition.js'
 import {type GroupContext, QueueGroup, type QueueReplacement, splitIntoGroups, toReplacement} from './group.js'
 import {inspectQueues} from './inspect.js'
-import {moveMessages} from './moves.js'
+import {moveMemberMessages} from './moves.js'
 import {restoreQueues} from './restore.js'
 import {ShovelScheduler} from './shovel_scheduler.js'
 import {redeclareMissingQueues} from './swap.js'
@@ -33,7 +33,7 @@ const restoreService: Phase = (group) => {
     try {
       check ??= assertRequirements(client, requirements)
       await check
-      await moveMessages(group, member, 'back', guard)
+      await moveMemberMessages(group, member, 'back', guard)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
       await moveBindings(client, {...member.tempQueue, kind: 'queue'}, member.item.name)

@@ -8,7 +8,7 @@ import type {PendingRequest} from '../../state/orphaned_queue.js'
 import {isTemporary} from '../../temporary.js'
 import {listBindingCopies} from '../bindings.js'
 import {disconnectClients} from '../block_clients.js'
-import {assertAsPlanned, definitionFields, isReplaced, toPlannedQueue} from './definition.js'
+import {assertAsPlanned, comparedFields, isReplaced, toPlannedQueue} from './definition.js'
 import {drainUntil, isEmptyAndUnused} from './drain.js'
 import {declareQueue, type QueueGroup, type QueueReplacement} from './group.js'
 import {findStaleReplicaRisk, listDownNodes} from './members.js'
@@ -62,7 +62,7 @@ const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
 async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   const {client, vhost} = group
   const {item, queue} = member
-  await assertAsPlanned(client, item, await queues.get(client, vhost, item.name, definitionFields))
+  await assertAsPlanned(client, item, await queues.get(client, vhost, item.name, comparedFields))
   const risk = queue?.type === 'quorum' && (await findStaleReplicaRisk(client, item, await listDownNodes(client)))
   if (risk) throw new ToolError(`${risk}.`, 'unavailable')
   const isBound = (await listBindingCopies(client, item, item.name)).length > 0

@@ -4,7 +4,7 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {overridePriority} from '../../temporary.js'
 import {temporaryObjectName} from '../item.js'
 import type {ReplacementRun} from '../run.js'
-import {deliveryLimit} from './definition.js'
+import {temporaryDeliveryLimit} from './definition.js'
 
 // Temporary queues need a policy of their own, because other policies may limit all queues. A run sets one for all of
 // them, since the broker matches every queue of the virtual host again whenever a policy changes.
@@ -15,7 +15,7 @@ export const temporaryQueuePolicy = {
   pattern: '^rmqctl-queue-[0-9a-f]{16}$',
   'apply-to': 'queues',
   priority: overridePriority,
-  definition: {'delivery-limit': deliveryLimit},
+  definition: {'delivery-limit': temporaryDeliveryLimit},
 }
 
 const setPolicy = ({client, journal}: ReplacementRun, name: string, pattern = temporaryQueuePolicy.pattern) =>

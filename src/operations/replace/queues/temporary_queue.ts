@@ -13,7 +13,7 @@ import {measureArrivalRisks} from '../../state/risks.js'
 import {listBindingCopies} from '../bindings.js'
 import {hasOldQueue, toTemporaryQueue} from './definition.js'
 import {declareQueue, type QueueGroup, type QueueReplacement} from './group.js'
-import {fetchGroupSizeArguments} from './members.js'
+import {fetchReplicaArguments} from './members.js'
 import {setTemporaryPolicy} from './temporary_policy.js'
 
 /**
@@ -43,7 +43,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
         'unavailable',
       )
   })
-  const groupSize = await fetchGroupSizeArguments(client)
+  const groupSize = await fetchReplicaArguments(client)
   await group.forEachJournaled(
     members,
     ({tempQueue}) => ({action: 'create', queue: tempQueue.name}),
