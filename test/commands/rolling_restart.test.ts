@@ -37,7 +37,7 @@ const definition = {durable: true, auto_delete: false, arguments: {}}
 const conversionJournal = {
   vhost: '/',
   items: [{kind: 'queue', vhost: '/', name: 'orders', from: definition, to: definition}],
-  keptOut: [],
+  blockedUsers: [],
 }
 
 describe('rolling_restart', () => {
@@ -591,10 +591,31 @@ Notes:
       expect([...cluster.globalParameters.keys()]).toEqual([otherRun])
     })
 
+    const stopped = {fingerprint: '', startedAt: 0, done: [], current: null, heartbeat: null}
+    const before = {version: '4.2.5', pid: '1', uptimeMs: 1}
+    const current = {name: 'rabbit@mq1', before, isDrained: false, isExecuted: false}
+
+    it.each([
+      ['another shape', otherRun, {a: 1}],
+      ['an unknown field', otherRun, {...stopped, skipped: []}],
+      ['an unknown field for its node', otherRun, {...stopped, current: {...current, isFenced: true}}],
+      ['an unknown field for a replacement', 'rmqctl-replacing-1', {...conversionJournal, shovels: []}],
+    ])('whose journal has %s prevents the start, despite a checksum and a confirmation', async (_, name, journal) => {
+      const checksum = computeChecksum({...journal, name, heartbeat: undefined})
+      cluster.globalParameters.set(name, journal)
+      cluster.users.set(name, {name, tags: [checksum]})
+      expect(await restartAll('--trust-journal', checksum)).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining(`'${name}' has an unknown format`),
+      })
+      expect([cluster.events, cluster.globalParameters.get(name)]).toEqual([[], journal])
+    })
+
     it('that a policymaker has forged does not stop this one', async () => {
       cluster.users.clear()
-      cluster.globalParameters.set('rmqctl-restarting-x', {a: 1})
-      afterRestartOf('mq1', () => cluster.globalParameters.set(otherRun, otherJournal()))
+      afterRestartOf('mq1', () =>
+        cluster.globalParameters.set(otherRun, otherJournal()).set('rmqctl-restarting-x', {a: 1}),
+      )
       expect(await restartAll()).toMatchObject({exitCode: 0})
       expect([cluster.events, cluster.users.size]).toEqual([allRestarts, 0])
     })

@@ -1,3 +1,4 @@
+import {createHash} from 'node:crypto'
 import nock from 'nock'
 import {deriveResponse} from './derived_responses.js'
 import {fakeServers} from './nock_sockets.js'
@@ -85,3 +86,7 @@ export function recordWrites(onRequest = (_request: string): number | undefined 
 
 export const runMigrate = (...args: string[]) =>
   run('migrate', ...args, '--from', 'http://guest:s3cret@blue:15672', '--to', 'http://guest:s3cret@green:15672')
+
+/** Returns the name of a shovel user for a virtual host. `digit` stands for the hash of its password. */
+export const toShovelUsername = (vhost: string, digit: number) =>
+  `rmqctl-migrate-${createHash('sha256').update(vhost).digest('hex').slice(0, 24)}-${String(digit).repeat(24)}`

@@ -216,7 +216,7 @@ describe('an unfinished conversion', () => {
     expect(await drainQueue(broker, 'private', 'orders')).toEqual(ids)
   })
 
-  it('that can never be finished, as 1.0.0-rc.2 left it for an OAuth 2 consumer, names --abort', async () => {
+  it('that can never be finished, because its user cannot be blocked, names --abort', async () => {
     await createOrders('trapped')
     const definition = (type: string) => ({durable: true, auto_delete: false, arguments: {'x-queue-type': type}})
     const item = {
@@ -226,7 +226,7 @@ describe('an unfinished conversion', () => {
       from: definition('classic'),
       to: definition('quorum'),
     }
-    const value = {vhost: 'trapped', items: [item], shovels: [], keptOut: [{user: 'app', limit: null}]}
+    const value = {vhost: 'trapped', items: [item], blockedUsers: [{user: 'app', limit: null}]}
     await sendRequest(broker, 'PUT', '/global-parameters/rmqctl-replacing-old', {value})
     expect(await rmqctl('convert_queues', '-p', 'trapped', 'spare')).toMatchObject({exitCode: 0})
     const confirmation = readConfirmation(await rmqctl(...convert('trapped')))

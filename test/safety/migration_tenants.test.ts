@@ -1,13 +1,11 @@
 import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createUnreadableValue, createVhost, sendRequest} from '../helpers/live/requests.js'
 import {blue, green, runMigrate, useClusters} from './migration_clusters.js'
 
 useClusters()
 
-const marker = '/global-parameters/rmqctl-migrate-from'
 const asTenant = (method: string, path: string, body?: unknown) =>
   sendRequest({...green, username: 'tenant', password: 's3cret'}, method, path, body)
 const shovelPath = (vhost: string) => `/parameters/shovel/${vhost}/rmqctl-migrate-jobs`
@@ -25,14 +23,7 @@ async function migrate(...args: string[]): Promise<string> {
   return text
 }
 
-/** Writes the global parameter of 1.0.0-rc.3. */
-async function plantMarker(user: string): Promise<void> {
-  const {value: id} = await sendRequest(blue, 'GET', '/global-parameters/internal_cluster_id')
-  await asTenant('PUT', marker, {value: {id, nodes: [blue.node], user}})
-}
-
 beforeEach(async () => {
-  await callApi(green, 'DELETE', marker)
   for (const name of await listShovelUsers()) await sendRequest(blue, 'DELETE', `/users/${name}`)
   await sendRequest(green, 'PUT', '/users/tenant', {password: 's3cret', tags: 'policymaker'})
   await createVhost(green, 'own', ['guest', 'tenant'])
@@ -58,7 +49,6 @@ describe('a policymaker of one virtual host on the new cluster', {timeout: 600_0
 
   it('cannot choose the credentials of another one, or keep their user', async () => {
     const user = 'rmqctl-migrate-planted'
-    await plantMarker(user)
     const value = {'src-uri': 'amqp:///own', 'src-queue': 'x', 'dest-uri': `amqp://${user}:hunter2@127.0.0.1:1/own`}
     await asTenant('PUT', '/parameters/shovel/own/rmqctl-migrate-x', {value})
     const {exitCode} = await runMigrate('start', '-p', 'other', '--create-user')
@@ -86,8 +76,7 @@ describe('a policymaker of one virtual host on the new cluster', {timeout: 600_0
     expect(await listShovelUsers()).toEqual([uri.username])
   })
 
-  it('cannot stop a migration with a malformed marker or shovel', async () => {
-    await asTenant('PUT', marker, {value: {a: 1}})
+  it('cannot stop a migration with a malformed shovel', async () => {
     const value = {'src-uri': ['amqp:///own'], 'src-queue': 'x', 'dest-uri': ['amqp:///own'], 'dest-queue': 'y'}
     await asTenant('PUT', '/parameters/shovel/own/rmqctl-migrate-x', {value})
     for (const step of ['plan', 'start', 'status']) await migrate(step)
@@ -98,7 +87,8 @@ describe('a policymaker of one virtual host on the new cluster', {timeout: 600_0
 
   it('cannot stop the migration of another one with parameters that are too large to read', async () => {
     const large = createUnreadableValue()
-    await asTenant('PUT', marker, {value: large})
+    await asTenant('PUT', '/global-parameters/large', {value: large})
+    onTestFinished(() => asTenant('DELETE', '/global-parameters/large'))
     const value = {'src-uri': 'amqp://127.0.0.1:1', 'src-queue': 'x', 'dest-uri': 'amqp:///own', 'reconnect-delay': 0}
     await asTenant('PUT', shovelPath('own'), {value: {...value, 'src-queue-args': large}})
     for (const step of [['start'], ['switch', '--all'], ['finish']]) await migrate(...step, '-p', 'other')
@@ -114,28 +104,6 @@ describe('a policymaker of one virtual host on the new cluster', {timeout: 600_0
       expect(text).toContain('forged')
       expect(text).not.toMatch(/^forged/m)
     }
-  })
-
-  it('loses the shared user of a migration that 1.0.0-rc.3 has started', async () => {
-    const user = 'rmqctl-migrate-mjhx0k2a-9f31c2d4'
-    await migrate('start', '--no-create-user')
-    await plantMarker(user)
-    await sendRequest(blue, 'PUT', `/users/${user}`, {password: 'hunter2', tags: 'impersonator'})
-    for (const vhost of ['own', 'other']) {
-      await sendRequest(blue, 'PUT', `/permissions/${vhost}/${user}`, {configure: '^$', write: '.*', read: '.*'})
-      const uri = `amqp://${user}:hunter2@127.0.0.1:${blue.amqpPort}/${vhost}`
-      await sendRequest(green, 'PUT', shovelPath(vhost), {value: {...(await fetchShovel(vhost)), 'dest-uri': uri}})
-      await migrate('switch', '-p', vhost, '--all')
-    }
-    await migrate('start', '-p', 'other')
-    expect(await sendRequest(blue, 'GET', `/users/${user}/permissions`)).toMatchObject([{vhost: 'own'}])
-    for (const vhost of ['own', 'other']) {
-      await fillQueue(blue, vhost, 'jobs', 1)
-      await expect.poll(() => drainQueue(green, vhost, 'jobs')).toEqual(['0'])
-      await migrate('finish', '-p', vhost)
-    }
-    expect(await listShovelUsers()).toEqual([])
-    expect(await callApi(green, 'GET', marker)).toMatchObject({status: 404})
   })
 })
 

@@ -7,7 +7,6 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {HttpClient} from '../../src/client/http/client.js'
 import {consumeConcurrently} from '../../src/lib/parallel.js'
-import {fromRecord} from '../../src/operations/replace/journal.js'
 import {inspectRun} from '../../src/operations/replace/recovery.js'
 import {ReplacementRun} from '../../src/operations/replace/run.js'
 import {removeOrphanedQueue} from '../../src/operations/state/orphaned_queue.js'
@@ -296,7 +295,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   })
 
   it('lets only one of two runs recover an interrupted run', async () => {
-    const journal = {vhost: '/', items: [], shovels: [], keptOut: []}
+    const journal = {vhost: '/', items: [], blockedUsers: []}
     await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: journal})
     let finished = 0
     const finish = async () => {
@@ -304,7 +303,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       await sleep(1000)
     }
     const clients = [1, 2].map(() => HttpClient.connect(createSettings(broker.url, {password: broker.password})))
-    const stored = {name: 'rmqctl-replacing-0-00000000', journal: fromRecord(journal)}
+    const stored = {name: 'rmqctl-replacing-0-00000000', journal}
     const run = await inspectRun(clients[0] as HttpClient, stored, {includes: () => true, includesVhost: () => true})
     await Promise.all(clients.map((client) => ReplacementRun.recover(client, run, finish)))
     await Promise.all(clients.map((client) => client.close()))
@@ -318,12 +317,6 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await createVhost(broker, vhost)
     await send('PUT', '/users/patient', {password: 's3cret', tags: ''})
     await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {'x-max-length': 9}})
-    const shovel = (to: string) => ({
-      'src-uri': `amqp:///${v}`,
-      'src-queue': 'q',
-      'dest-uri': `amqp:///${v}`,
-      'dest-queue': to,
-    })
     const definition = (length: number) => ({
       durable: true,
       auto_delete: false,
@@ -332,21 +325,16 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const journal = {
       vhost,
       items: [{kind: 'queue', vhost, name: 'q', from: definition(5), to: definition(9)}],
-      shovels: [{vhost, component: 'shovel', name: 'moved', value: shovel('old')}],
-      keptOut: [{user: 'patient', limit: 7}],
+      blockedUsers: [{user: 'patient', limit: 7}],
     }
     await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: journal})
-    await send('PUT', `/parameters/shovel/${v}/moved`, {value: shovel('new')})
     await send('PUT', '/user-limits/patient/max-connections', {value: 3})
     const file = join(directory, 'since.json')
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues: [{name: 'q', arguments: {'x-max-length': 9}}]}))
     const apply = (...args: string[]) => runRmqctlInNewProcess(broker, ['apply', file, ...args], asRmqctl)
     expect(await apply(...readConfirmation(await apply()))).toMatchObject({exitCode: 0})
-    expect((await send('GET', `/parameters/shovel/${v}/moved`)).value).toEqual(shovel('new'))
     expect((await send('GET', '/user-limits/patient'))[0].value).toEqual({'max-connections': 3})
-    const journalPath = '/global-parameters/rmqctl-replacing-0-00000000'
-    expect((await send('GET', journalPath)).value).toMatchObject({items: [], keptOut: [], shovels: journal.shovels})
-    await send('DELETE', journalPath)
+    expect(JSON.stringify(await send('GET', '/global-parameters'))).not.toContain('rmqctl-replacing-0-')
   })
 
   it('blocks clients that would lose messages, and unblocks them afterwards', async () => {

@@ -1,6 +1,6 @@
 import {afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {checksumOf, fromRecord, type JournalRecord} from '../../src/operations/replace/journal.js'
+import {checksumOf, type Journal} from '../../src/operations/replace/journal.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
@@ -54,14 +54,14 @@ async function createOrders(vhost: string): Promise<void> {
 }
 
 /** Writes a journal, and its checksum in the virtual host of the tenant. */
-async function forgeWithChecksum(journal: JournalRecord): Promise<void> {
+async function forgeWithChecksum(journal: Journal): Promise<void> {
   await forge(journal)
-  const pattern = checksumOf({name: journalName, journal: fromRecord(journal)})
+  const pattern = checksumOf({name: journalName, journal})
   await sendRequest(tenant, 'PUT', `/policies/team/${journalName}`, {pattern, definition: {'max-length': 1}})
 }
 
 describe('a journal that a tenant writes', () => {
-  it('creates no shovel, even with a checksum', async () => {
+  it('is refused if it has an unknown field, even with a checksum', async () => {
     await createOrders('tapped')
     const value = {
       'src-uri': 'amqp:///tapped',
@@ -70,12 +70,15 @@ describe('a journal that a tenant writes', () => {
       'dest-queue': 'orders',
     }
     const shovels = [{vhost: 'team', component: 'shovel', name: 'tap', value}]
-    const journal = {vhost: 'team', items: [toItem('team')], keptOut: [], shovels}
+    const journal = {vhost: 'team', items: [toItem('team')], blockedUsers: [], shovels}
     for (const argument of [unchangedFile('team'), '--abort']) {
       await forge(journal)
       expect(await rmqctl('apply', argument)).toMatchObject({exitCode: 2})
       await forgeWithChecksum(journal)
-      expect((await rmqctl('apply', argument)).stderr).toContain("shovels ('tap') that are not restored")
+      expect(await rmqctl('apply', argument)).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining('has an unknown format'),
+      })
     }
     expect(await sendRequest(broker, 'GET', '/parameters/shovel/team')).toEqual([])
     expect(await drainQueue(broker, 'tapped', 'orders')).toEqual(ids)
@@ -86,7 +89,7 @@ describe('a journal that a tenant writes', () => {
     const definitions = unchangedFile('expiring')
     const plan = writeDefinitionsFile((await rmqctl('diff', definitions, '--formatter', 'json')).stdout)
     const item = {...toItem('expiring'), to: define({'x-message-ttl': 0}), allowsLoss: true}
-    await forgeWithChecksum({vhost: 'expiring', items: [item], keptOut: [], shovels: []})
+    await forgeWithChecksum({vhost: 'expiring', items: [item], blockedUsers: []})
     const confirmation = readConfirmation(await rmqctl('apply', definitions, '--expect', plan))
     expect((await rmqctl('apply', definitions, '--expect', plan, ...confirmation)).stderr).toContain('the plan differs')
     expect(await rmqctl('apply', definitions, ...confirmation)).toMatchObject({exitCode: 0})
@@ -95,8 +98,8 @@ describe('a journal that a tenant writes', () => {
 
   it('does not unblock a user whom an administrator has suspended', async () => {
     await sendRequest(broker, 'PUT', '/user-limits/tenant/max-connections', {value: 0})
-    const keptOut = [{user: 'tenant', limit: 1000}]
-    await forgeWithChecksum({vhost: 'team', items: [toItem('team')], keptOut, shovels: []})
+    const blockedUsers = [{user: 'tenant', limit: 1000}]
+    await forgeWithChecksum({vhost: 'team', items: [toItem('team')], blockedUsers})
     for (const argument of [unchangedFile('team'), '--abort'])
       expect(await rmqctl('apply', argument)).toMatchObject({exitCode: 2})
     expect(await getConnectionLimit(broker, 'tenant')).toBe(0)
@@ -105,7 +108,7 @@ describe('a journal that a tenant writes', () => {
 
   it('adds no line to the output', async () => {
     await forge(1, `${journalName}%0Aforged`)
-    await forgeWithChecksum({vhost: 'team', items: [{...toItem('team'), name: 'a\nforged'}], keptOut: []})
+    await forgeWithChecksum({vhost: 'team', items: [{...toItem('team'), name: 'a\nforged'}], blockedUsers: []})
     for (const args of [['doctor'], ['apply', '--abort']]) {
       const {stdout, stderr} = await rmqctl(...args, '-p', 'team')
       expect(stdout + stderr).toContain('forged')
@@ -115,7 +118,10 @@ describe('a journal that a tenant writes', () => {
 
   it.each([
     ['malformed', '{"a":1}'],
-    ['for a vhost too long for a URL', JSON.stringify({vhost: '€'.repeat(1024), items: [], keptOut: [{user: 'a'}]})],
+    [
+      'for a vhost too long for a URL',
+      JSON.stringify({vhost: '€'.repeat(1024), items: [], blockedUsers: [{user: 'a'}]}),
+    ],
     ['nested too deeply to parse', `${'['.repeat(12_000)}1.0${']'.repeat(12_000)}`],
   ])('stops no command if it is %s', async (label, json) => {
     await createVhost(broker, label)
@@ -168,7 +174,7 @@ describe('the journal of an interrupted run', () => {
     )
     const [name] = await listJournalNames(tenant)
     const {value} = await sendRequest(tenant, 'GET', `/global-parameters/${name}`)
-    await forge({...value, keptOut: [{user: 'replayed'}]}, name)
+    await forge({...value, blockedUsers: [{user: 'replayed'}]}, name)
     const abort = async () => [
       (await rmqctl(...args, '--abort')).exitCode,
       await getConnectionLimit(broker, 'replayed'),

@@ -31,7 +31,7 @@ beforeAll(async () => {
   // These belong to no virtual host that exists.
   await put('/user-limits/worker/max-connections', {value: tenants.length})
   await put('/user-limits/blocked/max-connections', {value: 0})
-  const journal = {vhost: 'deleted', items: [], keptOut: [{user: 'blocked', limit: null}]}
+  const journal = {vhost: 'deleted', items: [], blockedUsers: [{user: 'blocked', limit: null}]}
   await put('/global-parameters/rmqctl-replacing-1', {value: journal})
   await vi.waitFor(async () => {
     for (const path of ['/connections', '/consumers'])

@@ -7,13 +7,7 @@ import {describeMessages} from '../../model/queue_counts.js'
 import {chooseLastingExchange, describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {preflight} from '../../operations/preflight.js'
 import {type AbortedItem, abortRuns} from '../../operations/replace/abort.js'
-import {
-  describeJournal,
-  describeKeptShovels,
-  quoteName,
-  readJournals,
-  stoppedShovelsWarning,
-} from '../../operations/replace/journal.js'
+import {describeJournal, quoteName, readJournals, stoppedShovelsWarning} from '../../operations/replace/journal.js'
 import {reconstructJournal} from '../../operations/replace/lost_journal.js'
 import {
   findTrustProblem,
@@ -51,10 +45,7 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
     return
   }
   const {items, unblockedUsers, errors} = await abortRuns(client, runs, context.signal)
-  for (const run of runs) {
-    if (run.journal.shovels?.length) io.alert(`Warning: ${describeKeptShovels(run)}.`)
-    if (run.journal.hasStoppedShovels) io.alert(`Warning: ${stoppedShovelsWarning}.`)
-  }
+  for (const run of runs) if (run.journal.hasStoppedShovels) io.alert(`Warning: ${stoppedShovelsWarning}.`)
   const [error] = [...errors, ...refusals]
   if (error && items.length + unblockedUsers.length === 0) throw error
   command.printer.printNotes(describeLastingExchanges(await listLastingExchanges(client, items)))

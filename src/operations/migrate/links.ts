@@ -3,7 +3,6 @@ import * as bulk from '../../client/api/definitions/bulk.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
-import * as parameters from '../../client/api/parameters.js'
 import {exists as queueExists} from '../../client/api/queues/index.js'
 import * as shovels from '../../client/api/shovels.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
@@ -18,13 +17,12 @@ import {planDeliveries, toLastingBinding} from '../messages/lasting_exchange.js'
 import {removeShovel} from '../messages/move/shovel.js'
 import {preflight} from '../preflight.js'
 import type {ResourceRef} from '../state/counts.js'
-import {migrationPrefix} from '../temporary.js'
 import type {PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
 import {explainShovelFailure} from './limitations.js'
 import {removeShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
-import {listMigrationExchanges, type MigrationLink, type StoredLinks, toLinkName} from './stored_links.js'
+import {listMigrationExchanges, type MigrationLink, markerName, type StoredLinks, toLinkName} from './stored_links.js'
 
 /** How the shovels of a virtual host connect to the old cluster. Nothing in it comes from an existing shovel. */
 interface ShovelAccess {
@@ -89,7 +87,7 @@ async function prepareVhost(
   queues: readonly ResourceRef[],
   exchangeOf: ExchangeLookup,
 ) {
-  const names = [`${migrationPrefix}marker`, ...queues.map(exchangeOf)]
+  const names = [markerName, ...queues.map(exchangeOf)]
   const bindings = queues.map((queue) => toLastingBinding(queue, exchangeOf(queue)))
   await disableDefaultDeliveryLimit(client, [vhost])
   await bulk.createAll(client, {
@@ -247,7 +245,7 @@ export async function removeLinks(
   for (const {name} of await listNamedVhosts(clusters.old, [...otherVhosts])) otherVhosts.delete(name)
   const isSelected = (resource: {vhost: string}) =>
     (vhost ?? resource.vhost) === resource.vhost && !otherVhosts.has(resource.vhost)
-  const isMigrationObject = (resource: ResourceRef) => resource.name.startsWith(migrationPrefix) && isSelected(resource)
+  const isMarker = (resource: ResourceRef) => resource.name === markerName && isSelected(resource)
   const listExchanges = async (client: HttpClient) => (await listMigrationExchanges(client, vhost)).filter(isSelected)
   for (const side of ['old', 'new'] as const) {
     const permissions = (await listExchanges(clusters[side])).map((each) => ({...each, access: 'configure'}) as const)
@@ -264,8 +262,6 @@ export async function removeLinks(
     await restoreDefaultDeliveryLimit(client, vhost, isSelected)
     for (const resource of await listExchanges(client))
       await ignoreNotFound(exchanges.remove(client, resource.vhost, resource.name))
-    await deletionMarks.clear(client, isMigrationObject)
+    await deletionMarks.clear(client, isMarker)
   }
-  // Up to 1.0.0-rc.3, this parameter named the old cluster and the shovel user. Any policymaker can write it.
-  await ignoreNotFound(parameters.clearGlobal(clusters.new, `${migrationPrefix}from`))
 }

@@ -1,5 +1,4 @@
 import {createHash, randomBytes} from 'node:crypto'
-import {findOrList} from '../../client/api/lookup.js'
 import * as permissions from '../../client/api/permissions/index.js'
 import * as users from '../../client/api/users/index.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
@@ -15,28 +14,17 @@ import type {PasswordCredentials} from './clusters.js'
 const hash = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 24)
 const toVhostPrefix = (vhost: string) => `${migrationPrefix}${hash(vhost)}-`
 
-/** Also matches the names of 1.0.0-rc.3 and earlier. An operator's own user may have the prefix too. */
-const generatedNamePattern = new RegExp(`^${migrationPrefix}([0-9a-f]{24}-[0-9a-f]{24}|[0-9a-z]{8}-[0-9a-f]{8})$`)
+/** Matches the names of shovel users. The prefix is not enough, because an operator's own user may have it too. */
+const generatedNamePattern = new RegExp(`^${migrationPrefix}[0-9a-f]{24}-[0-9a-f]{24}$`)
 
-export interface ShovelUser {
-  name: string
-  /** The virtual hosts in which it has permissions. Up to 1.0.0-rc.3, one user served all of them. */
-  vhosts: string[]
+/** Lists the names of the shovel users of the old cluster: `GET /api/users`. */
+export async function listShovelUsers(oldClient: HttpClient): Promise<string[]> {
+  const names = await users.listNamesByPrefix(oldClient, migrationPrefix)
+  return names.filter((name) => generatedNamePattern.test(name))
 }
 
-/** Lists the shovel users of the old cluster: `GET /api/users`, and their permissions. */
-export async function listShovelUsers(oldClient: HttpClient): Promise<ShovelUser[]> {
-  const names = (await users.listNamesByPrefix(oldClient, migrationPrefix)).filter((name) =>
-    generatedNamePattern.test(name),
-  )
-  const listAll = async () => [await permissions.list(oldClient)]
-  const grants = (await findOrList(names, (name) => permissions.listForUser(oldClient, name), listAll)).flat()
-  return names.map((name) => ({name, vhosts: grants.filter(({user}) => user === name).map(({vhost}) => vhost)}))
-}
-
-/** Returns whether a user is for the shovels of a virtual host, even if it has no permissions yet. */
-export const isUserOf = ({name, vhosts}: ShovelUser, vhost: string): boolean =>
-  name.startsWith(toVhostPrefix(vhost)) || vhosts.includes(vhost)
+/** Returns whether a shovel user was created for the shovels of a virtual host. */
+export const isUserOf = (username: string, vhost: string): boolean => username.startsWith(toVhostPrefix(vhost))
 
 /**
  * Creates the shovel user of a virtual host, unless the shovels already have its password.
@@ -60,15 +48,14 @@ export async function ensureShovelUser(
 }
 
 /**
- * Deletes the shovel users of a virtual host. One that serves others too only loses its permissions in this one.
+ * Deletes the shovel users of a virtual host.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param currentUser the name of a user to keep
  */
 export async function removeShovelUsers(oldClient: HttpClient, vhost?: string, currentUser?: string): Promise<void> {
   for (const user of await listShovelUsers(oldClient)) {
-    if (user.name === currentUser || (vhost !== undefined && !isUserOf(user, vhost))) continue
-    if (vhost !== undefined && user.vhosts.length > 1) await permissions.clear(oldClient, vhost, user.name)
-    else await ignoreNotFound(users.remove(oldClient, user.name))
+    const isSelected = vhost === undefined || isUserOf(user, vhost)
+    if (isSelected && user !== currentUser) await ignoreNotFound(users.remove(oldClient, user))
   }
 }

@@ -25,6 +25,9 @@ export interface MigrationLink extends ResourceRef {
   oldUri: URL
 }
 
+/** The name of the exchange that marks a virtual host as migrating, on both clusters. */
+export const markerName = `${migrationPrefix}marker`
+
 /** The maximum length of a shovel name. */
 const maxNameBytes = 255
 
@@ -111,7 +114,7 @@ async function fetchLinkPredicate(
   ])
   return ({vhost, oldUri: {username}}) => {
     const vhostUsers = username.startsWith(migrationPrefix) ? allUsers.filter((user) => isUserOf(user, vhost)) : []
-    return vhostUsers.length > 0 ? vhostUsers.some(({name}) => name === username) : preparedVhosts.has(vhost)
+    return vhostUsers.length > 0 ? vhostUsers.includes(username) : preparedVhosts.has(vhost)
   }
 }
 
@@ -125,7 +128,7 @@ export async function listMigrationExchanges(client: HttpClient, vhost?: string)
     vhost === undefined
       ? await exchanges.listAll(client)
       : (await exchanges.list(client, vhost, ['name'])).map(({name}) => ({vhost, name}))
-  return listed.filter(({name}) => name.startsWith(migrationPrefix))
+  return listed.filter(({name}) => name === markerName)
 }
 
 const listPreparedVhosts = async (client: HttpClient, onlyVhost?: string) =>

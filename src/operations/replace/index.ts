@@ -19,7 +19,7 @@ import {
 } from './errors.js'
 import {replaceExchange} from './exchange.js'
 import type {ItemRef, ReplacementItem} from './item.js'
-import {describeJournal, describeKeptShovels, quoteName, stoppedShovelsWarning} from './journal.js'
+import {describeJournal, quoteName, stoppedShovelsWarning} from './journal.js'
 import {raiseDeliveryLimits} from './queues/delivery_limits.js'
 import {type ProgressOptions, replaceQueues} from './queues/replace.js'
 import {abortQueues} from './queues/rollback.js'
@@ -123,7 +123,6 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
   }
   await ReplacementRun.recover(client, unfinished, (run) => restoringClients(io, run, shovels, () => resume(run)))
-  if (unfinished.journal.shovels?.length) io.alert(`Warning: ${describeKeptShovels(unfinished)}.`)
   if (failure) throw failure
 }
 

@@ -15,6 +15,7 @@ import {isRmqctlObject, isStagingQueue, isTemporary, isUnusedMovePolicy, toMoveN
 import {temporaryObjectName} from './item.js'
 import {
   describeJournal,
+  describeUnknownFormat,
   isEmptyJournal,
   isVerified,
   type Journal,
@@ -126,10 +127,10 @@ export async function findInterrupted(
     readJournals(client),
     listStaleDeletionMarks(client, vhost),
   ])
-  for (const stored of journals.filter(
-    ({journal}) => (vhost ?? journal.vhost) === journal.vhost && !isEmptyJournal(journal),
-  )) {
-    const {name, journal} = stored
+  for (const stored of journals.filter(({journal}) => (vhost ?? journal.vhost) === journal.vhost)) {
+    const {name, journal, hasUnknownFormat} = stored
+    if (hasUnknownFormat) unusable.push({command: ['list_global_parameters'], problem: describeUnknownFormat(name)})
+    if (isEmptyJournal(journal)) continue
     if (await mayBeActive(client, journal.vhost, name)) runningJournals.push(journal)
     else if (await isVerified(client, stored)) abandonedJournals.push(journal)
     else

@@ -7,7 +7,7 @@ import {formatList} from '../../lib/text.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {type ChecksumStore, computeChecksum, createPolicyStore, createUserStore} from '../checksums.js'
 import type {ReplacementItem} from './item.js'
-import {isJournal} from './journal_schema.js'
+import {isJournal, isJournalName, isName} from './journal_schema.js'
 
 /**
  * What another run needs to know to clean up after this one. It is stored on the broker as a global parameter before the
@@ -24,20 +24,9 @@ export type Journal = {
   defaultType?: string | undefined
   /** Whether shovels of the run's definitions files may be deleted at the moment. */
   hasStoppedShovels?: boolean | undefined
-  /** The shovels that a run of 1.0.0-rc.3 or earlier has deleted. They are kept for the operator, and never created. */
-  shovels?: Json[] | undefined
   /** The lease owner that last wrote the journal. Every run writes the journal before it changes anything else. */
   owner?: number
 }
-
-/** A journal as the value of its global parameter, where `blockedUsers` has the name that earlier versions gave it. */
-export type JournalRecord = Omit<Journal, 'blockedUsers'> & {keptOut: Journal['blockedUsers']}
-
-/** Converts a journal to the form that is stored and checksummed. */
-export const toRecord = ({blockedUsers, ...fields}: Journal): JournalRecord => ({...fields, keptOut: blockedUsers})
-
-/** The inverse of `toRecord`. */
-export const fromRecord = ({keptOut, ...fields}: JournalRecord): Journal => ({...fields, blockedUsers: keptOut})
 
 /** A journal and the name of its global parameter, which is also the name of the run's lease and checksum store. */
 export interface StoredJournal {
@@ -45,9 +34,11 @@ export interface StoredJournal {
   journal: Journal
   /** Set if the parameter does not exist yet; see `reconstructJournal`. */
   isReconstructed?: true
+  /** Set if this version of rmqctl cannot interpret the parameter. `journal` then has only the virtual host. */
+  hasUnknownFormat?: true
 }
 
-/** A global parameter that has the name of a journal, but from which no run can be recovered. */
+/** A global parameter that has the name of a journal, but that rmqctl can only report. */
 export interface UnusableJournal {
   /** The arguments of the rmqctl command to run next. */
   command: string[]
@@ -69,20 +60,25 @@ export async function readJournals(
   const journals: StoredJournal[] = []
   const unusable: UnusableJournal[] = []
   for (const {name, value} of candidates.sort((a, b) => compareBytes(a.name, b.name))) {
-    const journal = isJournal(value) ? fromRecord(value as JournalRecord) : undefined
-    if (!/^[\w-]{1,64}$/.test(name) || !journal)
+    const stored = parseJournal(name, value)
+    if (stored) journals.push(stored)
+    else
       unusable.push({
         command: ['clear_global_parameter', name],
         problem: `the global parameter ${quoteName(name)} is not a valid journal, and is ignored`,
       })
-    else if (isEmptyJournal(journal) && journal.shovels?.length)
-      unusable.push({command: ['list_global_parameters'], problem: describeKeptShovels({name, journal})})
-    else journals.push({name, journal})
   }
   return {journals, unusable}
 }
 
-/** Like `readJournals`, for the usable ones. They are well-formed, but may be forged. */
+/** Parses a global parameter. Returns `undefined` unless it has a valid name and names a virtual host, as every journal does. */
+function parseJournal(name: string, value: Json): StoredJournal | undefined {
+  if (!isJournalName(name) || !isObject(value) || !isName(value.vhost)) return undefined
+  if (isJournal(value)) return {name, journal: value as Journal}
+  return {name, journal: {vhost: value.vhost, items: [], blockedUsers: []}, hasUnknownFormat: true}
+}
+
+/** Returns the `journals` of `readJournals`. They may be forged, or have an unknown format. */
 export const listJournals = async (client: HttpClient): Promise<StoredJournal[]> =>
   (await readJournals(client)).journals
 
@@ -92,7 +88,7 @@ export const isEmptyJournal = ({items, blockedUsers}: Journal): boolean =>
 
 /** Omits the owner, which decides nothing in a recovery. */
 export const checksumOf = ({name, journal}: StoredJournal): string =>
-  computeChecksum({...toRecord(journal), name, owner: undefined})
+  computeChecksum({...journal, name, owner: undefined})
 
 /** Only an administrator may change the limits of a user and the settings of a virtual host. */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
@@ -100,9 +96,11 @@ export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJourn
     ? createUserStore(client, name)
     : createPolicyStore(client, journal.vhost, name)
 
-/** Whether a journal was written by a user who could make its changes without it. False for 1.0.0-rc.3 and earlier. */
-export const isVerified = async (client: HttpClient, stored: StoredJournal): Promise<boolean> =>
-  isEmptyJournal(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))
+/** Whether a journal matches its stored checksum, which proves that its author had the rights for its changes. */
+export async function isVerified(client: HttpClient, stored: StoredJournal): Promise<boolean> {
+  if (stored.hasUnknownFormat) return false
+  return isEmptyJournal(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))
+}
 
 /**
  * Returns a journal if it is verified, or else a later version that is: an active run may have replaced the journal and
@@ -128,13 +126,9 @@ export function describeJournal({vhost, items}: Journal): string {
   return `the replacement of ${formatList(names, 3) || 'objects'} in vhost ${quoteName(vhost)}`
 }
 
-/** Explains what to do about `Journal.shovels`, in a sentence without a final period. */
-export function describeKeptShovels({name, journal: {shovels = []}}: StoredJournal): string {
-  const names = shovels.map((shovel) =>
-    quoteName(isObject(shovel) && typeof shovel.name === 'string' ? shovel.name : ''),
-  )
-  return `the global parameter '${name}' holds shovels (${formatList(names, 3)}) that are not restored, because any policymaker can write it: review them with list_global_parameters, create yours with set_parameter, and then delete it with clear_global_parameter`
-}
+/** Explains why the journal of a replacement or a restart is refused, and what to do, without a final period. */
+export const describeUnknownFormat = (name: string): string =>
+  `the journal '${name}' has an unknown format: finish its run with the version of rmqctl that wrote it or, if it is forged, run clear_global_parameter ${name}`
 
 /** Explains `Journal.hasStoppedShovels`, without a final period. */
 export const stoppedShovelsWarning =

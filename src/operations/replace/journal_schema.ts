@@ -5,17 +5,31 @@ import {temporaryObjectName} from './item.js'
 
 type Value = Json | undefined
 
-/** Whether a value has the shape of a journal, and each of its items refers only to itself and its temporary object. */
-export function isJournal(value: unknown): boolean {
-  if (!isObject(value)) return false
-  const {vhost, items, keptOut, defaultType = 'classic', shovels = []} = value
+/** Whether rmqctl could have given this name to a journal. Such a name is safe to print in a suggested command. */
+export const isJournalName = (name: string): boolean => /^[\w-]{1,64}$/.test(name)
+
+/** Whether an object has no fields but the given ones. An unknown field may record work that a recovery would skip. */
+export const hasOnlyFields = (object: object, fields: readonly string[]): boolean =>
+  Object.keys(object).every((field) => fields.includes(field))
+
+const journalFields = ['vhost', 'items', 'blockedUsers', 'defaultType', 'hasStoppedShovels', 'owner']
+const itemFields = ['kind', 'vhost', 'name', 'from', 'to', 'allowsLoss', 'discardsIfUnavailable', 'bindings', 'pending']
+
+/** Whether a value has exactly the shape of a `Journal`, and each item refers only to itself and its temporary object. */
+export function isJournal(value: JsonObject): boolean {
+  const {vhost, items, blockedUsers, defaultType = 'classic'} = value
   return (
+    hasOnlyFields(value, journalFields) &&
     isName(vhost) &&
-    isListOf(items, (item) => item.vhost === vhost && isItem(item)) &&
-    isListOf(keptOut, ({user, limit = null}) => isName(user) && (limit === null || isInteger(limit))) &&
-    isName(defaultType) &&
-    Array.isArray(shovels)
+    isListOf(items, (item) => item.vhost === vhost && hasOnlyFields(item, itemFields) && isItem(item)) &&
+    isListOf(blockedUsers, isBlockedUser) &&
+    isName(defaultType)
   )
+}
+
+function isBlockedUser(entry: JsonObject): boolean {
+  const {user, limit = null} = entry
+  return hasOnlyFields(entry, ['user', 'limit']) && isName(user) && (limit === null || isInteger(limit))
 }
 
 function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObject): boolean {
@@ -35,7 +49,8 @@ function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObjec
     isDefinition(from) &&
     isDefinition(to) &&
     isListOf(bindings, isOwnBinding) &&
-    (pending === undefined || (isObject(pending) && isOwnRequest(pending)))
+    (pending === undefined ||
+      (isObject(pending) && hasOnlyFields(pending, ['action', 'queue']) && isOwnRequest(pending)))
   )
 }
 
@@ -52,7 +67,7 @@ function isDefinition(value: Value): boolean {
 }
 
 /** Whether a value can be a segment of a request's path. */
-const isName = (value: Value): value is string =>
+export const isName = (value: Value): value is string =>
   typeof value === 'string' && isAddressable(value) && Buffer.byteLength(value) <= 1024
 
 const isInteger = (value: Value) => typeof value === 'bigint' || Number.isInteger(value)

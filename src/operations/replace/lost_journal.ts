@@ -4,7 +4,7 @@ import {keyOf} from '../../model/topology.js'
 import {computeChecksum} from '../checksums.js'
 import type {ResourceRef} from '../state/counts.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
-import {journalPrefix, listJournals, type StoredJournal, toRecord} from './journal.js'
+import {journalPrefix, listJournals, type StoredJournal} from './journal.js'
 import {waitForLeaseRelease} from './lease.js'
 import {comparedFields} from './queues/definition.js'
 import {clearRunPolicies, type ReplacementRun} from './run.js'
@@ -15,7 +15,11 @@ import {clearRunPolicies, type ReplacementRun} from './run.js'
 function selectOrphans(allQueues: readonly ResourceRef[], journals: readonly StoredJournal[]): ResourceRef[] {
   const items = journals.flatMap(({journal}) => journal.items)
   const journaledKeys = new Set(items.map((item) => keyOf({vhost: item.vhost, name: temporaryObjectName(item)})))
-  return allQueues.filter((queue) => /^rmqctl-queue-[0-9a-f]{16}$/.test(queue.name) && !journaledKeys.has(keyOf(queue)))
+  // A journal with an unknown format may account for any temporary queue of its virtual host.
+  const unknownVhosts = new Set(journals.filter((each) => each.hasUnknownFormat).map(({journal}) => journal.vhost))
+  return allQueues
+    .filter(({vhost}) => !unknownVhosts.has(vhost))
+    .filter((queue) => /^rmqctl-queue-[0-9a-f]{16}$/.test(queue.name) && !journaledKeys.has(keyOf(queue)))
 }
 
 /** Returns a note, without a final period, for each temporary queue that no journal accounts for. */
@@ -57,7 +61,7 @@ export async function reconstructJournal(
   if (items.length === 0) return undefined
   await waitForLeaseRelease(client, {vhost, name: journalPrefix})
   const journal = {vhost, items, blockedUsers: []}
-  return {name: `${journalPrefix}${computeChecksum(toRecord(journal))}`, journal, isReconstructed: true}
+  return {name: `${journalPrefix}${computeChecksum(journal)}`, journal, isReconstructed: true}
 }
 
 /** Deletes the policies of the runs that have no journal. A run writes its journal before its first policy. */

@@ -9,7 +9,15 @@ import {escapeLineForTerminal} from '../../output/terminal.js'
 import {listBlockedUsers} from './block_clients.js'
 import {matchesExchange} from './exchange.js'
 import {type ItemRef, type ReplacementItem, temporaryObjectName} from './item.js'
-import {checksumOf, describeJournal, findVerified, type Journal, quoteName, type StoredJournal} from './journal.js'
+import {
+  checksumOf,
+  describeJournal,
+  describeUnknownFormat,
+  findVerified,
+  type Journal,
+  quoteName,
+  type StoredJournal,
+} from './journal.js'
 import {comparedFields, isReplaced} from './queues/definition.js'
 
 /** The objects that a command line names. */
@@ -80,7 +88,7 @@ export async function inspectRun(
 function findDistrustReason(stored: StoredJournal, isVerified: boolean, {includes}: RunSelection) {
   if (stored.isReconstructed) return 'its journal is missing, so check list_user_limits for users that it has blocked'
   if (!isVerified)
-    return `its journal cannot be verified: an earlier version of rmqctl or any policymaker may have written it (if it is forged, run clear_global_parameter ${stored.name})`
+    return `its journal cannot be verified: any policymaker may have written it (if it is forged, run clear_global_parameter ${stored.name})`
   const unselected = stored.journal.items.find((item) => !includes(item))
   return (
     unselected &&
@@ -113,25 +121,25 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
  * @param isPlanned whether a change of the plan declares an object instead
  */
 export function listRecoverySteps(run: UnfinishedRun, isPlanned: (item: ItemRef) => boolean = () => false): string[] {
-  const steps: string[] = []
-  for (const {item, exists, hasTemporaryObject} of run.objects) {
-    const subject = `${item.kind} '${item.name}'`
-    const contents = item.kind === 'queue' ? 'messages and bindings' : 'bindings and topic permissions'
-    if (!exists)
-      steps.push(`declares ${subject} as ${toCanonicalJson(item.from)}${isPlanned(item) ? ' if its change fails' : ''}`)
-    if (hasTemporaryObject) steps.push(`moves the ${contents} of '${temporaryObjectName(item)}' to ${subject}`)
-    if (item.pending) steps.push(`deletes queue '${item.pending.queue}' if it is half declared or half deleted`)
-    for (const {source, routing_key: key, arguments: args} of item.bindings ?? [])
-      steps.push(`binds ${subject} to exchange '${source}' with the key '${key}' and ${toCanonicalJson(args)}`)
-  }
+  if (run.hasUnknownFormat) return ['is refused, because the journal has an unknown format']
+  const steps = run.objects.flatMap((object) => listObjectSteps(object, isPlanned(object.item)))
   for (const {user, limit} of run.blockedUsers)
     steps.push(`unblocks user '${user}' (max-connections: 0 → ${limit ?? 'none'})`)
-  steps.push(
-    run.journal.shovels?.length
-      ? 'deletes its temporary objects, and keeps the shovels in the journal without creating them'
-      : 'deletes the journal and its temporary objects',
-  )
+  steps.push('deletes the journal and its temporary objects')
   return steps.map(escapeLineForTerminal)
+}
+
+function listObjectSteps({item, exists, hasTemporaryObject}: InspectedObject, isPlanned: boolean): string[] {
+  const steps: string[] = []
+  const subject = `${item.kind} '${item.name}'`
+  const contents = item.kind === 'queue' ? 'messages and bindings' : 'bindings and topic permissions'
+  if (!exists)
+    steps.push(`declares ${subject} as ${toCanonicalJson(item.from)}${isPlanned ? ' if its change fails' : ''}`)
+  if (hasTemporaryObject) steps.push(`moves the ${contents} of '${temporaryObjectName(item)}' to ${subject}`)
+  if (item.pending) steps.push(`deletes queue '${item.pending.queue}' if it is half declared or half deleted`)
+  for (const {source, routing_key: key, arguments: args} of item.bindings ?? [])
+    steps.push(`binds ${subject} to exchange '${source}' with the key '${key}' and ${toCanonicalJson(args)}`)
+  return steps
 }
 
 /**
@@ -140,6 +148,7 @@ export function listRecoverySteps(run: UnfinishedRun, isPlanned: (item: ItemRef)
  * @param trustedChecksums the values of `--trust-journal`; `undefined` for a command without that option
  */
 export function findTrustProblem(run: UnfinishedRun, trustedChecksums: readonly string[] | undefined) {
+  if (run.hasUnknownFormat) return describeUnknownFormat(run.name)
   if (run.distrustReason === undefined || trustedChecksums?.includes(run.checksum)) return undefined
   const advice = trustedChecksums
     ? `To confirm the steps above, add --trust-journal ${run.checksum}`

@@ -21,7 +21,6 @@ import {
   journalPurpose,
   listJournals,
   type StoredJournal,
-  toRecord,
 } from './journal.js'
 import {Lease, waitForLeaseRelease} from './lease.js'
 import type {UnfinishedRun} from './recovery.js'
@@ -139,12 +138,11 @@ export class ReplacementRun {
   #write = (journal: Journal) =>
     parameters.setGlobal(this.client, {
       name: this.name,
-      value: omitUndefined({...toRecord(journal), owner: this.#lease.owner}),
+      value: omitUndefined({...journal, owner: this.#lease.owner}),
     })
 
   /** An empty journal needs no checksum, and lets the next run find the checksum store if this one is killed. */
-  #writeEmptyJournal = () =>
-    this.#write({vhost: this.journal.vhost, items: [], blockedUsers: [], shovels: this.journal.shovels})
+  #writeEmptyJournal = () => this.#write({vhost: this.journal.vhost, items: [], blockedUsers: []})
 
   /**
    * Runs `work` and deletes the journal if it succeeds; otherwise the journal remains for the next run. Always releases
@@ -166,7 +164,7 @@ export class ReplacementRun {
     const userStore = createUserStore(client, name)
     if ((await userStore.read()).length > 0) await userStore.remove()
     await clearRunPolicies(client, journal.vhost, (runName) => runName === name)
-    if (!journal.shovels?.length) await ignoreNotFound(parameters.clearGlobal(client, name))
+    await ignoreNotFound(parameters.clearGlobal(client, name))
   }
 }
 
@@ -206,7 +204,8 @@ export function areConflicting(a: Journal, b: Journal): boolean {
 async function listConflicts(client: HttpClient, {name, journal}: StoredJournal): Promise<StoredJournal[]> {
   const conflicts: StoredJournal[] = []
   for (const other of await listJournals(client)) {
-    if (other.name === name || !areConflicting(journal, other.journal)) continue
+    const mayConflict = other.hasUnknownFormat || areConflicting(journal, other.journal)
+    if (other.name === name || !mayConflict) continue
     if (other.journal.vhost === journal.vhost || (await findVerified(client, other))) conflicts.push(other)
   }
   return conflicts

@@ -7,6 +7,8 @@ import {ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
+import {describeUnknownFormat} from '../replace/journal.js'
+import {hasOnlyFields, isJournalName} from '../replace/journal_schema.js'
 import {generateTemporaryName} from '../temporary.js'
 import type {NodeProcess} from './nodes.js'
 
@@ -52,13 +54,13 @@ export class LeaseHeldError extends ToolError {
 
 const prefix = `rmqctl-${purpose}-`
 
-/** Omits the parameters that do not have the shape of a journal, since any policymaker can write one. */
+/** Lists the global parameters that have the name and the fields of a restart journal. They may be forged. */
 const listRestartJournals = async (client: HttpClient) =>
   (await parameters.listGlobalByPrefix(client, prefix)).filter(
-    ({name, value}) => /^[\w-]{1,64}$/.test(name) && isProgress(value),
+    ({name, value}) => isJournalName(name) && isProgress(value),
   ) as StoredRestartJournal[]
 
-function isProgress(value: Json): boolean {
+function isProgress(value: Json): value is StoredRestartJournal['value'] {
   const hasTypes = (object: Json | undefined, types: Record<string, string>): object is JsonObject =>
     isObject(object) && Object.entries(types).every(([field, type]) => typeof object[field] === type)
   if (!hasTypes(value, {fingerprint: 'string', startedAt: 'number'})) return false
@@ -72,6 +74,26 @@ function isProgress(value: Json): boolean {
     (current === null || isCurrentNode) &&
     (heartbeat === null || typeof heartbeat === 'number')
   )
+}
+
+function hasKnownFormat(value: Json): boolean {
+  if (!isProgress(value) || !hasOnlyFields(value, ['fingerprint', 'startedAt', 'done', 'current', 'heartbeat']))
+    return false
+  return (
+    hasOnlyFields(value.current ?? {}, ['name', 'before', 'isDrained', 'isExecuted']) &&
+    hasOnlyFields(value.current?.before ?? {}, ['version', 'pid', 'uptimeMs'])
+  )
+}
+
+/**
+ * Returns a refusal for each restart journal that this version of rmqctl cannot interpret: `GET /api/global-parameters`.
+ * The run of such a journal may be active, or have left a node out of service.
+ */
+export async function listUnknownFormats(client: HttpClient): Promise<string[]> {
+  const candidates = await parameters.listGlobalByPrefix(client, prefix)
+  return candidates
+    .filter(({name, value}) => isJournalName(name) && !hasKnownFormat(value))
+    .map(({name}) => describeUnknownFormat(name))
 }
 
 const checksumOf = (name: string, progress: Progress) => computeChecksum({...progress, name, heartbeat: undefined})
@@ -88,11 +110,11 @@ export async function listUnverified(
   trustedChecksums: readonly string[],
 ): Promise<string[]> {
   const refusals: string[] = []
-  for (const {name, value} of journals) {
+  for (const {name, value} of journals.filter((journal) => hasKnownFormat(journal.value))) {
     const checksum = checksumOf(name, value)
     if (![...trustedChecksums, ...(await createUserStore(client, name).read())].includes(checksum))
       refusals.push(
-        `the journal of an interrupted restart cannot be verified, because an earlier version of rmqctl or any policymaker may have written it: add --trust-journal ${checksum} to resume as shown, or run clear_global_parameter ${name} to start again`,
+        `the journal of an interrupted restart cannot be verified, because any policymaker may have written it: add --trust-journal ${checksum} to resume as shown, or run clear_global_parameter ${name} to start again`,
       )
   }
   return refusals

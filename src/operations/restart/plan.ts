@@ -15,8 +15,15 @@ import {unsynchronisedMirrorsRule} from '../diagnostics/upgrade/queues.js'
 import {readinessRules} from '../diagnostics/upgrade/readiness.js'
 import {findSingleStepObstacle, matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {Requirements} from '../preflight.js'
-import {describeJournal, listJournals} from '../replace/journal.js'
-import {type CurrentNode, listInterrupted, listUnverified, type Progress, type StoredRestartJournal} from './journal.js'
+import {describeJournal, describeUnknownFormat, listJournals} from '../replace/journal.js'
+import {
+  type CurrentNode,
+  listInterrupted,
+  listUnknownFormats,
+  listUnverified,
+  type Progress,
+  type StoredRestartJournal,
+} from './journal.js'
 import {hasOutdatedStatistics, listLosses, type MessageLoss} from './losses.js'
 import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, type NodeState} from './nodes.js'
 import {fetchObservedQueues, hasSingleCopy, type ObservedQueue} from './queues.js'
@@ -116,6 +123,7 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
     losses: listLosses(queues, nodeNames, pendingNames),
     withUnknownLag: listUnknownLag(states, queues, usesKhepri),
     refusals: [
+      ...(await listUnknownFormats(client)),
       ...(await listUnverified(client, interrupted, options.trustedChecksums)),
       ...problems,
       ...(await listConversions(client)),
@@ -183,9 +191,10 @@ async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boo
 
 /** Lists the conversions and other replacements that are in progress or were interrupted, as clauses with advice. */
 export const listConversions = async (client: HttpClient): Promise<string[]> =>
-  (await listJournals(client)).map(
-    ({journal}) =>
-      `${describeJournal(journal)} is unfinished: let convert_queues or apply finish it, or roll it back with --abort`,
+  (await listJournals(client)).map(({name, journal, hasUnknownFormat}) =>
+    hasUnknownFormat
+      ? describeUnknownFormat(name)
+      : `${describeJournal(journal)} is unfinished: let convert_queues or apply finish it, or roll it back with --abort`,
   )
 
 function findSizeProblem(nodeCount: number, usesKhepri: boolean): [string] | undefined {

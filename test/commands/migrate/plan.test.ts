@@ -233,7 +233,7 @@ describe('migrate plan', () => {
 
 describe('migrate plan after an interrupted replacement', () => {
   it('does not finish it: the mocks accept no such write', async () => {
-    const journal = {name: 'rmqctl-replacing-1', value: {vhost: '/', items: [], shovels: [], keptOut: []}}
+    const journal = {name: 'rmqctl-replacing-1', value: {vhost: '/', items: [], blockedUsers: []}}
     const vhosts = {'/api/vhosts': [{name: '/'}]}
     mockClusters({blue: vhosts, green: {...vhosts, '/api/global-parameters': [journal]}})
     expect(await runMigrate('plan')).toMatchObject({exitCode: 0})

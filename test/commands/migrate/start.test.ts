@@ -2,7 +2,13 @@ import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
 import {useFakeClock} from '../../helpers/clock.js'
-import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
+import {
+  createMigrationShovel,
+  mockClusters,
+  recordWrites,
+  runMigrate,
+  toShovelUsername,
+} from '../../helpers/migration.js'
 
 describe('migrate start', () => {
   it('connects the queues that both clusters have, and restarts no shovel that is up to date', async () => {
@@ -243,13 +249,12 @@ describe('migrate start', () => {
     [
       'is migrating elsewhere',
       {
-        '/api/users': [{name: 'rmqctl-migrate-mjhx0k2a-22222222'}],
-        '/api/permissions': [{vhost: '/', user: 'rmqctl-migrate-mjhx0k2a-22222222'}],
+        '/api/users': [{name: toShovelUsername('/', 2)}],
       },
     ],
   ])('refuses a third cluster that %s', async (_, blue) => {
     const shovel = createMigrationShovel('a', 'new')
-    shovel.value['src-uri'] = 'amqp://rmqctl-migrate-mjhx0k2a-11111111:s3cret@old:5672/%2F'
+    shovel.value['src-uri'] = `amqp://${toShovelUsername('/', 1)}:s3cret@old:5672/%2F`
     mockClusters({blue: {...blue, '/api/vhosts': [{name: '/'}]}, green: {'/api/parameters': [shovel]}})
     for (const argv of [['start'], ['switch', '--all'], ['status'], ['finish']])
       expect([argv, await runMigrate(...argv)]).toMatchObject([
@@ -272,4 +277,24 @@ describe('migrate start', () => {
       })
     },
   )
+})
+
+describe('migrate start after an interrupted replacement on the new cluster', () => {
+  const definition = {durable: true, auto_delete: false, arguments: {}}
+  const items = [{kind: 'queue', vhost: '/', name: 'a', from: definition, to: definition}]
+
+  it.each([
+    ['cannot be verified', {}],
+    ['has an unknown format', {shovels: []}],
+  ])('changes nothing if the journal %s', async (problem, fields) => {
+    const journal = {name: 'rmqctl-replacing-1', value: {vhost: '/', items, blockedUsers: [], ...fields}}
+    const both = {'/api/vhosts': [{name: '/'}]}
+    mockClusters({
+      blue: {...both, '/api/queues/%2F': [{...definition, vhost: '/', name: 'a', type: 'classic', messages: 0}]},
+      green: {...both, '/api/global-parameters': [journal]},
+    })
+    const writes = recordWrites()
+    expect(await runMigrate('start')).toMatchObject({exitCode: 2, stderr: expect.stringContaining(problem)})
+    expect([...writes.keys()]).toEqual([])
+  })
 })

@@ -7,7 +7,7 @@ import {listQueuePairs} from '../../../src/operations/migrate/queue_pairs.js'
 import {ensureShovelUser, removeShovelUsers} from '../../../src/operations/migrate/shovel_users.js'
 import {fetchStoredLinks} from '../../../src/operations/migrate/stored_links.js'
 import {createTestContext} from '../../helpers/context.js'
-import {createMigrationShovel, mockClusters, recordWrites} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, recordWrites, toShovelUsername} from '../../helpers/migration.js'
 import {connectToMock} from '../../helpers/mock_client.js'
 import {mockNetwork, omittedQueues} from '../../helpers/network.js'
 import {fakeServers} from '../../helpers/nock_sockets.js'
@@ -209,19 +209,9 @@ describe('a link', () => {
 })
 
 describe('the cleanup', () => {
-  const toUser = (digit: number) => `rmqctl-migrate-mjhx0k2a-0000000${digit}`
-  const grants = [
-    {user: toUser(1), vhost: '/'},
-    {user: toUser(2), vhost: 'web'},
-    {user: toUser(3), vhost: '/'},
-    {user: toUser(3), vhost: 'web'},
-    {user: 'rmqctl-migrate-operator', vhost: '/'},
-  ]
-  const users = {
-    '/api/permissions': grants,
-    '/api/users': [...new Set(grants.map(({user}) => user))].map((name) => ({name})),
-  }
-  const lastWrite = 'green DELETE /global-parameters/rmqctl-migrate-from'
+  const toUser = (digit: number) => toShovelUsername('/', digit)
+  const names = [toUser(1), toShovelUsername('web', 2), toUser(3), `${toUser(4)}-operator`]
+  const users = {'/api/users': names.map((name) => ({name}))}
 
   it('deletes only the generated users that no other virtual host needs', async () => {
     mockClusters({blue: users, green: {}})
@@ -229,12 +219,12 @@ describe('the cleanup', () => {
     await removeLinks(connect(), {links: [], ignored: []}, '/')
     expect([...writes.keys()].filter((write) => /users|permissions/.test(write))).toEqual([
       `blue DELETE /users/${toUser(1)}`,
-      `blue DELETE /permissions/%2F/${toUser(3)}`,
+      `blue DELETE /users/${toUser(3)}`,
     ])
   })
 
   it('clears the deletion marks of its own exchanges in the selected virtual host', async () => {
-    const mark = {vhost: '/', component: 'exchange-delete-in-progress', name: 'rmqctl-migrate-a'}
+    const mark = {vhost: '/', component: 'exchange-delete-in-progress', name: 'rmqctl-migrate-marker'}
     mockClusters({blue: {'/api/parameters': [mark, {...mark, vhost: 'web'}, {...mark, name: 'events'}]}, green: {}})
     const writes = recordWrites()
     await removeLinks(connect(), {links: [], ignored: []}, '/')
@@ -247,22 +237,25 @@ describe('the cleanup', () => {
     mockClusters({blue: users, green: {}})
     const writes = recordWrites()
     await removeShovelUsers(connect().old, '/', toUser(1))
-    expect([...writes.keys()]).toEqual([`blue DELETE /permissions/%2F/${toUser(3)}`])
+    expect([...writes.keys()]).toEqual([`blue DELETE /users/${toUser(3)}`])
   })
 
   it('keeps the objects of applications, and those of a migration from a third cluster', async () => {
     const own = {...policy, type: 'fanout'}
-    const objects = [own, {...own, name: 'rmqctl-migrate-a'}, {...own, vhost: 'web', name: 'rmqctl-migrate-a'}]
+    const objects = [
+      own,
+      {...own, name: 'rmqctl-migrate-marker'},
+      {...own, vhost: 'web', name: 'rmqctl-migrate-marker'},
+    ]
     mockClusters({
       blue: {'/api/exchanges': []},
       green: {'/api/exchanges': objects, '/api/exchanges/%2F': objects, '/api/operator-policies': objects},
     })
     const writes = recordWrites()
-    await removeLinks(connect(), {links: [], ignored: [{vhost: 'web', name: 'rmqctl-migrate-a'}]})
+    await removeLinks(connect(), {links: [], ignored: [{vhost: 'web', name: 'rmqctl-migrate-marker'}]})
     expect([...writes.keys()]).toEqual([
-      'green DELETE /operator-policies/%2F/rmqctl-migrate-a',
-      'green DELETE /exchanges/%2F/rmqctl-migrate-a',
-      lastWrite,
+      'green DELETE /operator-policies/%2F/rmqctl-migrate-marker',
+      'green DELETE /exchanges/%2F/rmqctl-migrate-marker',
     ])
   })
 })

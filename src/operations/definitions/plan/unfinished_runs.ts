@@ -15,7 +15,7 @@ import {usesItem} from '../../replace/shovels.js'
 import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import {selectMatching} from './affected_state.js'
-import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
+import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag, vhostNameOf} from './plan.js'
 import {duringReplacement} from './replacement_risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => itemKeyOf(kind === 'queue' ? queue : exchange, {vhost, name})
@@ -46,7 +46,10 @@ export async function planRecoveries(
   const recoveries: Recovery[] = []
   for (const stored of journals) {
     const {journal} = stored
-    const concernsObjects = selectsRun(selection, journal) || concernsRun(journal, listedItems, changes)
+    // A journal with an unknown format may cover any object of its virtual host.
+    const mayCoverChange = stored.hasUnknownFormat && changes.some((change) => vhostNameOf(change) === journal.vhost)
+    const concernsObjects =
+      mayCoverChange || selectsRun(selection, journal) || concernsRun(journal, listedItems, changes)
     if (concernsObjects || (concernsUsers(journal, changes) && (await isVerified(client, stored))))
       recoveries.push(toRecovery(await inspectRun(client, stored, selection), changes))
     else if (selection.includesVhost(journal.vhost)) notes.push(`${describeJournal(journal)} is unfinished`)

@@ -26,7 +26,7 @@ export const setTemporaryPolicy = (run: ReplacementRun): Promise<void> => setPol
 
 /**
  * Clears the policies of a run that ends. A temporary queue that outlives the run, because it holds messages that the
- * new queue rejected, gets a policy with its own name. Up to 1.0.0-rc.2, every temporary queue had one.
+ * new queue rejected, gets a policy with its own name.
  */
 export async function clearTemporaryPolicies(run: ReplacementRun): Promise<void> {
   const {client, journal} = run

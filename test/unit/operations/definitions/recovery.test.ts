@@ -7,7 +7,7 @@ import {kindOf} from '../../../../src/operations/definitions/kinds/index.js'
 import {Outcomes} from '../../../../src/operations/definitions/plan/outcomes.js'
 import type {Plan, Recovery} from '../../../../src/operations/definitions/plan/plan.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/replace/item.js'
-import {checksumOf, fromRecord, type JournalRecord} from '../../../../src/operations/replace/journal.js'
+import {checksumOf, type Journal} from '../../../../src/operations/replace/journal.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages} from '../../../helpers/fake_broker.js'
 import {FakeDirectory} from '../../../helpers/fake_directory.js'
@@ -33,14 +33,14 @@ const conversion = {queues: [{name: 'q', type: 'quorum'}]}
 let broker: FakeDirectory
 
 /** A journal with a default type has its checksum in a user. */
-function storeJournal(fields: Partial<JournalRecord> = {}) {
-  const journal = {vhost: '/', items: [item], keptOut: [], defaultType: 'quorum', ...fields}
+function storeJournal(fields: Partial<Journal> = {}) {
+  const journal = {vhost: '/', items: [item], blockedUsers: [], defaultType: 'quorum', ...fields}
   broker.globalParameters.set(journalName, journal)
-  broker.addUser(journalName, [checksumOf({name: journalName, journal: fromRecord(journal)})])
+  broker.addUser(journalName, [checksumOf({name: journalName, journal})])
 }
 
 function blockUser() {
-  storeJournal({keptOut: [{user: 'web', limit: 5}]})
+  storeJournal({blockedUsers: [{user: 'web', limit: 5}]})
   const limits = [{user: 'web', value: {'max-connections': 0}}]
   broker.responses
     .set('/user-limits', limits)

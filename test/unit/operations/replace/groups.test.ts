@@ -239,14 +239,14 @@ describe('a group of queues', {timeout: 120_000}, () => {
     ])
   })
 
-  it('finishes a run of 1.0.0-rc.2, with its policy and its route', async () => {
+  it('deletes the dedicated policy and the route of a temporary queue when it finishes an interrupted run', async () => {
     const [item, temp] = [addQueue('orders', 0, {isBound: false}), toTempName('orders')]
     broker.addQueue(temp, createMessages(2), quorum)
     broker.bind('events', temp, 'orders')
     broker.addExchange(`${temp}-out`, 'fanout')
     broker.policies.set(temp, {name: temp, pattern: `^${temp}$`, 'apply-to': 'queues', priority: 9, definition: {}})
     const items = [{...item, pending: {action: 'delete', queue: 'orders'}}]
-    broker.globalParameters.set('rmqctl-replacing-1', {vhost: '/', items, shovels: [], keptOut: []})
+    broker.globalParameters.set('rmqctl-replacing-1', {vhost: '/', items, blockedUsers: []})
     const {stderr} = await run('convert_queues')
     broker.addQueue('other')
     const confirmation = stderr.trim().split(' ').slice(-2)

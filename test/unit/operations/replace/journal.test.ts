@@ -1,7 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {computeChecksum} from '../../../../src/operations/checksums.js'
-import {checksumOf, findVerified, toRecord} from '../../../../src/operations/replace/journal.js'
+import {checksumOf, findVerified} from '../../../../src/operations/replace/journal.js'
 import {ReplacementRun} from '../../../../src/operations/replace/run.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
@@ -19,7 +18,7 @@ it('the journal is written again after a failure', async () => {
     if (method === 'PUT' && parameter) name = parameter
     return response.writeHead(mayWrite || !parameter ? 204 : 400, brokerHeaders).end(mayWrite ? '' : '{"error":"x"}')
   })
-  const journal = {vhost: '/', items: [], shovels: [], blockedUsers: []}
+  const journal = {vhost: '/', items: [], blockedUsers: []}
   const run = await ReplacementRun.start(open(`http://127.0.0.1:${port}`), journal)
   await run.execute(async () => {
     mayWrite = false
@@ -29,18 +28,12 @@ it('the journal is written again after a failure', async () => {
   })
 })
 
-it('the checksum of a journal covers the stored field names', () => {
-  const journal = {vhost: '/', items: [], blockedUsers: [{user: 'app'}]}
-  const record = {vhost: '/', items: [], keptOut: [{user: 'app'}]}
-  expect(checksumOf({name: 'x', journal})).toBe(computeChecksum({...record, name: 'x'}))
-})
-
 it('a journal that an active run has rewritten since it was read is not mistaken for a forged one', async () => {
   const name = 'rmqctl-replacing-x'
   const listed = {name, journal: {vhost: '/', items: [], blockedUsers: [{user: 'app'}]}}
   const latest = {name, journal: {...listed.journal, blockedUsers: [{user: 'app', limit: 7}]}}
   const port = await servers.http(({url = ''}, response) => {
-    const body = url.includes('global') ? [{name, value: toRecord(latest.journal)}] : {name, tags: [checksumOf(latest)]}
+    const body = url.includes('global') ? [{name, value: latest.journal}] : {name, tags: [checksumOf(latest)]}
     return response.writeHead(200, brokerHeaders).end(JSON.stringify(body))
   })
   expect(await findVerified(open(`http://127.0.0.1:${port}`), listed)).toEqual(latest)

@@ -4,13 +4,7 @@ import {abortRuns} from '../../../../src/operations/replace/abort.js'
 import {blockClients, unblockClients} from '../../../../src/operations/replace/block_clients.js'
 import {IncompleteReplacementError} from '../../../../src/operations/replace/errors.js'
 import {type ReplaceOptions, replaceAll, resumeRun} from '../../../../src/operations/replace/index.js'
-import {
-  checksumOf,
-  isVerified,
-  type Journal,
-  listJournals,
-  toRecord,
-} from '../../../../src/operations/replace/journal.js'
+import {checksumOf, isVerified, type Journal, listJournals} from '../../../../src/operations/replace/journal.js'
 import {reconstructJournal} from '../../../../src/operations/replace/lost_journal.js'
 import {inspectRun} from '../../../../src/operations/replace/recovery.js'
 import {ReplacementRun} from '../../../../src/operations/replace/run.js'
@@ -56,7 +50,7 @@ const addPolicy = (policy: string) =>
 /** Stores the journal of an interrupted run, and returns that run. */
 function interrupt(overrides: Partial<Journal> = {}) {
   const journal = createJournal(overrides)
-  broker.globalParameters.set(name, toRecord(journal))
+  broker.globalParameters.set(name, journal)
   return inspectRun(connectToMock(), {name, journal}, {includes: () => true, includesVhost: () => true})
 }
 
@@ -143,8 +137,16 @@ describe('a run', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it('does not start beside a journal with an unknown format, unless that is for another virtual host', async () => {
+    broker.globalParameters.set(name, {vhost: '/', format: 2})
+    await expect(replace()).rejects.toMatchObject({exit: 'differs'})
+    expect(broker.writes).toEqual([])
+    broker.globalParameters.set(name, {vhost: 'web', format: 2})
+    expect(await replace()).toBe(true)
+  })
+
   it('gives way to a run that has started at the same time', async () => {
-    broker.once(/^PUT \/global/, () => void broker.globalParameters.set(name, toRecord(createJournal())))
+    broker.once(/^PUT \/global/, () => void broker.globalParameters.set(name, createJournal()))
     await expect(replace()).rejects.toThrow('is unfinished')
     expect(broker.queues.get('orders')?.type).toBe('classic')
   })
@@ -248,22 +250,27 @@ describe('a stored journal', () => {
   const withItem = (fields: object) => ({items: [{...createItem(), ...fields}]})
 
   it.each<[string, object]>([
-    ['a virtual host that no path can name', {vhost: '..', items: []}],
-    ['a user that no path can name', {keptOut: [{user: '..'}]}],
+    ['a user that no path can name', {blockedUsers: [{user: '..'}]}],
     ['a queue that no path can name', withItem({name: '..'})],
     ['a queue with a newline', withItem({name: 'ord\ners'})],
     ['the temporary queue of another run', withItem({name: temporary})],
     ['a binding in another virtual host', withItem({bindings: [{...binding, vhost: 'web'}]})],
     ['a binding of an exchange', withItem({bindings: [{...binding, destination_type: 'exchange'}]})],
     ['a new definition in another virtual host', withItem({to: {...createItem().to, vhost: 'web'}})],
-  ])('is ignored if it has %s', async (_, fields) => {
-    broker.globalParameters.set(name, {...toRecord(createJournal()), ...fields})
+  ])('has an unknown format if it has %s', async (_, fields) => {
+    broker.globalParameters.set(name, {...createJournal(), ...fields})
+    const journal = {vhost: '/', items: [], blockedUsers: []}
+    expect(await listJournals(connectToMock())).toEqual([{name, journal, hasUnknownFormat: true}])
+  })
+
+  it('is not listed if no path can name its virtual host', async () => {
+    broker.globalParameters.set(name, createJournal({vhost: '..', items: []}))
     expect(await listJournals(connectToMock())).toEqual([])
   })
 
   it('is used only under a name that rmqctl could have generated', async () => {
     for (const each of [name, `${name}\n`])
-      broker.globalParameters.set(each, toRecord(createJournal(withItem({bindings: [binding]}))))
+      broker.globalParameters.set(each, createJournal(withItem({bindings: [binding]})))
     expect(await listJournals(connectToMock())).toMatchObject([{name}])
   })
 

@@ -1,5 +1,4 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-
 import type {JsonObject} from '../../../../src/lib/json.js'
 import {
   binding,
@@ -13,12 +12,14 @@ import {
 } from '../../../../src/operations/definitions/kinds/index.js'
 import type {Change} from '../../../../src/operations/definitions/plan/plan.js'
 import {concernsRun, concernsUsers} from '../../../../src/operations/definitions/plan/unfinished_runs.js'
+import {findInterrupted} from '../../../../src/operations/replace/interrupted.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/replace/item.js'
-import {checksumOf, fromRecord, type JournalRecord} from '../../../../src/operations/replace/journal.js'
+import {checksumOf, type Journal} from '../../../../src/operations/replace/journal.js'
 import {areConflicting} from '../../../../src/operations/replace/run.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
@@ -43,29 +44,28 @@ const shovel = {
   name: 'feed',
   value: {'src-uri': 'amqp://', 'src-queue': 'orders', 'dest-uri': 'amqp://', 'dest-queue': 'copy'},
 }
-const createJournal = (): JournalRecord => ({
+const createJournal = (): Journal => ({
   vhost: '/',
   items: [createItem('orders')],
-  keptOut: [{user: 'web', limit: 5}],
+  blockedUsers: [{user: 'web', limit: 5}],
 })
 
 describe('two runs', () => {
-  it.each<[string, Partial<JournalRecord>, boolean]>([
+  it.each<[string, Partial<Journal>, boolean]>([
     ['different queues', {}, false],
     ['the same queue', {items: [createItem('orders')]}, true],
     ['the same name in another vhost', {vhost: 'web', items: [createItem('orders', {vhost: 'web'})]}, false],
     ['an exchange of the same vhost', {items: [createItem('events', {kind: 'exchange'})]}, true],
-    ['the same blocked user', {vhost: 'web', items: [], keptOut: [{user: 'web'}]}, true],
+    ['the same blocked user', {vhost: 'web', items: [], blockedUsers: [{user: 'web'}]}, true],
     ['a stopped shovel in the same vhost', {hasStoppedShovels: true}, true],
   ])('with %s', (_, overrides, isConflict) => {
-    const journal = fromRecord(createJournal())
-    const other = fromRecord({
+    const journal = createJournal()
+    const other: Journal = {
       vhost: '/',
       items: [createItem('other')],
-      shovels: [],
-      keptOut: [{user: 'app'}],
+      blockedUsers: [{user: 'app'}],
       ...overrides,
-    })
+    }
     expect([areConflicting(journal, other), areConflicting(other, journal)]).toEqual([isConflict, isConflict])
   })
 })
@@ -96,7 +96,7 @@ describe('a plan', () => {
   ])('to %s the %s %j concerns a run: %s', (action, kindName, fields, expected) => {
     const entry = {kind: kinds[kindName], item: {vhost: '/', ...fields}}
     const changes = action === 'keep' ? [] : [{...entry, action, effects: {}} as unknown as Change]
-    const journal = fromRecord(createJournal())
+    const journal = createJournal()
     expect(concernsRun(journal, action === 'keep' ? [entry] : [], changes) || concernsUsers(journal, changes)).toBe(
       expected,
     )
@@ -123,11 +123,11 @@ describe('with an interrupted run', () => {
   })
 
   /** Stores a journal with its checksum, as an administrator's run does. */
-  function storeJournal(journal: JournalRecord): void {
+  function storeJournal(journal: Journal): void {
     broker.globalParameters.set(journalName, journal)
     broker.users.set(journalName, {
       name: journalName,
-      tags: [checksumOf({name: journalName, journal: fromRecord(journal)})],
+      tags: [checksumOf({name: journalName, journal})],
     })
   }
 
@@ -215,7 +215,7 @@ describe('with an interrupted run', () => {
       expect([connectionLimit, broker.shovels.size]).toEqual([5, 0])
       expect(broker.globalParameters.get(journalName)).toMatchObject({
         items: [{name: 'orders'}],
-        keptOut: [{user: 'web'}],
+        blockedUsers: [{user: 'web'}],
       })
 
       isFailing = false
@@ -480,7 +480,7 @@ describe('with an interrupted run', () => {
 
     it('stops if the journal changes after the plan', async () => {
       interrupt()
-      const forged = {...createJournal(), keptOut: [{user: 'web', limit: 999}]}
+      const forged = {...createJournal(), blockedUsers: [{user: 'web', limit: 999}]}
       broker.on(/^PUT \/queues\/rmqctl-replacing/, () => void broker.globalParameters.set(journalName, forged))
       expect((await rerun()).stderr).toContain('has changed since it was read')
       expect([connectionLimit, broker.queues.has('orders')]).toEqual([0, false])
@@ -493,13 +493,12 @@ describe('with an interrupted run', () => {
     const route = {vhost: '/', source: 'events', destination: 'orders', destination_type: 'queue' as const}
     const ownBinding = {...route, routing_key: '#', arguments: {}}
 
-    it.each<[string, Partial<JournalRecord>]>([
+    it.each<[string, Partial<Journal>]>([
       ['an old definition', {items: [createItem('orders', {from: lossy})]}],
       ['a new definition', {items: [createItem('orders', {to: lossy, allowsLoss: true})]}],
       ['a binding', {items: [createItem('orders', {bindings: [ownBinding]})]}],
-      ['a limit', {keptOut: [{user: 'web', limit: null}]}],
+      ['a limit', {blockedUsers: [{user: 'web', limit: null}]}],
       ['a default queue type', {defaultType: 'stream'}],
-      ['a shovel', {shovels: [shovel]}],
     ])('nothing is written after a change to %s', async (_, fields) => {
       interrupt()
       forge(fields)
@@ -510,27 +509,54 @@ describe('with an interrupted run', () => {
 
     it('a confirmation holds only for the journal that was shown', async () => {
       interrupt()
-      forge({keptOut: []})
+      forge({blockedUsers: []})
       const confirmation = readConfirmation(await rerun())
-      forge({keptOut: [{user: 'web', limit: 999}]})
+      forge({blockedUsers: [{user: 'web', limit: 999}]})
       expect(await rerun(...confirmation)).toMatchObject({exitCode: 2})
       expect(broker.writes).toEqual([])
     })
 
-    it.each([
-      ['a rerun', rerun],
-      ['--abort', (...args: string[]) => run('apply', '--abort', ...args)],
-    ])('%s neither creates nor discards the shovels in a confirmed journal of 1.0.0-rc.3', async (_, command) => {
+    const unknownFormat = {exitCode: 2, stderr: expect.stringContaining('has an unknown format')}
+
+    it('neither a checksum nor --trust-journal makes an unknown field acceptable', async () => {
       interrupt()
-      forge({shovels: [shovel]})
-      const stderr = expect.stringContaining("holds shovels ('feed') that are not restored")
-      expect(await command(...readConfirmation(await command()))).toMatchObject({exitCode: 0, stderr})
-      expect(await command()).toMatchObject({exitCode: 0, stderr})
-      expect([broker.getPayloads('orders'), connectionLimit, broker.shovels.size]).toEqual([payloads, 5, 0])
-      expect(broker.globalParameters.get(journalName)).toMatchObject({items: [], shovels: [shovel]})
+      const journal = {...createJournal(), shovels: [shovel]}
+      storeJournal(journal)
+      const confirmations = [journal, {vhost: '/', items: [], blockedUsers: []}].map(
+        (each) => `--trust-journal=${checksumOf({name: journalName, journal: each})}`,
+      )
+      expect(await rerun(...confirmations)).toMatchObject(unknownFormat)
+      expect(await run('apply', '--abort', ...confirmations)).toMatchObject(unknownFormat)
+      expect(await run('convert_queues', '--disconnect', ...confirmations)).toMatchObject(unknownFormat)
+      expect(broker.writes).toEqual([])
+    })
+
+    it('an unknown format stops a new policy in its virtual host only', async () => {
+      const file = writeDefinitionsFile('policies: [{name: short, pattern: ^x, definition: {max-length: 1}}]')
+      forge({format: 2})
+      expect(await run('apply', file)).toMatchObject(unknownFormat)
+      forge({format: 2, vhost: 'web'})
+      expect(await run('apply', file)).toMatchObject({exitCode: 0})
+    })
+
+    it('an unknown format is not taken for a missing journal', async () => {
+      interrupt(quorum)
+      forge({format: 2})
+      expect((await run('apply', '--abort', '-p', '/')).stderr).not.toContain(temporary)
+    })
+
+    it('an unknown format is a finding of doctor', async () => {
+      forge({format: 2})
+      expect(await findInterrupted(connectToMock(), [])).toMatchObject([{message: unknownFormat.stderr}])
     })
 
     it.each<[string, object]>([
+      ['an unknown field in an item', {items: [{...createItem('orders'), phase: 2}]}],
+      ['an unknown field for a user', {blockedUsers: [{user: 'web', channels: 1}]}],
+      [
+        'an unknown field in a request',
+        {items: [{...createItem('orders'), pending: {action: 'delete', queue: 'orders', node: 'a'}}]},
+      ],
       ['no list of items', {items: {}}],
       ['an item in another vhost', {items: [createItem('orders', {vhost: 'web'})]}],
       ['a definition with a name', {items: [{...createItem('orders'), from: {...lossy, name: 'other'}}]}],
@@ -539,10 +565,17 @@ describe('with an interrupted run', () => {
         {items: [createItem('orders', {bindings: [{...ownBinding, destination: 'spy'}]})]},
       ],
       ['a request for another queue', {items: [createItem('orders', {pending: {action: 'delete', queue: 'other'}})]}],
-      ['a non-numeric limit', {keptOut: [{user: 'web', limit: {}}]}],
-    ])('it is reported and ignored if it has %s', async (_, fields) => {
+      ['a non-numeric limit', {blockedUsers: [{user: 'web', limit: {}}]}],
+    ])('it is refused if it has %s', async (_, fields) => {
       broker.addQueue('orders', [], quorum)
       forge(fields)
+      expect(await rerun()).toMatchObject(unknownFormat)
+      expect(broker.writes).toEqual([])
+    })
+
+    it('it is only reported if it names no virtual host', async () => {
+      broker.addQueue('orders', [], quorum)
+      forge({vhost: 1})
       expect(await rerun()).toMatchObject({exitCode: 0, stderr: expect.stringContaining('is not a valid journal')})
       expect(broker.writes).toEqual([])
     })
