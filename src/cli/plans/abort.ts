@@ -48,14 +48,7 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
   for (const run of runs) if (run.journal.hasStoppedShovels) io.alert(`Warning: ${stoppedShovelsWarning}.`)
   const [error] = [...errors, ...refusals]
   if (error && items.length + unblockedUsers.length === 0) throw error
-  command.printer.printNotes(describeLastingExchanges(await listLastingExchanges(client, items)))
-  const lines = items.flatMap(formatItem)
-  if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
-  await command.printer.printResult({
-    lines: lines.length > 0 ? lines : ['There is nothing to abort.'],
-    object: fromJson({items, unblocked_users: unblockedUsers}),
-    rows: items.map((item) => Object.entries({error: '', ...item}).map(([name, value]) => [name, fromJson(value)])),
-  })
+  await printOutcome(command, items, unblockedUsers)
   if (error instanceof NothingChanged) throw error
   if (error) throw new ToolError(error.message, 'partial', {cause: error})
   const unfinishedCount = items.filter(({result}) => result === 'unfinished').length
@@ -64,6 +57,22 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
       `${pluralize(unfinishedCount, 'object')} could not be rolled back, for the reasons above. No messages were lost: fix the cause, then run ${command.id} --abort again.`,
       'partial',
     )
+}
+
+/** Prints the state of each aborted object, where its messages are, and which users were unblocked. */
+async function printOutcome(
+  {client, printer}: ConnectedCommand,
+  items: readonly AbortedItem[],
+  unblockedUsers: readonly string[],
+): Promise<void> {
+  printer.printNotes(describeLastingExchanges(await listLastingExchanges(client, items)))
+  const lines = items.flatMap(formatItem)
+  if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
+  await printer.printResult({
+    lines: lines.length > 0 ? lines : ['There is nothing to abort.'],
+    object: fromJson({items, unblocked_users: unblockedUsers}),
+    rows: items.map((item) => Object.entries({error: '', ...item}).map(([name, value]) => [name, fromJson(value)])),
+  })
 }
 
 /** Lists the exchanges through which messages have returned to their queues. */

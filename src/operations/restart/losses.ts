@@ -27,18 +27,25 @@ export function listLosses(
   nodeNames: readonly string[],
   stopping: readonly string[],
 ): MessageLoss[] {
-  return queues.flatMap((queue): MessageLoss | [] => {
-    const messages = countOf(queue)
-    if (queue.type !== 'classic' || messages === 0 || !isAvailable(queue) || stopping.length === 0) return []
-    // Its consumers may be connected to any node, and mirrors do not help.
-    if (queue.auto_delete && !queue.exclusive && queue.statistics.consumers !== 0)
-      return {queue, messages, cause: 'auto-delete'}
-    if (!stopping.includes(queue.node ?? '') || !hasSingleCopy(queue, nodeNames)) return []
-    if (queue.exclusive) return {queue, messages, cause: 'exclusive'}
-    if (!queue.durable) return {queue, messages, cause: 'not-durable'}
-    const transientCount = countTransient(queue)
-    return transientCount === 0 ? [] : {queue, messages: transientCount, cause: 'transient'}
-  })
+  if (stopping.length === 0) return []
+  return queues.flatMap((queue) => findLoss(queue, nodeNames, stopping) ?? [])
+}
+
+function findLoss(
+  queue: ObservedQueue,
+  nodeNames: readonly string[],
+  stopping: readonly string[],
+): MessageLoss | undefined {
+  const messages = countOf(queue)
+  if (queue.type !== 'classic' || messages === 0 || !isAvailable(queue)) return undefined
+  // Its consumers may be connected to any node, and mirrors do not help.
+  if (queue.auto_delete && !queue.exclusive && queue.statistics.consumers !== 0)
+    return {queue, messages, cause: 'auto-delete'}
+  if (!stopping.includes(queue.node ?? '') || !hasSingleCopy(queue, nodeNames)) return undefined
+  if (queue.exclusive) return {queue, messages, cause: 'exclusive'}
+  if (!queue.durable) return {queue, messages, cause: 'not-durable'}
+  const transientCount = countTransient(queue)
+  return transientCount === 0 ? undefined : {queue, messages: transientCount, cause: 'transient'}
 }
 
 /**

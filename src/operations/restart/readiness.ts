@@ -119,15 +119,26 @@ export function isBack(node: PlannedNode, before: NodeProcess, options: RestartO
       )
     }
     if (state.process) assertVersion(state.process.version)
-    const outage = describeOutOfService(state)
-    if (outage) return [outage]
-    const downVhosts = await vhosts.listDownOn(client, name)
-    if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${name}`)
-    const queues = await fetchObservedQueues(client)
-    const unrecovered = queues.filter((queue) => queue.type === 'classic' && queue.node === name && !isAvailable(queue))
-    if (unrecovered.length > 0) return unrecovered.map(describeOutage)
-    const lagging = await replicas.listLagging(client, states, queues)
-    // Another node that is down is the likely cause: 4.2.5 then reports the status of no member.
-    return lagging.length === 0 ? [] : [...states.flatMap((other) => describeOutOfService(other) ?? []), ...lagging]
+    return listRecoveryBlockers(client, state, states, replicas)
   }
+}
+
+/** Lists what a restarted node still lacks, as clauses: its listeners, virtual hosts, queues or up-to-date replicas. */
+async function listRecoveryBlockers(
+  client: HttpClient,
+  state: NodeState,
+  states: readonly NodeState[],
+  replicas: ReplicaMonitor,
+): Promise<string[]> {
+  const {name} = state
+  const outage = describeOutOfService(state)
+  if (outage) return [outage]
+  const downVhosts = await vhosts.listDownOn(client, name)
+  if (downVhosts.length > 0) return downVhosts.map((vhost) => `vhost '${vhost}' is not running on ${name}`)
+  const queues = await fetchObservedQueues(client)
+  const unrecovered = queues.filter((queue) => queue.type === 'classic' && queue.node === name && !isAvailable(queue))
+  if (unrecovered.length > 0) return unrecovered.map(describeOutage)
+  const lagging = await replicas.listLagging(client, states, queues)
+  // Another node that is down is the likely cause: 4.2.5 then reports the status of no member.
+  return lagging.length === 0 ? [] : [...states.flatMap((other) => describeOutOfService(other) ?? []), ...lagging]
 }

@@ -26,22 +26,36 @@ const needsNamedQueue = (state: VhostState): boolean =>
     .flatMap((queue) => (queue ? state.possibleRetentions(queue.name) : []))
     .some(({deadLetterExchange, deadLetterKey}) => deadLetterExchange === '' && deadLetterKey === undefined)
 
+/** A queue on a dead-letter route, and the routing key with which messages reach it; `undefined` for any key. */
+interface Hop {
+  name: string
+  key: string | undefined
+}
+
+/** Lists the queues to which one queue may dead-letter messages directly. */
+function listNextHops(state: VhostState, {name, key}: Hop): Hop[] {
+  if (!state.findQueue(name)) return []
+  return state.possibleRetentions(name).flatMap((retention) => {
+    const {deadLetterExchange: exchange, deadLetterKey} = retention
+    const limits = retention.listDroppingLimits()
+    if (exchange === undefined || (limits.length === 0 && !retention.deadLettersRejections)) return []
+    // An overflow pushes out older messages, which can have any key.
+    const keys = limits.some((limit) => limit.startsWith('max-length')) ? [key, undefined] : [key]
+    return keys.flatMap((ownKey) => {
+      const routingKey = deadLetterKey ?? ownKey
+      return state.findReceivers(exchange, {routingKey}).map((target) => ({name: target, key: routingKey}))
+    })
+  })
+}
+
 /** Lists the queues that messages may reach once the queue of their route has dead-lettered them. */
 function listTargets({queue, routingKey, state}: Route): string[] {
   const targets = new Set<string>()
   const hops = new Map([['', {name: queue, key: routingKey}]])
-  for (const {name, key} of hops.values()) {
-    for (const retention of state.findQueue(name) ? state.possibleRetentions(name) : []) {
-      const {deadLetterExchange: exchange, deadLetterKey} = retention
-      const limits = retention.listDroppingLimits()
-      if (exchange === undefined || (limits.length === 0 && !retention.deadLettersRejections)) continue
-      // An overflow pushes out older messages, which can have any key.
-      const keys = limits.some((limit) => limit.startsWith('max-length')) ? [key, undefined] : [key]
-      for (const nextKey of keys.map((each) => deadLetterKey ?? each))
-        for (const target of state.findReceivers(exchange, {routingKey: nextKey})) {
-          targets.add(target)
-          hops.set(JSON.stringify([target, nextKey]), {name: target, key: nextKey})
-        }
+  for (const hop of hops.values()) {
+    for (const next of listNextHops(state, hop)) {
+      targets.add(next.name)
+      hops.set(JSON.stringify([next.name, next.key]), next)
     }
   }
   return [...targets]

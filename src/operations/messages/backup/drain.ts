@@ -119,26 +119,36 @@ export class Drain {
 
   /** Fetches and requeues the next messages. @returns `undefined` if they have to be removed first */
   async #peek(count: number): Promise<PeekResult | 'too large' | undefined> {
-    const {isChunked, isLossAllowed, findBlocker, plan} = this.#options
+    const {isChunked, isLossAllowed, plan} = this.#options
     try {
       const firstSeen = new Map<string, number>()
       const peeked = await (plan.reorders === 'all' ? this.#peekAtWholeQueue() : this.#peekAtHead(count, firstSeen))
       if (!peeked)
         return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#client, this.#options)}
-      const isOrderKept = plan.reorders === undefined || plan.reorders === 'redelivered'
-      for (const [index, message] of peeked.entries()) {
-        const blocker = await findBlocker(message)
-        if (blocker) return {chunk: isOrderKept ? peeked.slice(0, index) : [], blocker}
-      }
-      if (firstSeen.size === 0) return {chunk: peeked}
-      const ranks = new Map(peeked.map((each) => [each, firstSeen.get(fingerprintMessage(each)) ?? firstSeen.size]))
-      return {chunk: peeked.toSorted((a, b) => Number(ranks.get(a)) - Number(ranks.get(b)))}
+      return await this.#selectChunk(peeked, firstSeen)
     } catch (error) {
       if (error instanceof BackupFileError) throw error
       await this.#save([])
       if (error instanceof TooLarge && isChunked && count > 1) return 'too large'
       throw this.#addProgressToError(error)
     }
+  }
+
+  /**
+   * Selects the peeked messages that may be removed, in their original order.
+   *
+   * @param firstSeen the original position of each reordered message, by fingerprint
+   */
+  async #selectChunk(peeked: Received[], firstSeen: ReadonlyMap<string, number>): Promise<PeekResult> {
+    const {findBlocker, plan} = this.#options
+    const isOrderKept = plan.reorders === undefined || plan.reorders === 'redelivered'
+    for (const [index, message] of peeked.entries()) {
+      const blocker = await findBlocker(message)
+      if (blocker) return {chunk: isOrderKept ? peeked.slice(0, index) : [], blocker}
+    }
+    if (firstSeen.size === 0) return {chunk: peeked}
+    const ranks = new Map(peeked.map((each) => [each, firstSeen.get(fingerprintMessage(each)) ?? firstSeen.size]))
+    return {chunk: peeked.toSorted((a, b) => Number(ranks.get(a)) - Number(ranks.get(b)))}
   }
 
   /**

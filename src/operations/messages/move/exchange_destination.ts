@@ -107,71 +107,138 @@ export async function openExchangeDestination(
 ): Promise<MoveDestination> {
   const {source, total, routingKey, isLossAllowed} = request
   const {vhost, name} = exchangeRef
-  const exchange = await exchanges.find(client, vhost, name)
-  if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
-  const state = await loadRoutes(client, exchangeRef, request)
-  const {routing} = state
-  const outgoingBindings = listOutgoing(state, name)
-  const alternate = routing.findAlternateExchange(name)
-  // A CC header can route a message to any of them, whatever its routing key is.
-  const receivers = state.findReceivers(name)
+  const exchange = await loadExchange(client, exchangeRef, request)
+  const {state, receivers} = exchange
   await assertAvailable(client, vhost, receivers)
-  if (outgoingBindings.length === 0 && alternate === undefined)
-    throw new ToolError(
-      `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
-      'unavailable',
-    )
-  if (routingKey !== undefined && routing.reachesQueue(name, {routingKey}) === 'never')
-    throw new ToolError(`unroutable: no binding on '${name}' matches the routing key '${routingKey}'.`, 'unavailable')
+  assertHasRoute(exchange, routingKey)
   if (!isLossAllowed) await assertNoLoss(client, state, receivers, request)
   const route = new TemporaryRoute(client, source, vhost)
   const destination = {name, route, ...describeReceivers(client, state, receivers, request)}
   if (total === 0) return destination
 
-  const isRouted = routesAll(state, name, routingKey)
-  // Unroutable messages must not return to the source with another key.
-  const isCopyable =
-    routingKey === undefined &&
-    vhost === source.vhost &&
-    copyableExchangeTypes.includes(exchange.type) &&
-    outgoingBindings.every((binding) => leadsToQueue(state, binding))
-  const needsCopy = !isRouted && isCopyable
-  if (!isLossAllowed) {
-    if (!isRouted && !isCopyable) throw dataLossError(`exchange '${name}' drops unroutable messages`)
-    const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
-      type === 'queue' ? [] : [...routing.findReachableQueues(target)],
-    )
-    await assertStaysRoutable(client, source, vhost, needsCopy ? indirectReceivers : receivers)
-  }
-  const unreliableQueue = needsCopy ? await findUnreliableQueue(client, source, state, receivers) : undefined
-  const isBypassed = exchange.internal || unreliableQueue !== undefined
-  if (isBypassed) {
-    const reason = exchange.internal ? 'is internal' : `would drop them if '${unreliableQueue}' went away`
+  const unroutable = decideUnroutable(exchange, request)
+  if (!isLossAllowed) await assertNothingDropped(client, source, exchange, unroutable)
+  const bypassReason = await findBypassReason(client, source, exchange, unroutable)
+  if (bypassReason) {
     const hasWaited = await request.acceptWarning(
-      `the messages would arrive through a temporary exchange, because '${name}' ${reason}. A consumer that republishes them there, as Celery does to retry a task, loses them. To avoid this, move them to a queue.`,
+      `the messages would arrive through a temporary exchange, because '${name}' ${bypassReason}. A consumer that republishes them there, as Celery does to retry a task, loses them. To avoid this, move them to a queue.`,
     )
     if (hasWaited) return openExchangeDestination(client, exchangeRef, {...request, since: clock.now()})
   }
   await warnOfUnroutableDeadLetters(client, state, receivers, {...request, exchange: name})
-  if (needsCopy) {
-    const open = isBypassed ? openExchangeCopy : openSortedDestination
-    return open(client, {type: exchange.type, bindings: outgoingBindings}, destination, request)
+  if (unroutable !== 'returned') return openUnsortedDestination(client, exchange, destination, request)
+  const open = bypassReason ? openExchangeCopy : openSortedDestination
+  return open(client, exchange, destination, request)
+}
+
+/** The destination exchange of a move, as it was before the move. */
+interface LoadedExchange extends ResourceRef {
+  type: string
+  internal: boolean
+  /** The bindings whose source is the exchange. */
+  bindings: readonly Binding[]
+  /** The name of the alternate exchange, if there is one. */
+  alternate: string | undefined
+  /** All queues behind the exchange. A CC header can route a message to any of them, whatever its routing key is. */
+  receivers: readonly string[]
+  state: VhostState
+}
+
+/** Loads an exchange with its routes and queues. @throws ToolError (65) if the exchange does not exist */
+async function loadExchange(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  request: MoveRequest,
+): Promise<LoadedExchange> {
+  const exchange = await exchanges.find(client, vhost, name)
+  if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
+  const state = await loadRoutes(client, {vhost, name}, request)
+  return {
+    vhost,
+    name,
+    type: exchange.type,
+    internal: exchange.internal,
+    bindings: listOutgoing(state, name),
+    alternate: state.routing.findAlternateExchange(name),
+    receivers: state.findReceivers(name),
+    state,
   }
-  const entry = {vhost, name, internal: exchange.internal}
+}
+
+/** @throws ToolError (69) if an exchange routes no message at all, or none with the routing key */
+function assertHasRoute({name, bindings, alternate, state}: LoadedExchange, routingKey: string | undefined): void {
+  if (bindings.length === 0 && alternate === undefined)
+    throw new ToolError(
+      `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
+      'unavailable',
+    )
+  if (routingKey !== undefined && state.routing.reachesQueue(name, {routingKey}) === 'never')
+    throw new ToolError(`unroutable: no binding on '${name}' matches the routing key '${routingKey}'.`, 'unavailable')
+}
+
+/**
+ * What happens to the unroutable messages of a move: there are `none`, they are sorted out and `returned` to the source, or
+ * they are `dropped` by the exchange.
+ */
+type Unroutable = 'none' | 'returned' | 'dropped'
+
+function decideUnroutable(
+  {vhost, name, type, bindings, state}: LoadedExchange,
+  {source, routingKey}: MoveRequest,
+): Unroutable {
+  if (routesAll(state, name, routingKey)) return 'none'
+  // Unroutable messages must not return to the source with another key.
+  const isCopyable =
+    routingKey === undefined &&
+    vhost === source.vhost &&
+    copyableExchangeTypes.includes(type) &&
+    bindings.every((binding) => leadsToQueue(state, binding))
+  return isCopyable ? 'returned' : 'dropped'
+}
+
+/** @throws ToolError (2) if an exchange may drop messages as unroutable, now or when a node stops */
+async function assertNothingDropped(
+  client: HttpClient,
+  source: MoveSource,
+  {vhost, name, bindings, receivers, state}: LoadedExchange,
+  unroutable: Unroutable,
+): Promise<void> {
+  if (unroutable === 'dropped') throw dataLossError(`exchange '${name}' drops unroutable messages`)
+  const indirectReceivers = bindings.flatMap(({destination, destination_type: type}) =>
+    type === 'queue' ? [] : [...state.routing.findReachableQueues(destination)],
+  )
+  await assertStaysRoutable(client, source, vhost, unroutable === 'returned' ? indirectReceivers : receivers)
+}
+
+/** Returns why a shovel must publish to a temporary exchange instead of the destination, such as `is internal`. */
+async function findBypassReason(
+  client: HttpClient,
+  source: MoveSource,
+  {internal, state, receivers}: LoadedExchange,
+  unroutable: Unroutable,
+): Promise<string | undefined> {
+  const queue = unroutable === 'returned' ? await findUnreliableQueue(client, source, state, receivers) : undefined
+  if (internal) return 'is internal'
+  return queue === undefined ? undefined : `would drop them if '${queue}' went away`
+}
+
+/** Opens a route that publishes the selected messages to an exchange without sorting them by its bindings. */
+async function openUnsortedDestination(
+  client: HttpClient,
+  {vhost, name, internal, bindings, alternate, receivers, state}: LoadedExchange,
+  destination: MoveDestination,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const {source, routingKey} = request
+  const entry = {vhost, name, internal}
   const stillRoutesAll = async () =>
-    (alternate === undefined && (await keepsQueueBindings(client, exchangeRef, outgoingBindings))) ||
-    routesAll(await loadRoutes(client, exchangeRef, request), name, routingKey)
-  const stillRoutes = isRouted ? stillRoutesAll : undefined
+    (alternate === undefined && (await keepsQueueBindings(client, entry, bindings))) ||
+    routesAll(await loadRoutes(client, entry, request), name, routingKey)
+  const stillRoutes = routesAll(state, name, routingKey) ? stillRoutesAll : undefined
   if (!request.filter)
     return {...destination, stillRoutes, route: await TemporaryRoute.toExchange(client, source, entry)}
   const openRoute: TransferTarget['openRoute'] = (each, from) => TemporaryRoute.toExchange(each, from, entry, from.name)
   return openFilteredDestination(client, {vhost, name, receivers, openRoute, stillRoutes}, request)
-}
-
-/** The type and the outgoing bindings of an exchange. */
-interface ExchangeRoutes {
-  type: string
-  bindings: readonly Binding[]
 }
 
 /**
@@ -180,7 +247,7 @@ interface ExchangeRoutes {
  */
 async function openSortedDestination(
   client: HttpClient,
-  {type, bindings}: ExchangeRoutes,
+  {type, bindings}: LoadedExchange,
   {name, receivers, fetchCapacity, findLoss}: MoveDestination,
   request: MoveRequest,
 ): Promise<MoveDestination> {
@@ -215,7 +282,7 @@ function recountRouted({returned}: StagedRoute, result: MoveResult, moved: numbe
 /** Routes through a copy of an exchange, whose alternate exchange returns unroutable messages to the source. */
 async function openExchangeCopy(
   client: HttpClient,
-  {type, bindings}: ExchangeRoutes,
+  {type, bindings}: LoadedExchange,
   destination: MoveDestination,
   request: MoveRequest,
 ): Promise<MoveDestination> {

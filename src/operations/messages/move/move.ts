@@ -14,7 +14,7 @@ import {fetchDepth, fetchRejectedCount, type InitialDepths} from '../../state/co
 import {generateMoveName} from '../../temporary.js'
 import type {Backlog} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
-import {dataLossError, type MoveResult, withRouteCleanup} from './route.js'
+import {dataLossError, type MoveResult, type ShovelOutcome, withRouteCleanup} from './route.js'
 import {IdleShovelError, moveChunk} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
 
@@ -99,6 +99,21 @@ function explainFailure(error: unknown, {moved, total}: MoveResult): unknown {
   return new ToolError(message, 'partial', {cause: error})
 }
 
+/** The work of one shovel. */
+interface Chunk {
+  /** The number of messages to move. */
+  size: number
+  /** Whether an interruption deletes the shovel, instead of waiting for its end. */
+  isCancellable: boolean
+}
+
+interface ChunkResult {
+  outcome: ShovelOutcome
+  /** The number of messages that the shovel has taken from the source; an estimate if it was cancelled. */
+  moved: number
+}
+
+/** The state and the steps of one call of `moveMessages`. */
 class Move {
   readonly result: MoveResult
   readonly shovelName: string
@@ -153,25 +168,44 @@ class Move {
 
   async #moveChunks(): Promise<void> {
     const {client, result, options} = this
-    const {source, signal} = options
-    const isCancellable = result.total > defaultChunkSize && (await mayMissAcknowledgements(client, source))
-    // Each shovel requeues the messages that it has prefetched beyond its chunk.
-    const maxSize = source.risk || isCancellable ? result.total : defaultChunkSize
-    while (result.moved < result.total && !signal.aborted) {
-      if (this.#capacity === 0 && result.moved > 0) this.#capacity = await options.fetchCapacity()
-      const size = Math.min(maxSize, this.#capacity, result.total - result.moved)
-      if (size === 0) return
+    const largestChunk = await this.#planLargestChunk()
+    while (!this.#isFinished && !options.signal.aborted) {
+      const chunk = await this.#planNextChunk(largestChunk)
+      if (!chunk) break
       const movedBefore = result.moved
-      await this.#moveChunk(size, isCancellable).catch(ignoreError(CapacityShrank))
-      if (result.wasDisrupted) return
+      const transferred = await this.#transferChunk(chunk).catch(ignoreError(CapacityShrank))
+      if (transferred) this.#record(chunk, transferred)
+      if (result.wasDisrupted) break
       await assertReceiversAvailable(client, options, movedBefore)
-      await assertStillRoutes(options, movedBefore, size)
-      if (result.isStarved || result.wasRejected) return
+      await assertStillRoutes(options, movedBefore, chunk.size)
     }
   }
 
-  /** @throws CapacityShrank */
-  async #moveChunk(size: number, isCancellable: boolean): Promise<void> {
+  /** Whether all messages are moved, the source has run empty, or the destination rejects messages. */
+  get #isFinished(): boolean {
+    const {moved, total, isStarved, wasRejected = false} = this.result
+    return moved >= total || isStarved || wasRejected
+  }
+
+  /** Decides whether the messages are split into chunks of the default size, or one shovel may move them all. */
+  async #planLargestChunk(): Promise<Chunk> {
+    const {source} = this.options
+    const {total} = this.result
+    const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(this.client, source))
+    // Each shovel requeues the messages that it has prefetched beyond its chunk.
+    return {size: source.risk || isCancellable ? total : defaultChunkSize, isCancellable}
+  }
+
+  /** Sizes the next chunk so that it fits into the destination. @returns `undefined` if the destination is full */
+  async #planNextChunk(largest: Chunk): Promise<Chunk | undefined> {
+    const {moved, total} = this.result
+    if (this.#capacity === 0 && moved > 0) this.#capacity = await this.options.fetchCapacity()
+    const size = Math.min(largest.size, this.#capacity, total - moved)
+    return size === 0 ? undefined : {...largest, size}
+  }
+
+  /** Runs the shovel of one chunk. @throws CapacityShrank if a repeated check finds that the chunk no longer fits */
+  async #transferChunk({size, isCancellable}: Chunk): Promise<ChunkResult> {
     const {client, result, shovelName} = this
     const {source, queue, route, routingKey, signal} = this.options
     await raiseDeliveryLimit(client, source)
@@ -194,8 +228,13 @@ class Move {
       })
     // Publishers make the estimate for a cancelled shovel too low.
     const removed = outcome.wasCancelled ? initialDepth.messages - (await fetchDepth(client, source)).messages : size
-    Object.assign(result, outcome, {moved: result.moved + Math.min(size, Math.max(0, removed))})
-    this.#progressCount = result.moved
+    return {outcome, moved: Math.min(size, Math.max(0, removed))}
+  }
+
+  #record({size}: Chunk, {outcome, moved}: ChunkResult): void {
+    Object.assign(this.result, outcome)
+    this.result.moved += moved
+    this.#progressCount = this.result.moved
     this.#capacity -= size
   }
 

@@ -25,26 +25,12 @@ interface MoveReport {
 export async function summarizeMove(client: HttpClient, report: MoveReport): Promise<string | undefined> {
   const {result, source, cancellation, destination} = report
   const {total, moved, rejected, returned, isStarved, wasDisrupted} = result
-  const {name, queue} = destination ?? {}
-  const target = name === undefined ? '' : ` to '${name}'`
-  if (wasDisrupted) {
-    const sourceCount = await fetchCountIfKnown(client, source)
-    const destinationCount = queue && (await fetchCountIfKnown(client, queue))
-    const destinationText =
-      destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
-    throw new ToolError(
-      `the broker or its shovel failed during the move. There ${sourceCount === 1 ? 'is' : 'are'} ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. In-flight messages may be in both.`,
-      'partial',
-    )
-  }
+  const target = destination ? ` to '${destination.name}'` : ''
+  if (wasDisrupted) throw await createDisruptionError(client, report)
   // After an interruption, the remaining messages may well be routable.
   const wasCutShort = cancellation.signal.aborted && moved + rejected < total
   if (rejected > 0 && !wasCutShort) {
-    const reason = queue
-      ? `'${name}' rejects publishes`
-      : destination?.countUnroutable
-        ? `no binding of '${name}' matches the others, or a queue rejects publishes`
-        : 'a queue rejects publishes'
+    const reason = describeRejection(destination)
     throw new ToolError(
       `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.`,
       'partial',
@@ -59,4 +45,25 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   if (isStarved)
     return `At most ${pluralize(moved, 'message')} moved: another client has taken messages from '${source.name}' since they were counted`
   return `${pluralize(moved, 'message')} moved`
+}
+
+/** Creates the error (3) for a move whose own counts are unreliable. It states the current counts of the queues. */
+async function createDisruptionError(client: HttpClient, {source, destination}: MoveReport): Promise<ToolError> {
+  const {name, queue} = destination ?? {}
+  const sourceCount = await fetchCountIfKnown(client, source)
+  const destinationCount = queue && (await fetchCountIfKnown(client, queue))
+  const destinationText =
+    destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
+  return new ToolError(
+    `the broker or its shovel failed during the move. There ${sourceCount === 1 ? 'is' : 'are'} ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. In-flight messages may be in both.`,
+    'partial',
+  )
+}
+
+/** Says why a destination has not accepted all messages, as a clause. */
+function describeRejection(destination: MoveReport['destination']): string {
+  if (destination?.queue) return `'${destination.name}' rejects publishes`
+  if (destination?.countUnroutable)
+    return `no binding of '${destination.name}' matches the others, or a queue rejects publishes`
+  return 'a queue rejects publishes'
 }

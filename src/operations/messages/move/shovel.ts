@@ -94,62 +94,102 @@ export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promis
 export async function waitForShovel(
   client: HttpClient,
   shovel: ResourceRef,
-  chunk: Omit<ChunkOptions, 'route' | 'size' | 'shovelName'>,
+  chunk: WatchedChunk,
 ): Promise<ShovelOutcome> {
-  const {source, initialDepth} = chunk
-  const outcome = {isStarved: false, wasDisrupted: false}
-  let lastDepth = initialDepth
-  let changedAt = clock.now()
-  let consumedAt = clock.now()
-  let countedAt = clock.now()
-  let downSince: number | undefined
-  let outage = ''
-  const check = async (): Promise<ShovelOutcome | undefined> => {
-    const isBrokerDown = downSince !== undefined
-    const isCountDue = isBrokerDown || clock.now() - countedAt > countIntervalMs
-    const cachedDepth = isCountDue ? undefined : lastDepth
-    const pollResult = await pollShovel(client, source, shovel, {isBrokerDown, cachedDepth})
-    if (pollResult === undefined) return outcome
-    if (isCountDue) countedAt = clock.now()
+  const monitor = new ShovelMonitor(client, shovel, chunk)
+  const wait = () => poll(() => monitor.check(), {until: isDefined, intervalMs: pollDelayMs})
+  return (await client.waitFor(() => monitor.describeWait(), wait)) as ShovelOutcome
+}
+
+type WatchedChunk = Omit<ChunkOptions, 'route' | 'size' | 'shovelName'>
+
+/** Infers the progress of one shovel from the message counts of its source. All times are `clock` times. */
+class ShovelMonitor {
+  readonly #outcome: ShovelOutcome = {isStarved: false, wasDisrupted: false}
+  #lastDepth: QueueDepth
+  #countedAt = clock.now()
+  /** When the counts last proved that messages were consumed. */
+  #consumedAt = clock.now()
+  /** When the shovel last seemed to work. The idle and stall timeouts count from here. */
+  #activeAt = clock.now()
+  /** The start and the latest error of the current outage of the broker. */
+  #outage: {since: number; summary: string} | undefined
+
+  constructor(
+    readonly client: HttpClient,
+    readonly shovel: ResourceRef,
+    readonly chunk: WatchedChunk,
+  ) {
+    this.#lastDepth = chunk.initialDepth
+  }
+
+  /** Polls the shovel once. @returns its outcome, or `undefined` if it has not ended */
+  async check(): Promise<ShovelOutcome | undefined> {
+    const isBrokerDown = this.#outage !== undefined
+    const isCountDue = isBrokerDown || clock.now() - this.#countedAt > countIntervalMs
+    const cachedDepth = isCountDue ? undefined : this.#lastDepth
+    const pollResult = await pollShovel(this.client, this.chunk.source, this.shovel, {isBrokerDown, cachedDepth})
+    if (pollResult === undefined) return this.#outcome
+    if (isCountDue) this.#countedAt = clock.now()
     if (pollResult instanceof ToolError) {
-      outcome.wasDisrupted = true
-      downSince ??= clock.now()
-      outage = pollResult.summary
-      if (chunk.signal?.aborted || clock.now() - downSince > outageTimeoutMs)
-        throw moveInProgressError(client, pollResult, shovel)
-    } else {
-      // Messages that were unacknowledged before the shovel started belong to other consumers.
-      const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
-      if (downSince !== undefined || showsConsumption(lastDepth, pollResult)) changedAt = consumedAt = clock.now()
-      const mayBeOutpaced = !isIdle && pollResult.messages > lastDepth.messages
-      if (mayBeOutpaced && clock.now() - consumedAt < outpacedTimeoutMs) changedAt = clock.now()
-      downSince = undefined
-      lastDepth = pollResult
-      chunk.onProgress?.(pollResult.messages_ready)
-      if (chunk.isCancellable && chunk.signal?.aborted) {
-        await removeShovel(client, shovel)
-        return {...outcome, wasCancelled: true}
-      }
-      const unchangedMs = clock.now() - changedAt
-      // The broker does not restart every shovel that fails midway (seen on 3.13.7). Such a shovel counts as stalled.
-      const mayHaveRun = outcome.wasDisrupted || pollResult.messages < initialDepth.messages
-      const mayHaveFailed = mayHaveRun && pollResult.messages_ready > 0
-      if (isIdle && !mayHaveFailed && unchangedMs > idleTimeoutMs(pollResult))
-        return {...outcome, ...(await removeIdleShovel(client, source, shovel, pollResult))}
-      if (unchangedMs > stallTimeoutMs) {
-        await removeShovel(client, shovel)
-        return {...outcome, wasDisrupted: true}
-      }
+      this.#recordOutage(pollResult)
+      return undefined
     }
-    return undefined
+    this.#recordDepth(pollResult)
+    return this.#removeIfCancelledOrStuck(pollResult)
   }
-  const describeWait = () => {
-    if (downSince !== undefined) return `the broker, up to ${outageTimeoutMs / 1000} seconds: ${outage}`
-    return clock.now() - changedAt > 2 * countIntervalMs ? `the shovel to move messages out of '${source.name}'` : ''
+
+  /** Says what the command is waiting for, for the progress line. Empty while the shovel makes progress. */
+  describeWait(): string {
+    if (this.#outage) return `the broker, up to ${outageTimeoutMs / 1000} seconds: ${this.#outage.summary}`
+    const isSlow = clock.now() - this.#activeAt > 2 * countIntervalMs
+    return isSlow ? `the shovel to move messages out of '${this.chunk.source.name}'` : ''
   }
-  return (await client.waitFor(describeWait, () =>
-    poll(check, {until: isDefined, intervalMs: pollDelayMs}),
-  )) as ShovelOutcome
+
+  /** @throws MoveInProgressError (3) if the outage has lasted too long, or the wait is cancelled */
+  #recordOutage(error: ToolError): void {
+    this.#outcome.wasDisrupted = true
+    this.#outage = {since: this.#outage?.since ?? clock.now(), summary: error.summary}
+    if (this.chunk.signal?.aborted || clock.now() - this.#outage.since > outageTimeoutMs)
+      throw moveInProgressError(this.client, error, this.shovel)
+  }
+
+  #recordDepth(depth: QueueDepth): void {
+    const now = clock.now()
+    if (this.#outage || showsConsumption(this.#lastDepth, depth)) {
+      this.#consumedAt = now
+      this.#activeAt = now
+    }
+    const mayBeOutpaced = !this.#isIdle(depth) && depth.messages > this.#lastDepth.messages
+    if (mayBeOutpaced && now - this.#consumedAt < outpacedTimeoutMs) this.#activeAt = now
+    this.#outage = undefined
+    this.#lastDepth = depth
+    this.chunk.onProgress?.(depth.messages_ready)
+  }
+
+  /** Whether the shovel holds no message. Messages that were unacknowledged before it started belong to other consumers. */
+  #isIdle(depth: QueueDepth): boolean {
+    return depth.messages_unacknowledged <= this.chunk.initialDepth.messages_unacknowledged
+  }
+
+  /** Deletes the shovel if it is cancelled, idle or stalled. @returns its outcome, or `undefined` if it may run on */
+  async #removeIfCancelledOrStuck(depth: QueueDepth): Promise<ShovelOutcome | undefined> {
+    const {client, shovel, chunk} = this
+    const outcome = this.#outcome
+    if (chunk.isCancellable && chunk.signal?.aborted) {
+      await removeShovel(client, shovel)
+      return {...outcome, wasCancelled: true}
+    }
+    const inactiveMs = clock.now() - this.#activeAt
+    // The broker does not restart every shovel that fails midway (seen on 3.13.7). Such a shovel counts as stalled.
+    const mayHaveRun = outcome.wasDisrupted || depth.messages < chunk.initialDepth.messages
+    const mayHaveFailed = mayHaveRun && depth.messages_ready > 0
+    if (this.#isIdle(depth) && !mayHaveFailed && inactiveMs > idleTimeoutMs(depth))
+      return {...outcome, ...(await removeIdleShovel(client, chunk.source, shovel, depth))}
+    if (inactiveMs <= stallTimeoutMs) return undefined
+    await removeShovel(client, shovel)
+    return {...outcome, wasDisrupted: true}
+  }
 }
 
 /**

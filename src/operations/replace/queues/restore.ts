@@ -10,7 +10,7 @@ import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Retention} from '../../../model/retention.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
-import {unknownVolume} from '../../../model/vhost_state.js'
+import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import {declareLastingExchange} from '../../messages/lasting_exchange.js'
 import {countReady, fetchDepth, fetchMovableCount} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
@@ -23,6 +23,13 @@ import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {refreshQueues} from './inspect.js'
 import {moveMemberMessages} from './moves.js'
 
+/** Moves the messages of a member's temporary queue back to its queue. The guard applies to the start of the shovel. */
+type BacklogMover = (member: QueueReplacement, guard: Guard) => Promise<unknown>
+
+/** Says, as a clause, why a member's queue would lose messages that its old queue kept; `undefined` if it would not. */
+type LossFinder = (member: QueueReplacement) => Promise<string | undefined>
+
+/** Prevents the start of a shovel whose destination would lose messages. */
 class LossPredicted extends Error {
   /** @param reason a clause */
   constructor(readonly reason: string) {
@@ -38,8 +45,7 @@ class LossPredicted extends Error {
  */
 export async function restoreQueues(
   group: QueueGroup,
-  moveBacklog = (member: QueueReplacement, guard: Guard): Promise<unknown> =>
-    moveMemberMessages(group, member, 'back', guard),
+  moveBacklog: BacklogMover = (member, guard) => moveMemberMessages(group, member, 'back', guard),
 ): Promise<void> {
   const {client, vhost} = group
   await sleepUntil(Math.max(...group.members.map(({durableAt}) => durableAt)))
@@ -55,27 +61,42 @@ export async function restoreQueues(
     if (!member.hasTempQueue) return
     const unavailableQueue = unavailableQueues.find(({name}) => name === item.name || name === tempQueue.name)
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
-    let isRepeated = false
-    const assertNoLoss = async () => {
-      // The policies that were loaded for the group may have changed while the shovel was held up.
-      const findCurrentLoss = isRepeated ? await loadDestinations(group, 'live', [member]) : findLoss
-      isRepeated = true
-      const reason = await findCurrentLoss(member)
-      if (reason) throw new LossPredicted(reason)
-    }
-    let reason: string | undefined
-    try {
-      const guard = await runCheck(client, assertNoLoss)
-      // Messages are moved before bindings, to preserve their order.
-      if (member.hasBacklog || (await countReady(client, tempQueue)) > 0) await moveBacklog(member, guard)
-    } catch (error) {
-      if (!(error instanceof LossPredicted)) throw error
-      reason = error.reason
-    }
+    const reason = await restoreBacklog(group, member, findLoss, moveBacklog)
+    // Messages are moved before bindings, to preserve their order.
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)
     if (reason) throw createLeftoverError(group, member, reason, await fetchMovableCount(client, tempQueue))
     await moveRemainingMessages(group, member)
   })
+}
+
+/**
+ * Moves the messages of a temporary queue back, unless the member's queue would lose some.
+ *
+ * @returns why the messages were not moved, as a clause
+ */
+async function restoreBacklog(
+  group: QueueGroup,
+  member: QueueReplacement,
+  findLoss: LossFinder,
+  moveBacklog: BacklogMover,
+): Promise<string | undefined> {
+  const {client} = group
+  let isRepeated = false
+  const assertNoLoss = async () => {
+    // The policies that were loaded for the group may have changed while the shovel was held up.
+    const findCurrentLoss = isRepeated ? await loadDestinations(group, 'live', [member]) : findLoss
+    isRepeated = true
+    const reason = await findCurrentLoss(member)
+    if (reason) throw new LossPredicted(reason)
+  }
+  try {
+    const guard = await runCheck(client, assertNoLoss)
+    if (member.hasBacklog || (await countReady(client, member.tempQueue)) > 0) await moveBacklog(member, guard)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof LossPredicted)) throw error
+    return error.reason
+  }
 }
 
 /** Restores the bindings of a discarded queue. An auto-delete exchange may have been deleted with it. */
@@ -127,9 +148,12 @@ function createLeftoverError(
  *
  * @param destination whether to check the queues that the plan has, or those that were last listed
  * @param candidates the members whose queues to load
- * @returns a function that says, as a clause, why a member's queue would lose messages that its old queue kept
  */
-export async function loadDestinations(group: QueueGroup, destination: 'planned' | 'live', candidates = group.members) {
+export async function loadDestinations(
+  group: QueueGroup,
+  destination: 'planned' | 'live',
+  candidates = group.members,
+): Promise<LossFinder> {
   const {client, vhost} = group
   const members = candidates.filter(({hasTempQueue}) => hasTempQueue)
   if (members.length === 0) return async () => undefined
@@ -138,33 +162,48 @@ export async function loadDestinations(group: QueueGroup, destination: 'planned'
   )
   const state = await loadVhost(client, vhost, {declaredQueues})
   const oldState = state.withChanges({declaredQueues: members.map(({item}) => toPlannedQueue(item.name, item.from))})
-  return async (member: QueueReplacement): Promise<string | undefined> => {
-    const {item, tempQueue, hasTempQueue} = member
-    const isPlanned = destination === 'planned' || isReplaced(member)
-    if (!hasTempQueue || (item.allowsLoss && isPlanned)) return undefined
-    // A shovel requeues rejected messages, and an operator policy can limit how often the temporary queue allows that.
-    const hasDeliveryLimit = limitsTemporaryQueue(item.name, state.facts.rules)
-    const isStricter = (retention: Retention) =>
-      (hasDeliveryLimit && retention.mayReject) ||
-      retention.listDroppingLimits(oldState.retention(item.name)).length > 0
-    if (!state.possibleRetentions(item.name).some(isStricter)) return undefined
-    // `countReady` is faster, but requeues a message too.
-    const messages = await (hasDeliveryLimit ? fetchMovableCount : countReady)(client, tempQueue)
-    if (messages === 0) return undefined
-    const present = destination === 'live' ? (await fetchDepth(client, item)).messages : 0
-    const volumes = new Map(state.facts.volumes).set(item.name, {messages: present, bytes: present && 'unknown'})
-    const ifRejected = hasDeliveryLimit ? 'dropped' : undefined
-    const incoming = {source: tempQueue, messages, mustFit: isPlanned, ifRejected, elsewhere: unknownVolume} as const
-    const since = present > 0 ? clock.now() : member.movedAt
-    const risks = await measureArrivalRisks(client, state.withFacts({volumes}), [item.name], incoming, since)
-    if (risks.some(({cause}) => cause === 'rejection'))
-      return `'${item.name}' lacks capacity for all messages, and the delivery-limit of an operator policy would drop those that it rejects`
-    // The plan has weighed the time limits of the new queue, but not for the messages of an interrupted run, and not
-    // those of a queue that another client has declared.
-    const isWeighed = isPlanned && !group.context.run.isRecovered
-    return findRefusal(
-      'move',
-      risks.filter(({when}) => when === 'now' || !isWeighed),
-    )
-  }
+  return (member) => findRestoreLoss(group, member, {destination, state, oldState})
+}
+
+interface Destinations {
+  destination: 'planned' | 'live'
+  /** The virtual host with the queues that the messages are to return to. */
+  state: VhostState
+  /** The same virtual host with the old queues in their place. */
+  oldState: VhostState
+}
+
+/** Says, as a clause, why a member's queue would lose messages of its temporary queue. Counts them only if it has to. */
+async function findRestoreLoss(
+  group: QueueGroup,
+  member: QueueReplacement,
+  {destination, state, oldState}: Destinations,
+): Promise<string | undefined> {
+  const {client} = group
+  const {item, tempQueue, hasTempQueue} = member
+  const isPlanned = destination === 'planned' || isReplaced(member)
+  if (!hasTempQueue || (item.allowsLoss && isPlanned)) return undefined
+  // A shovel requeues rejected messages, and an operator policy can limit how often the temporary queue allows that.
+  const hasDeliveryLimit = limitsTemporaryQueue(item.name, state.facts.rules)
+  const isStricter = (retention: Retention) =>
+    (hasDeliveryLimit && retention.mayReject) || retention.listDroppingLimits(oldState.retention(item.name)).length > 0
+  if (!state.possibleRetentions(item.name).some(isStricter)) return undefined
+  // `countReady` is faster, but requeues a message too.
+  const messages = await (hasDeliveryLimit ? fetchMovableCount : countReady)(client, tempQueue)
+  if (messages === 0) return undefined
+  const present = destination === 'live' ? (await fetchDepth(client, item)).messages : 0
+  const volumes = new Map(state.facts.volumes).set(item.name, {messages: present, bytes: present && 'unknown'})
+  const ifRejected = hasDeliveryLimit ? 'dropped' : undefined
+  const incoming = {source: tempQueue, messages, mustFit: isPlanned, ifRejected, elsewhere: unknownVolume} as const
+  const since = present > 0 ? clock.now() : member.movedAt
+  const risks = await measureArrivalRisks(client, state.withFacts({volumes}), [item.name], incoming, since)
+  if (risks.some(({cause}) => cause === 'rejection'))
+    return `'${item.name}' lacks capacity for all messages, and the delivery-limit of an operator policy would drop those that it rejects`
+  // The plan has weighed the time limits of the new queue, but not for the messages of an interrupted run, and not
+  // those of a queue that another client has declared.
+  const isWeighed = isPlanned && !group.context.run.isRecovered
+  return findRefusal(
+    'move',
+    risks.filter(({when}) => when === 'now' || !isWeighed),
+  )
 }
