@@ -9,7 +9,8 @@ import type {ResourceRef} from '../../state/counts.js'
 import {toMatchArguments} from './header_filter.js'
 import {evidenceKinds, type Origin, type Origins} from './origins.js'
 import type {BindingDestination} from './route.js'
-import {StagedRoute, type StagingOptions} from './staged_route.js'
+import {StagedRoute} from './staged_route.js'
+import type {StagingOptions} from './staging_plan.js'
 import {countStaged, type StagingQueue, toExchangeTarget, toQueueTarget} from './staging_queues.js'
 
 interface RequeueRouteOptions extends StagingOptions {

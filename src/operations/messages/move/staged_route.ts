@@ -6,35 +6,22 @@ import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {omitUndefined} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
-import {replicaFields} from '../../../model/queue.js'
-import {findRefusal} from '../../../model/risks/exemptions.js'
 import type {Binding} from '../../../model/topology.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
-import {loadVhost} from '../../state/load.js'
-import {measureArrivalRisks} from '../../state/risks.js'
-import {overridePriority} from '../../temporary.js'
 import {chooseLastingExchange, declareLastingExchange, describeLastingExchanges} from '../lasting_exchange.js'
-import {raisedLimit} from './delivery_limit.js'
-import {
-  assertUnselectedFit,
-  type HeaderFilter,
-  listCombinations,
-  smallestSelection,
-  toMatchArguments,
-} from './header_filter.js'
+import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
 import {
   type BindingDestination,
-  dataLossError,
   MoveInProgressError,
   type MoveResult,
   type ShovelOutcome,
   TemporaryRoute,
 } from './route.js'
+import {planStagingQueues, type StagingOptions, toStagingPolicy} from './staging_plan.js'
 import {
   assertKept,
   countStaged,
@@ -51,16 +38,6 @@ import {
   transferStaged,
   WouldLoseMessages,
 } from './staging_queues.js'
-
-export interface StagingOptions {
-  /** The number of messages to take from the source. */
-  total: number
-  /** Selects those of them that are sorted. */
-  filter?: HeaderFilter | undefined
-  /** How many the filter is known to select. */
-  selected?: number | undefined
-  isLossAllowed: boolean
-}
 
 /** Why messages return to the source: the filter has not selected them, or no binding has matched them. */
 type ReturnReason = 'unselected' | 'unmatched'
@@ -163,7 +140,12 @@ export class StagedRoute extends TemporaryRoute {
    */
   async openStaged({type, alternate, queueCount}: Layout, complete: () => Promise<unknown>): Promise<void> {
     const {filter} = this.#options
-    this.#declaration = await this.#planQueues(queueCount + (filter ? 1 : 0))
+    this.#declaration = await planStagingQueues(
+      this.#client,
+      this.#staging,
+      this.#options,
+      queueCount + (filter ? 1 : 0),
+    )
     await this.#assertMessagesCanReturn()
     const properties = alternate === undefined ? {} : {alternateExchange: `${this.name}-${alternate}`}
     await this.open(async () => {
@@ -172,7 +154,7 @@ export class StagedRoute extends TemporaryRoute {
         await this.addExchange('headers', {alternateExchange: `${this.name}-unselected`})
         await this.addExchange(type, {...properties, suffix: 'selected'})
       } else await this.addExchange(type, properties)
-      await policies.set(this.#client, 'policies', this.vhost, toStagingPrefix(this.name), this.#policy)
+      await policies.set(this.#client, 'policies', this.vhost, toStagingPrefix(this.name), toStagingPolicy(this.name))
       if (filter) await this.#addFilter(filter)
       await complete()
       await this.#waitUntilDurable()
@@ -260,59 +242,6 @@ export class StagedRoute extends TemporaryRoute {
       {vhost, access: 'write', name: source.name},
     ] as const
     await preflight(this.#client, {purpose: `bind '${source.name}' to '${name}'`, permissions})
-  }
-
-  /** Keeps the limits of other policies away from the staging queues. */
-  get #policy() {
-    const pattern = `^${toStagingPrefix(this.name)}-\\w+$`
-    return {pattern, 'apply-to': 'queues', priority: overridePriority, definition: {overflow: 'reject-publish'}}
-  }
-
-  /**
-   * Defines and checks the staging queues. They survive the node failures that the source does, and inherit its
-   * dead-lettering for messages that have a TTL of their own.
-   */
-  async #planQueues(count: number): Promise<queues.QueueDeclaration> {
-    const {source} = this.#staging
-    const [{type, node, slave_nodes: mirrors}, state] = await Promise.all([
-      queues.get(this.#client, this.vhost, source.name, replicaFields),
-      loadVhost(this.#client, this.vhost, {queues: [source.name]}),
-    ])
-    if (!state.findQueue(source.name)) throw queues.notFoundError(this.vhost, source.name)
-    const retention = state.retention(source.name)
-    const {filter, total, selected = smallestSelection.messages} = this.#options
-    if (filter) await assertUnselectedFit(this.#client, source, retention, total - selected)
-    const isReplicated = type === 'quorum' || Boolean(mirrors?.length)
-    const args = omitUndefined({
-      'x-queue-type': isReplicated ? 'quorum' : 'classic',
-      'x-delivery-limit': isReplicated ? raisedLimit : undefined,
-      'x-dead-letter-exchange': retention.deadLetterExchange,
-      'x-dead-letter-routing-key': retention.deadLetterKey,
-    })
-    const declaration = {durable: true, auto_delete: false, arguments: args}
-    if (!this.#options.isLossAllowed && state.facts.rules.operatorPolicies.length > 0)
-      await this.#assertQueuesKeepMessages(declaration, retention.limit('message-ttl'))
-    const additionalQueues = new Map([[this.vhost, count]])
-    await preflight(this.#client, {purpose: 'stage the messages', additionalQueues})
-    return isReplicated || node === undefined ? declaration : {...declaration, node}
-  }
-
-  async #assertQueuesKeepMessages(declaration: queues.QueueDeclaration, previousTtlMs: number): Promise<void> {
-    const {source} = this.#staging
-    const name = `${toStagingPrefix(this.name)}-0`
-    const queue = {...declaration, name, type: String(declaration.arguments['x-queue-type'])}
-    const loaded = await loadVhost(this.#client, this.vhost, {declaredQueues: [queue]})
-    const rules = {
-      ...loaded.facts.rules,
-      policies: [...loaded.facts.rules.policies, {...this.#policy, vhost: this.vhost, name}],
-    }
-    const state = loaded.withFacts({rules})
-    const incoming = {source, messages: this.#options.total, mustFit: true}
-    const hasDeliveryLimit = state.possibleRetentions(name).some((each) => each.limit('delivery-limit') < raisedLimit)
-    const reason = hasDeliveryLimit
-      ? 'they may drop messages at its delivery limit'
-      : findRefusal('hold', await measureArrivalRisks(this.#client, state, [name], incoming), {previousTtlMs})
-    if (reason !== undefined) throw dataLossError(`an operator policy applies to the staging queues, and ${reason}`)
   }
 
   /**

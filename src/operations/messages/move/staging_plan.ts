@@ -1,0 +1,95 @@
+import * as queues from '../../../client/api/queues/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {omitUndefined} from '../../../lib/json.js'
+import {replicaFields} from '../../../model/queue.js'
+import {findRefusal} from '../../../model/risks/exemptions.js'
+import {preflight} from '../../preflight.js'
+import {loadVhost} from '../../state/load.js'
+import {measureArrivalRisks} from '../../state/risks.js'
+import {overridePriority} from '../../temporary.js'
+import {raisedLimit} from './delivery_limit.js'
+import {assertUnselectedFit, type HeaderFilter, smallestSelection} from './header_filter.js'
+import {dataLossError} from './route.js'
+import {type Staging, toStagingPrefix} from './staging_queues.js'
+
+export interface StagingOptions {
+  /** The number of messages to take from the source. */
+  total: number
+  /** Selects those of them that are sorted. */
+  filter?: HeaderFilter | undefined
+  /** How many the filter is known to select. */
+  selected?: number | undefined
+  isLossAllowed: boolean
+}
+
+/** Returns the policy that keeps the limits of other policies away from the staging queues of a move. */
+export function toStagingPolicy(moveName: string) {
+  const pattern = `^${toStagingPrefix(moveName)}-\\w+$`
+  return {pattern, 'apply-to': 'queues', priority: overridePriority, definition: {overflow: 'reject-publish'}}
+}
+
+/**
+ * Defines and checks the staging queues. They survive the node failures that the source does, and inherit its
+ * dead-lettering for messages that have a TTL of their own.
+ *
+ * @param count the number of queues that the move needs
+ * @throws ToolError as `StagedRoute.openStaged` does
+ */
+export async function planStagingQueues(
+  client: HttpClient,
+  staging: Staging,
+  options: StagingOptions,
+  count: number,
+): Promise<queues.QueueDeclaration> {
+  const {source} = staging
+  const [{type, node, slave_nodes: mirrors}, state] = await Promise.all([
+    queues.get(client, source.vhost, source.name, replicaFields),
+    loadVhost(client, source.vhost, {queues: [source.name]}),
+  ])
+  if (!state.findQueue(source.name)) throw queues.notFoundError(source.vhost, source.name)
+  const retention = state.retention(source.name)
+  const {filter, total, selected = smallestSelection.messages} = options
+  if (filter) await assertUnselectedFit(client, source, retention, total - selected)
+  const isReplicated = type === 'quorum' || Boolean(mirrors?.length)
+  const args = omitUndefined({
+    'x-queue-type': isReplicated ? 'quorum' : 'classic',
+    'x-delivery-limit': isReplicated ? raisedLimit : undefined,
+    'x-dead-letter-exchange': retention.deadLetterExchange,
+    'x-dead-letter-routing-key': retention.deadLetterKey,
+  })
+  const declaration = {durable: true, auto_delete: false, arguments: args}
+  if (!options.isLossAllowed && state.facts.rules.operatorPolicies.length > 0)
+    await assertQueuesKeepMessages(client, staging, declaration, {total, previousTtlMs: retention.limit('message-ttl')})
+  const additionalQueues = new Map([[source.vhost, count]])
+  await preflight(client, {purpose: 'stage the messages', additionalQueues})
+  return isReplicated || node === undefined ? declaration : {...declaration, node}
+}
+
+/**
+ * Checks that no operator policy makes the staging queues lose messages.
+ *
+ * @param previousTtlMs the message TTL of the source
+ * @throws ToolError (2)
+ */
+async function assertQueuesKeepMessages(
+  client: HttpClient,
+  staging: Staging,
+  declaration: queues.QueueDeclaration,
+  {total, previousTtlMs}: {total: number; previousTtlMs: number},
+): Promise<void> {
+  const {source} = staging
+  const name = `${toStagingPrefix(staging.name)}-0`
+  const queue = {...declaration, name, type: String(declaration.arguments['x-queue-type'])}
+  const loaded = await loadVhost(client, source.vhost, {declaredQueues: [queue]})
+  const rules = {
+    ...loaded.facts.rules,
+    policies: [...loaded.facts.rules.policies, {...toStagingPolicy(staging.name), vhost: source.vhost, name}],
+  }
+  const state = loaded.withFacts({rules})
+  const incoming = {source, messages: total, mustFit: true}
+  const hasDeliveryLimit = state.possibleRetentions(name).some((each) => each.limit('delivery-limit') < raisedLimit)
+  const reason = hasDeliveryLimit
+    ? 'they may drop messages at its delivery limit'
+    : findRefusal('hold', await measureArrivalRisks(client, state, [name], incoming), {previousTtlMs})
+  if (reason !== undefined) throw dataLossError(`an operator policy applies to the staging queues, and ${reason}`)
+}
