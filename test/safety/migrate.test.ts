@@ -155,6 +155,7 @@ describe('migrate', {timeout: 600_000}, () => {
     await expect.poll(listMissing).toEqual([])
     const status = await runMigrate('status', '--formatter', 'json')
     expect(status.text).toContain('2 of 3 queues active on the new cluster.')
+    expect(status.text).toContain('"blocked_transfers":[]')
     for (const app of [worker, office]) await app.stop()
 
     // Each switch may duplicate the messages in flight.

@@ -1,14 +1,28 @@
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
-import {formatApplication} from '../../model/application.js'
+import {type ClientApplication, formatApplication} from '../../model/application.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
-import {findFailingLinks} from '../../operations/migrate/links.js'
-import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
-import {listHiddenVhosts} from '../../operations/migrate/requirements.js'
+import {fetchLinkProgress, type LinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
+import {
+  type BlockedTransfer,
+  hiddenShovelReason,
+  isTransferPending,
+  listBlockedTransfers,
+} from '../../operations/migrate/status.js'
+import {fromJson} from '../../output/columns.js'
 
-/** On a terminal only; other output is complete. */
+/** The most queues that a terminal shows, and the most applications on stderr. JSON and YAML have all. */
 const maxRows = 15
+
+/** Selects the printable fields of a link. Its other fields contain the shovel's password. */
+const toQueueFields = ({vhost, name, active, old, new: newCount}: LinkProgress) => ({
+  vhost,
+  name,
+  active,
+  old,
+  new: newCount,
+})
 
 export default class Status extends MigrationCommand<typeof Status> {
   static override summary = 'Show the progress of a migration'
@@ -20,37 +34,45 @@ export default class Status extends MigrationCommand<typeof Status> {
   static override effect = 'read' as const
 
   protected override async work() {
-    const {old, explicitVhost} = this
-    const {links} = this.stored
-    const all = await fetchLinkProgress(this.clients, links)
+    const printsObject = this.printer.isObjectFormat || this.printer.formatterName === 'erlang'
+    const queues = await fetchLinkProgress(this.clients, this.stored.links)
+    if (!printsObject) await this.#printQueues(queues)
+    const moved = queues.filter(({active}) => active === 'new').length
+    this.io.warn(`${formatCount(moved)} of ${formatQuantity(queues.length, 'queue')} active on the new cluster.`)
+    const blockedTransfers = await listBlockedTransfers(this.clients, queues)
+    this.#warnOfTransfers(blockedTransfers)
+    const missingCount = (await this.compare()).plan.changes.filter(({kind}) => kind === binding).length
+    if (missingCount > 0)
+      this.io.warn(`The new cluster lacks ${pluralize(missingCount, 'binding')} of ${this.old.name}: see migrate plan.`)
+    const applications = await listConnectedApplications(this.old.client, this.explicitVhost)
+    this.#warnOfApplications(applications)
+    const status = {
+      queues: queues.map(toQueueFields),
+      blocked_transfers: blockedTransfers,
+      remaining_clients: applications,
+      missing_bindings: missingCount,
+    }
+    if (printsObject) await this.printer.printValue(fromJson(status))
+  }
+
+  async #printQueues(queues: readonly LinkProgress[]) {
     const isInteractive = this.printer.formatterName === 'aligned'
-    // A queue is pending while it is missing, or has messages on the cluster without its consumers.
-    const pending = all.filter(
-      (each) => each[each.active] === null || each[each.active === 'new' ? 'old' : 'new'] !== 0,
-    )
-    const rows = (isInteractive && all.length > maxRows ? pending.slice(0, maxRows) : all).map((each) =>
-      Object.entries({vhost: each.vhost, name: each.name, active: each.active, old: each.old, new: each.new}),
-    )
+    const shown = isInteractive && queues.length > maxRows ? queues.filter(isTransferPending).slice(0, maxRows) : queues
+    const rows = shown.map((queue) => Object.entries(toQueueFields(queue)))
     if (rows.length > 0 || !isInteractive) await this.printer.printRows(rows)
-    const moved = all.filter(({active}) => active === 'new').length
-    this.io.warn(`${formatCount(moved)} of ${formatQuantity(all.length, 'queue')} active on the new cluster.`)
-    const pendingVhosts = pending.map(({vhost}) => vhost)
-    const hiddenVhosts = await listHiddenVhosts(this.client, pendingVhosts)
+  }
+
+  #warnOfTransfers(transfers: readonly BlockedTransfer[]) {
+    const hiddenVhosts = new Set(transfers.filter(({state}) => state === 'unknown').map(({vhost}) => vhost))
     for (const vhost of hiddenVhosts)
-      this.io.warn(
-        `The shovels in vhost '${vhost}' cannot be checked: the user has no permissions there on the new cluster.`,
-      )
-    const visible = pending.filter(({vhost}) => !hiddenVhosts.includes(vhost))
-    for (const {link, reason} of await findFailingLinks(this.clients, visible))
-      this.io.warn(`The messages of '${link.name}' in vhost '${link.vhost}' are not being forwarded: ${reason}.`)
-    const missingBindings = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
-    if (missingBindings.length > 0)
-      this.io.warn(
-        `The new cluster lacks ${pluralize(missingBindings.length, 'binding')} of ${old.name}: see migrate plan.`,
-      )
-    const applications = await listConnectedApplications(old.client, explicitVhost)
-    for (const client of applications.slice(0, maxRows))
-      this.io.warn(`Still on ${old.name}: ${formatApplication(client)}`)
+      this.io.warn(`The shovels in vhost '${vhost}' cannot be checked: ${hiddenShovelReason}.`)
+    for (const {vhost, name, reason} of transfers.filter(({state}) => state === 'blocked'))
+      this.io.warn(`The messages of '${name}' in vhost '${vhost}' are not being forwarded: ${reason}.`)
+  }
+
+  #warnOfApplications(applications: readonly ClientApplication[]) {
+    for (const application of applications.slice(0, maxRows))
+      this.io.warn(`Still on ${this.old.name}: ${formatApplication(application)}`)
     if (applications.length > maxRows)
       this.io.warn(`… and ${pluralize(applications.length - maxRows, 'more application')}`)
   }

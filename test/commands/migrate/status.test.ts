@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
+import {parse as parseYaml} from 'yaml'
 
-import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
 
 const createStatus = (queue: string, state: object) => ({
   vhost: '/',
@@ -52,6 +53,50 @@ describe('migrate status', () => {
     expect((await runMigrate('status')).stderr).toContain(explanation)
   })
 
+  it.each([
+    ['json', JSON.parse],
+    ['yaml', (text: string) => parseYaml(text)],
+  ])('includes the blocked transfers and every remaining client in %s', async (formatter, parse) => {
+    const hosts = Array.from({length: 16}, (_, index) => `10.0.0.${index}`)
+    mockClusters({
+      blue: {
+        '/api/queues/%2F': [
+          {vhost: '/', name: 'a', type: 'classic', messages: 3},
+          {vhost: '/', name: 'b', type: 'classic', state: 'down'},
+        ],
+        '/api/connections': hosts.map((host) => ({vhost: '/', user: 'web', peer_host: host, name: `${host}:5`})),
+      },
+      green: {
+        '/api/parameters': ['a', 'b'].map((name) => createMigrationShovel(name, 'new')),
+        '/api/shovels': [
+          createStatus('a', {state: 'running'}),
+          createStatus('b', {state: 'terminated', reason: 'failed to connect to source'}),
+        ],
+      },
+    })
+    expect(parse((await runMigrate('status', '--formatter', formatter)).stdout)).toEqual({
+      queues: [
+        {vhost: '/', name: 'a', active: 'new', old: 3, new: ''},
+        {vhost: '/', name: 'b', active: 'new', old: 'unknown', new: ''},
+      ],
+      blocked_transfers: [{vhost: '/', name: 'b', state: 'blocked', reason: 'failed to connect to source'}],
+      remaining_clients: hosts.map((host) => ({name: '', product: '', user: 'web', host, connections: [`${host}:5`]})),
+      missing_bindings: 0,
+    })
+  })
+
+  it('has empty lists in JSON if nothing remains', async () => {
+    mockClusters({blue: {}, green: {}})
+    const {stdout} = await runMigrate('status', '--formatter', 'json')
+    expect(JSON.parse(stdout)).toEqual({queues: [], blocked_transfers: [], remaining_clients: [], missing_bindings: 0})
+  })
+
+  it('prints no JSON if the clients cannot be listed', async () => {
+    mockClusters({blue: {}, green: {}})
+    recordWrites((request) => (request === 'blue GET /connections' ? 403 : undefined))
+    expect(await runMigrate('status', '--formatter', 'json')).toMatchObject({exitCode: 77, stdout: ''})
+  })
+
   it('reports a binding that was added to the old cluster since the start', async () => {
     const both = {
       '/api/vhosts': [{name: '/'}],
@@ -62,6 +107,8 @@ describe('migrate status', () => {
       {vhost: '/', source: 'amq.direct', destination: 'a', destination_type: 'queue', routing_key: 'k', arguments: {}},
     ]
     mockClusters({blue: {...both, '/api/exchanges/%2F/amq.direct/bindings/source': made}, green: both})
-    expect((await runMigrate('status')).stderr).toContain('The new cluster lacks 1 binding of http://blue:15672')
+    const {stdout, stderr} = await runMigrate('status', '--formatter', 'json')
+    expect(JSON.parse(stdout).missing_bindings).toBe(1)
+    expect(stderr).toContain('The new cluster lacks 1 binding of http://blue:15672')
   })
 })

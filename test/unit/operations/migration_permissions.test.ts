@@ -49,9 +49,10 @@ describe('a migration by an administrator without permissions in the virtual hos
     expect(await runMigrate('start', '--dry-run')).toMatchObject({exitCode: 0})
   })
 
-  it('does not report a hidden shovel as failed', async () => {
+  it('reports a hidden shovel as neither failed nor running', async () => {
     mockClusters({blue: createCluster({messages: 5}), green: {...denied, ...linked}})
-    const {stderr} = await runMigrate('status')
+    const {stdout, stderr} = await runMigrate('status', '--formatter', 'json')
+    expect(JSON.parse(stdout).blocked_transfers).toMatchObject([{vhost: '/', name: 'a', state: 'unknown'}])
     expect(stderr).toContain('cannot be checked')
     expect(stderr).not.toContain('not being forwarded')
   })

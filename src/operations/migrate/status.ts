@@ -1,0 +1,40 @@
+import {findFailingLinks} from './links.js'
+import type {LinkProgress} from './progress.js'
+import {listHiddenVhosts} from './requirements.js'
+import type {ClusterClients} from './sides.js'
+
+/** A queue whose messages do not reach its active cluster, or may not. The fields are output of `migrate status`. */
+export interface BlockedTransfer {
+  vhost: string
+  name: string
+  /** `unknown` if the API hides the state of the queue's shovel. */
+  state: 'blocked' | 'unknown'
+  /** Why the shovel is not running or cannot be checked, as a clause. */
+  reason: string
+}
+
+/** Why the API hides the state of a shovel, as a clause. */
+export const hiddenShovelReason = 'the user has no permissions in that virtual host on the new cluster'
+
+/** Whether a queue is missing, or may have messages on the cluster without its consumers. */
+export function isTransferPending(queue: LinkProgress): boolean {
+  const inactive = queue.active === 'new' ? 'old' : 'new'
+  return queue[queue.active] === null || queue[inactive] !== 0
+}
+
+/** Lists the pending transfers whose shovels are not known to run: `GET /api/shovels`, polled for up to a second. */
+export async function listBlockedTransfers(
+  clusters: ClusterClients,
+  queues: readonly LinkProgress[],
+): Promise<BlockedTransfer[]> {
+  const pending = queues.filter(isTransferPending)
+  const pendingVhosts = pending.map(({vhost}) => vhost)
+  const hiddenVhosts = await listHiddenVhosts(clusters.new, pendingVhosts)
+  const hidden = pending.filter(({vhost}) => hiddenVhosts.includes(vhost))
+  const visible = pending.filter(({vhost}) => !hiddenVhosts.includes(vhost))
+  const failures = await findFailingLinks(clusters, visible)
+  return [
+    ...hidden.map(({vhost, name}): BlockedTransfer => ({vhost, name, state: 'unknown', reason: hiddenShovelReason})),
+    ...failures.map(({link: {vhost, name}, reason}): BlockedTransfer => ({vhost, name, state: 'blocked', reason})),
+  ]
+}
