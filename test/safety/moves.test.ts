@@ -133,7 +133,7 @@ describe.concurrent('move_messages', () => {
       expect(await rmqctl('move_messages', 'large', 'small')).toEqual({
         exitCode: 2,
         stdout: '',
-        stderr: `Error: nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.\n`,
+        stderr: `Error: nothing was moved: ${reason}. To move the messages anyway, add --allow-data-loss.\n`,
       })
       expect(await drainQueue(broker, vhost, 'large')).toHaveLength(30)
     })

@@ -33,7 +33,7 @@ interface AbortOptions {
  * A run that must not be aborted does not hold up the others.
  *
  * @throws ToolError (2) if a run needs --trust-journal, (3) if an object could not be rolled back, (75) if a run is still
- *   active, (77) without the tag
+ *   active, (77) without the policymaker tag
  */
 export async function abortAndReport(command: ConnectedCommand, options: AbortOptions): Promise<void> {
   const {client, io, context} = command
@@ -128,7 +128,7 @@ const resultTexts = {
   unfinished: 'is unfinished',
 }
 
-/** Such as `queue 'orders' in vhost '/' is as before: 200 messages in 'orders'`. */
+/** Describes an aborted item, such as `queue 'orders' in vhost '/' is in its original state: 200 messages in 'orders'`. */
 function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string[] {
   const locations = queues.map((queue) => `${describeMessages(queue.messages)} in ${quoteName(queue.name)}`).join(', ')
   const line = `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}`

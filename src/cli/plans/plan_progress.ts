@@ -6,7 +6,7 @@ import {describeItem} from '../../operations/definitions/load/naming.js'
 import type {Outcomes} from '../../operations/definitions/plan/outcomes.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 
-/** An estimate from a shorter time would be mostly noise. */
+/** How long to measure before estimating the time left. An earlier estimate would be mostly noise. */
 const minSampleMs = 3000
 
 /** Describes how far a plan has been applied, for the progress line. */
@@ -14,7 +14,10 @@ export class PlanProgress {
   /** When a replacement was first seen in flight, and how many were done then. */
   #start: {time: number; doneCount: number} | undefined
 
-  /** Such as `3 of 7 changes done, about 20 seconds left, now queue "orders"`; empty without changes. */
+  /**
+   * Returns the progress line, such as `3 of 7 changes done, about 20 seconds left, now queue "orders"`; empty without
+   * changes.
+   */
   describe(changes: readonly Change[], outcomes: Outcomes): string {
     if (changes.length === 0) return ''
     const doneCount = changes.filter((change) => !outcomes.isPending(change)).length
@@ -30,7 +33,10 @@ export class PlanProgress {
     return parts.join(', ')
   }
 
-  /** Extrapolates the rate so far. Only replacements count, since other changes take a fraction of their time. */
+  /**
+   * Estimates the time left from the rate so far. Only replacements count, since other changes take a fraction of their
+   * time.
+   */
   #estimateRemainingMs(replacements: readonly Change[], {shares, isPending}: Outcomes): number | undefined {
     if (shares.size === 0) return undefined
     const doneCount = replacements.reduce((sum, change) => sum + (isPending(change) ? (shares.get(change) ?? 0) : 1), 0)

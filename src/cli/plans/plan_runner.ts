@@ -53,7 +53,11 @@ export const planFlags = {
   }),
 }
 
-/** For the commands that replace queues. @param planOnlyFlags their other flags that --abort would ignore */
+/**
+ * Returns --abort and --trust-journal, for the commands that replace queues.
+ *
+ * @param planOnlyFlags their other flags that --abort would ignore
+ */
 export const recoveryFlags = (...planOnlyFlags: string[]) => ({
   ...trustJournalFlag,
   abort: Flags.boolean({
@@ -62,7 +66,7 @@ export const recoveryFlags = (...planOnlyFlags: string[]) => ({
   }),
 })
 
-/** The meanings of exit codes for the help of these commands. */
+/** The meanings of exit codes for the help of the commands that apply a plan. */
 export const planExits = {
   differs: 'Nothing was changed, for example because a change requires an additional option',
   partial: 'Only some changes were applied',
@@ -76,7 +80,7 @@ export type PlanFlags = DataLossFlags &
 interface PlanSteps {
   /** Compares the desired state with the broker. */
   compare(options: AnalysisOptions): Promise<Comparison>
-  /** `trust-journal` is absent if the command lacks that option. */
+  /** Returns the command's flags. `trust-journal` is absent if the command lacks that option. */
   getFlags(): PlanFlags & {'trust-journal'?: readonly string[] | undefined}
 }
 
@@ -92,7 +96,11 @@ function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
   return escapeLineForTerminal(`${kind} '${name}' ${detail}${remedy ? `: ${remedy}` : ''}.`)
 }
 
-/** An existing file is never replaced: it may be the only rollback for an earlier run. @throws ToolError (65) */
+/**
+ * Checks that the undo file is new and writable. An existing file may be the only rollback for an earlier run.
+ *
+ * @throws ToolError (65)
+ */
 function assertNewUndoFile(file: string): void {
   if (existsSync(file))
     throw new NothingChanged(
@@ -118,7 +126,7 @@ export class PlanRunner {
     this.#steps = steps
   }
 
-  /** Such as `3 of 7 changes done, now queue "orders"`. */
+  /** The progress line, such as `3 of 7 changes done, now queue "orders"`. */
   get progress(): string {
     return this.#progress.describe(this.#comparison?.plan.changes ?? [], this.#outcomes)
   }
@@ -157,13 +165,20 @@ export class PlanRunner {
     return this.#comparison
   }
 
-  /** Like `plan`, for a plan that is applied at once. Its risks still decide whether it matches that of --expect. */
+  /**
+   * Computes a plan that is applied at once. --allow-data-loss accepts its risks in advance, unless --expect has to
+   * compare them.
+   */
   #planToApply(): Promise<Comparison> {
     const flags = this.#steps.getFlags()
     return this.plan({acceptsAllRisks: flags['allow-data-loss'] === true && flags.expect === undefined})
   }
 
-  /** Like `#planToApply`, once the runs that it concerns have stopped. @throws ToolError (75) if one stays active */
+  /**
+   * Computes the plan to apply, once the unfinished runs that it concerns have released their leases.
+   *
+   * @throws ToolError (75) if a run stays active
+   */
   async #planAfterOtherRuns(): Promise<Comparison> {
     const comparison = await this.#planToApply()
     const {recoveries} = comparison.plan
@@ -172,7 +187,11 @@ export class PlanRunner {
     return recoveries.length > 0 ? this.#planToApply() : comparison
   }
 
-  /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */
+  /**
+   * Computes, checks, applies and prints the plan.
+   *
+   * @throws ToolError (2) if nothing was changed, (3) if only some changes were made
+   */
   async apply(): Promise<void> {
     const {client, io, context} = this.#command
     const reviewed = await this.#readReviewedPlan()
@@ -290,7 +309,11 @@ export class PlanRunner {
     await writeDefinitionsText(this.#command.context, file, text)
   }
 
-  /** @throws ToolError (2) before anything is changed */
+  /**
+   * Prints the plan and refuses it if it is impossible, lacks an option or has an untrusted journal.
+   *
+   * @throws ToolError (2)
+   */
   async #assertAllowed(comparison: Comparison): Promise<void> {
     const refusal = this.#findRefusal(comparison)
     if (!refusal && !this.#findTrustProblem(comparison)) return

@@ -87,7 +87,10 @@ export default class Start extends MigrationCommand<typeof Start> {
     return this.planRunner.preview()
   }
 
-  /** Definitions that the new cluster rejects do not prevent the other queues from being connected. */
+  /**
+   * Copies the definitions and connects the queues. Definitions that the new cluster rejects do not prevent the other
+   * queues from being connected.
+   */
   protected override async work() {
     const failure: unknown = await this.planRunner.apply().catch((error) => error)
     if (failure && !isPartialFailure(failure)) throw failure

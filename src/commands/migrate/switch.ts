@@ -108,7 +108,11 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     }
   }
 
-  /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */
+  /**
+   * Selects the links that the command line names.
+   *
+   * @throws ToolError (65) for a queue that is not connected, or a virtual host without any
+   */
   #selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
     const {queue: names = []} = this.args
     const {match, vhost} = this.flags

@@ -18,7 +18,7 @@ import {preflight} from '../preflight.js'
 export interface Link {
   vhost: string
   name: string
-  /** The value of its runtime parameter. */
+  /** The value of the link's runtime parameter. */
   value: JsonObject
 }
 
@@ -34,7 +34,7 @@ export interface LinkKind {
   /**
    * Returns how declaring the link may lose messages, as a clause, or `undefined`.
    *
-   * @param liveValue the value that it replaces
+   * @param liveValue the value of the existing link, if there is one
    * @throws ToolError if the link cannot work
    */
   check(client: HttpClient, link: Link, liveValue: JsonObject | undefined): Promise<string | undefined>

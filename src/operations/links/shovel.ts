@@ -14,14 +14,14 @@ import {loadVhost} from '../state/load.js'
 import {type End, findBufferRisks, findDestinationRisks, findForwardedMessages, toEnd} from '../state/shovels.js'
 import type {Link, LinkKind} from './declare.js'
 
-/** The keys of RabbitMQ 3.6, which later versions still accept. */
+/** The current name of each shovel key of RabbitMQ 3.6. Later versions still accept the old names. */
 const renamedKeys = {
   'prefetch-count': 'src-prefetch-count',
   'delete-after': 'src-delete-after',
   'add-forward-headers': 'dest-add-forward-headers',
 }
 
-/** @see https://www.rabbitmq.com/docs/shovel-dynamic */
+/** The defaults and checks of a dynamic shovel. @see https://www.rabbitmq.com/docs/shovel-dynamic */
 export const shovel: LinkKind = {
   noun: 'shovel',
   component: 'shovel',
@@ -53,7 +53,10 @@ export async function withSupportedKeys(client: HttpClient, value: JsonObject): 
   return Object.fromEntries(Object.entries(value).map(([key, setting]) => [oldKeys.get(key) ?? key, setting]))
 }
 
-/** The shovel would create a missing queue, so that a typo would go unnoticed. */
+/**
+ * Checks that the local queue or exchange at one end of a shovel exists and can be used. The shovel would create a
+ * missing queue, so that a typo would go unnoticed.
+ */
 async function assertUsable(client: HttpClient, {localVhost: vhost, queue, exchange, key}: End, side: 'src' | 'dest') {
   if (vhost === undefined) return
   if (queue !== undefined && !(await queues.exists(client, vhost, queue)))
@@ -69,7 +72,10 @@ async function assertUsable(client: HttpClient, {localVhost: vhost, queue, excha
     throw new ToolError(`exchange '${exchange}' is internal, so a shovel cannot publish to it.`, 'dataError')
 }
 
-/** Follows the messages through this shovel and the other dynamic shovels that the user can see. */
+/**
+ * Checks that no message returns to a shovel's source, directly or through the other dynamic shovels that the user can
+ * see.
+ */
 async function assertNoLoop(client: HttpClient, link: Link): Promise<void> {
   const others = (await parameters.list(client, undefined, 'shovel'))
     .filter(({vhost, name}) => !(vhost === link.vhost && name === link.name))

@@ -2,7 +2,7 @@ import {describeRisk} from '../../model/risks/risk.js'
 import {fetchUpstreamRisks} from '../state/risks.js'
 import type {LinkKind} from './declare.js'
 
-/** @see https://www.rabbitmq.com/docs/federation-reference#upstreams */
+/** The defaults and checks of a federation upstream. @see https://www.rabbitmq.com/docs/federation-reference#upstreams */
 export const upstream: LinkKind = {
   noun: 'federation upstream',
   component: 'federation-upstream',

@@ -24,7 +24,7 @@ export interface Delivery {
  * Chooses the lasting exchange of a queue, and changes nothing: `GET /api/exchanges/{vhost}/{name}` and
  * `…/bindings/source`.
  *
- * @throws ToolError (65) if other exchanges have all its names
+ * @throws ToolError (65) if every possible name is taken by a different exchange
  */
 export async function chooseLastingExchange(
   client: HttpClient,
@@ -39,7 +39,11 @@ export async function chooseLastingExchange(
   throw createTakenError(queue)
 }
 
-/** Like `chooseLastingExchange`, for queues whose virtual host has been loaded. */
+/**
+ * Chooses the lasting exchange of each queue from a loaded topology.
+ *
+ * @throws ToolError (65) as `chooseLastingExchange` does
+ */
 export function planDeliveries(topology: ExchangeTopology, queues: readonly string[]): Delivery[] {
   const choose = createLastingChooser(topology)
   return queues.map((queue) => {

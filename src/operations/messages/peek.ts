@@ -38,8 +38,9 @@ export interface PeekPlan extends DeliveryLimitPlan {
   /** If the limit cannot be raised, the queues that keep the messages which exceed it. */
   deadLetterQueues: readonly string[]
   /**
-   * A quorum queue puts requeued messages behind the other redelivered ones (`redelivered`; seen on 3.10.8 to 4.3.6). On
-   * 3.10.8 it also shuffles them (`requeued`). Later versions put them at the tail if there is no delivery limit (`all`).
+   * How a peek changes the order of messages, if it does. A quorum queue puts requeued messages behind the other
+   * redelivered ones (`redelivered`; seen on 3.10.8 to 4.3.6). On 3.10.8 it also shuffles them (`requeued`). Later
+   * versions put them at the tail if there is no delivery limit (`all`).
    */
   reorders?: 'redelivered' | 'requeued' | 'all' | undefined
 }
@@ -90,13 +91,16 @@ export const countRequeues = (message: ReceivedMessage): number =>
 export const selectExceeded = ({risk, limit, uncounted}: PeekPlan, peeked: readonly ReceivedMessage[]) =>
   risk ? peeked.slice(uncounted).filter((message) => countRequeues(message) >= limit) : []
 
-/** The broker requeues messages before it responds, but may hold those of an abandoned request indefinitely. */
+/**
+ * Whether the broker may still hold the messages of a failed peek. It requeues them before it responds, but may hold
+ * the messages of an abandoned request indefinitely.
+ */
 function mayHoldMessages(error: unknown): boolean {
   if (!(error instanceof ToolError) || error instanceof TooLarge) return false
   return isTransient(error) && !HttpError.is(error.cause, 400)
 }
 
-/** Runs `work`, whose peeks raise the delivery limit as planned. Restores it afterwards, or before an early exit. */
+/** Runs `work`, whose peeks raise the delivery limit as planned. Restores the limit afterwards, or before an early exit. */
 export async function withPeeks<T>(
   client: HttpClient,
   {io, shutdown}: Context,

@@ -31,9 +31,9 @@ export interface PreservedBehaviour {
 export interface TranslatedVhost {
   name: string
   items: readonly DefinitionItem[]
-  /** Whether the new cluster has it already. */
+  /** Whether the new cluster has the virtual host already. */
   exists: boolean
-  /** The result of `resolveDefaultType` there, after the migration. */
+  /** The default queue type on the new cluster after the migration; see `resolveDefaultType`. */
   defaultType: string | undefined
 }
 

@@ -27,7 +27,7 @@ export class OldCluster {
     this.#settings = settings
   }
 
-  /** @param name a profile name or a URL */
+  /** Creates the client for the old cluster. @param name a profile name or a URL */
   static async connect(context: Context, name: string, flags: ConnectionFlags, isDryRun = false): Promise<OldCluster> {
     const settings = {...(await resolveCluster(name, flags, context)), isDryRun}
     const client = connect(context.io, settings, {idleMs: 0})
@@ -69,7 +69,10 @@ export class OldCluster {
   }
 }
 
-/** The cluster ID alone does not identify a cluster, because importing definitions copies it. */
+/**
+ * Fetches the ID and the nodes of a cluster. The ID alone does not identify a cluster, because importing definitions
+ * copies it.
+ */
 async function fetchClusterIdentity(client: HttpClient) {
   const [globalParameters, members] = await Promise.all([
     parameters.listGlobalByPrefix(client, 'internal_cluster_id'),

@@ -64,9 +64,12 @@ export interface TranslatedDefinitions {
   definitions: JsonObject
   /** What is omitted or changed for the new cluster, as sentences without a full stop. */
   notes: string[]
-  /** Those of the notes that still matter at the end: the exchanges, parameters and messages that only the old cluster has. */
+  /**
+   * The notes that still matter when the migration ends: the exchanges, parameters and messages that only the old
+   * cluster has.
+   */
   leftBehind: string[]
-  /** See `PreservedBehaviour`. */
+  /** The risks and behaviour changes of each queue that the new cluster does not have yet, by `keyOf`. */
   queues: PreservedBehaviour['queues']
 }
 
@@ -201,12 +204,12 @@ function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): s
 }
 
 interface ItemTranslation {
-  /** `undefined` if the item is omitted. */
+  /** The definition for the new cluster; `undefined` if the item is omitted. */
   item?: JsonObject
   note?: string
 }
 
-/** Kinds without a translator are copied unchanged. */
+/** The function that adapts each kind of definition to the new cluster. Kinds without a translator are copied unchanged. */
 const translators = new Map<Kind, (item: JsonObject, target: MigrationTarget) => ItemTranslation>([
   [user, translateUser],
   [vhost, translateVhost],
@@ -241,7 +244,10 @@ function translateParameter(item: JsonObject): ItemTranslation {
   }
 }
 
-/** An existing user keeps its password, which clients or this command may use. One with the same hash is a copy. */
+/**
+ * Adapts a user. A user that exists on the new cluster keeps its password, which clients or this command may use. If
+ * the password hashes match, it is an earlier copy, and gets only its limits.
+ */
 function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslation {
   const name = String(item.name)
   if (!users.has(name)) return {item}

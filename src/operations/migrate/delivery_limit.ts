@@ -13,7 +13,7 @@ const priorityOffset = 1_000_000
 
 /**
  * Sets operator policies that make quorum queues keep a message however often a shovel requeues it, for example because
- * the destination is full. From 4.0 on, the default delivery limit is 20; on earlier versions this does nothing.
+ * the destination is full. From 4.0 on, the default delivery limit is 20; before 4.0 this does nothing.
  * Explicitly configured limits are preserved. Call it again whenever operator policies may have changed.
  *
  * @throws ToolError (69) if a quorum queue has no running replica
@@ -43,7 +43,10 @@ export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: It
   }
 }
 
-/** The broker does not respond to a new policy for a queue that has no running replica (seen on 4.2.5). */
+/**
+ * Checks that every quorum queue has a running replica. Otherwise the broker does not respond to a new policy (seen on
+ * 4.2.5).
+ */
 async function assertReplicasRun(client: HttpClient, vhost: string): Promise<void> {
   const queue = (await listUnavailable(client, vhost)).find(hasNoReplica)
   if (!queue) return

@@ -18,7 +18,7 @@ const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {
  * Lists the messages that shovels cannot move, apart from those in streams, as sentences without a full stop.
  *
  * @param oldItems the definitions of the old cluster
- * @returns those that stay on the old cluster unnoticed, and those that would block a shovel
+ * @returns the messages that stay on the old cluster unnoticed, and those that would block a shovel
  */
 export async function listLimitations(
   clusters: ClusterClients,
@@ -62,7 +62,7 @@ export async function explainShovelFailure(destination: HttpClient, reason: stri
 
 const mebibyte = 1024 ** 2
 
-/** `rabbitmq.conf` takes the limit in bytes. */
+/** Formats a size limit. The text always has the bytes, because `rabbitmq.conf` takes that unit. */
 const formatLimit = (bytes: number): string =>
   bytes % mebibyte === 0 ? `${bytes / mebibyte} MiB (${bytes} bytes)` : `${bytes} bytes`
 

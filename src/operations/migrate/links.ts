@@ -27,7 +27,7 @@ import {listMigrationExchanges, type MigrationLink, markerName, type StoredLinks
 /** How the shovels of a virtual host connect to the old cluster. Nothing in it comes from an existing shovel. */
 interface ShovelAccess {
   credentials: PasswordCredentials
-  /** Such as `amqps://mq1:5671`. */
+  /** The AMQP address of the old cluster, such as `amqps://mq1:5671`. */
   address: URL
   /** Whether the address also replaces that of shovels whose credentials are up to date. */
   isAddressExplicit: boolean
@@ -240,7 +240,7 @@ export async function removeLinks(
   {links, ignored}: StoredLinks,
   vhost?: string,
 ): Promise<void> {
-  // These may be migrating from another cluster.
+  // Virtual hosts that have ignored shovels, and that the old cluster lacks, may be migrating from another cluster.
   const otherVhosts = new Set(ignored.map((shovel) => shovel.vhost))
   for (const {name} of await listNamedVhosts(clusters.old, [...otherVhosts])) otherVhosts.delete(name)
   const isSelected = (resource: {vhost: string}) =>

@@ -12,15 +12,15 @@ import type {ClusterClients} from './sides.js'
 
 /** A queue on one of the two clusters. */
 interface PairedQueue {
-  /** Its virtual host, where only applications count as consumers. Shovels that run on the same cluster do not. */
+  /** The queue's virtual host, where only applications count as consumers. Shovels that run on the same cluster do not. */
   state: VhostState
   /** Whether the queue may have messages, or has any consumer. */
   isUsed: boolean
-  /** Why its message count is unknown; `undefined` if it is known. */
+  /** Why the queue's message count is unknown; `undefined` if it is known. */
   outage: string | undefined
-  /** Whether it is down or has lost quorum. */
+  /** Whether the queue is down or has lost quorum. */
   isDown: boolean
-  /** Whether it must have at most one active consumer: it has a single active consumer or an exclusive one. */
+  /** Whether the queue must have at most one active consumer: it has a single active consumer or an exclusive one. */
   hasSoleConsumer: boolean
 }
 

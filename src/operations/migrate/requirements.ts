@@ -70,7 +70,7 @@ export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string
 }
 
 /**
- * Lists those of the virtual hosts in which the API hides the states of shovels, because the user has no permissions
+ * Selects the virtual hosts in which the API hides the states of shovels, because the user has no permissions
  * there. Empty if the user's permissions cannot be read.
  */
 export async function listHiddenVhosts(client: HttpClient, vhosts: readonly string[]): Promise<string[]> {
@@ -83,7 +83,7 @@ export async function listHiddenVhosts(client: HttpClient, vhosts: readonly stri
  * Checks that the user will see whether the shovels of these virtual hosts run.
  *
  * @param client of the new cluster
- * @param changes made there first, which may grant the permissions
+ * @param changes the planned changes to the new cluster, which may grant the permissions
  * @throws NothingChanged (77)
  */
 export async function assertShovelsVisible(
@@ -102,7 +102,7 @@ export async function assertShovelsVisible(
   const advice = changes.some(
     ({kind, action, item}) => kind === vhostKind && action === 'create' && item.name === hidden,
   )
-    ? 'To keep those that it gets by creating the virtual host, set RMQCTL_KEEP_CREATOR_PERMISSIONS=true'
+    ? 'To keep the permissions that the user gets by creating the virtual host, set RMQCTL_KEEP_CREATOR_PERMISSIONS=true'
     : `Run this on the new cluster: ${session.formatGrantCommand(client, hidden, username)}`
   throw new NothingChanged(
     `user '${username}' needs permissions in vhost '${hidden}' of the new cluster to see whether its shovels run. ${advice}.`,

@@ -22,16 +22,16 @@ export interface AbortedItem extends ResourceRef {
    * if the rollback failed.
    */
   result: AbortOutcome | 'unfinished'
-  /** Why it is unfinished. */
+  /** Why the rollback failed, if the result is `unfinished`. */
   error?: string
-  /** The queues that hold its messages: the queue itself and its temporary queue, as far as they exist. */
+  /** The queues that hold the item's messages: the queue itself and its temporary queue, as far as they exist. */
   queues: {name: string; messages: Count}[]
 }
 
 interface AbortResult {
   items: AbortedItem[]
   unblockedUsers: string[]
-  /** Why runs were not aborted at all, or not to the end: 75 for one that is still active. */
+  /** Why runs were not aborted at all, or not to the end: exit code 75 for a run that is still active. */
   errors: ToolError[]
 }
 
@@ -61,7 +61,10 @@ export async function abortRuns(
   return result
 }
 
-/** The lease is a queue in the run's virtual host, which may be down or at its queue limit. Users need neither. */
+/**
+ * Unblocks the users of a run whose lease could not be taken, and reports its items as unfinished. The lease is a
+ * queue, so it is unobtainable if the virtual host is down or at its queue limit.
+ */
 async function unblockWithoutLease(
   client: HttpClient,
   {journal}: UnfinishedRun,
@@ -83,7 +86,7 @@ async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortS
   try {
     if (items.length === 0) return
     await saveJournal()
-    // Exchanges may be bound to each other.
+    // Exchanges may be bound to each other, so they are rolled back sequentially.
     for (const item of items.filter(({kind}) => kind === 'exchange'))
       outcomes.set(item, await tryToAbortExchange(client, item))
     await abortQueues(run, signal, (item, outcome) => outcomes.set(item, outcome))

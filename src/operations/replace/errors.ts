@@ -17,7 +17,7 @@ export class QueueVanishedError extends ToolError {
   }
 }
 
-/** Another run considers this one dead and has taken over its work. */
+/** The lease of this run has expired, so another run may have taken over its work (3). */
 export class LeaseLostError extends ToolError {
   constructor() {
     super(
@@ -27,14 +27,14 @@ export class LeaseLostError extends ToolError {
   }
 }
 
-/** @param error why the replacement failed, before its rollback failed too */
+/** Creates the error (3) for an item whose rollback has failed too. @param error why the replacement failed */
 export const createIncompleteError = ({kind, name}: ReplacementItem, error: ToolError) =>
   new IncompleteReplacementError(
-    `${error.message} The ${kind} '${name}' is partially replaced. No messages were lost: whatever it lacks is in '${temporaryObjectName({kind, name})}'. Fix the cause, then run the command again to finish it, or with --abort to roll it back.`,
+    `${error.message} The ${kind} '${name}' is partially replaced. No messages were lost: any messages or bindings that it lacks are in '${temporaryObjectName({kind, name})}'. Fix the cause, then run the command again to finish it, or with --abort to roll it back.`,
     'partial',
     {cause: error},
   )
 
-/** For an object that is neither the old one nor the new one (2). */
+/** Creates the error (2) for a queue or exchange that matches neither its old nor its new definition. */
 export const createRedeclaredError = ({name}: ReplacementItem) =>
   new ToolError(`another client has declared '${name}' with different properties since the plan was made.`, 'differs')

@@ -45,7 +45,7 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem,
 }
 
 /**
- * Ends an interrupted replacement, like `abortQueues`.
+ * Ends the interrupted replacement of an exchange: declares the old exchange if none exists, and restores its bindings.
  *
  * @returns whether the exchange is the new one
  */
@@ -93,7 +93,7 @@ async function saveAndDelete(client: HttpClient, item: ReplacementItem, check?: 
 }
 
 /**
- * Deleting an exchange also deletes its hidden bindings, which were not copied.
+ * Checks that the broker hides no bindings of unavailable queues. They were not copied, and would be deleted with the exchange.
  *
  * @throws QueueUnavailable
  */

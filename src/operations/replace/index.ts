@@ -30,7 +30,7 @@ import {finishPendingMoves, listShovelsToStop, restoreShovels, type ShovelParame
 export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
   blockedUsers?: readonly string[]
-  /** The shovels that may be deleted meanwhile, because the command's files can restore them after an interruption. */
+  /** The shovels that may be deleted during the run, because the command's files can restore them after an interruption. */
   shovels?: readonly ResourceRef[]
   /** Whether the plan has found only queues that need no temporary queue, and so no shovel plugin. */
   movesNothing?: boolean
@@ -85,11 +85,11 @@ export async function replaceAll(
   return isComplete && items.length === requestedItems.length
 }
 
-/** How to finish an interrupted run. It comes from the plan and the command line, not from the journal. */
+/** How to finish an interrupted run. These options come from the plan and the command line, not from the journal. */
 export interface ResumeOptions extends ReplaceOptions {
-  /** The items of the journal, with the definitions and permissions that apply now. */
+  /** The items of the journal, with the definitions and the consent to data loss of the current command. */
   items: ReplacementItem[]
-  /** Those that still have to be declared. The others only get their messages and bindings back. */
+  /** The items that still have to be replaced or declared. The other items only get their messages and bindings back. */
   changedItems: readonly ItemRef[]
 }
 

@@ -30,7 +30,10 @@ interface LeftoverMessages {
   tempQueue: QueueSnapshot
 }
 
-/** `findInterrupted` runs these rules, except `temporaryPolicy` and `stagedMessages`, which need only a snapshot. */
+/**
+ * The `doctor` rules for interrupted commands. `findInterrupted` runs all but `temporaryPolicy` and `stagedMessages`,
+ * which need only a snapshot.
+ */
 export const interruptionRules = {
   replacement: {
     name: 'interrupted-replacement',
@@ -47,7 +50,7 @@ export const interruptionRules = {
         }
       }),
   } satisfies DiagnosticRule<readonly Journal[]>,
-  /** Any policymaker can cause these findings, so they do not fail the command. */
+  /** Reports invalid or unverified journals. Any policymaker can write such a journal, so `doctor` does not fail for it. */
   unverifiedJournal: {
     name: 'unverified-journal',
     category: 'unknown',
@@ -73,7 +76,10 @@ export const interruptionRules = {
         command: deletionMarks.toClearCommandArgs({vhost, name}),
       })),
   } satisfies DiagnosticRule<readonly deletionMarks.DeletionMark[]>,
-  /** A warning, because a backup has no shovel, and neither has a move between two chunks. */
+  /**
+   * Reports the policy of a move that has no shovel. This is only a warning, because a running backup has no shovel
+   * either, nor has a move between two chunks.
+   */
   temporaryPolicy: {
     name: 'temporary-policy',
     category: 'leak',
@@ -86,7 +92,7 @@ export const interruptionRules = {
           command: ['clear_policy', '-p', vhost, name],
         })),
   } satisfies DiagnosticRule<Snapshot>,
-  /** A warning, because a running requeue looks the same between two shovels. */
+  /** Reports messages in staging queues. This is only a warning, because a running requeue has such messages too. */
   stagedMessages: {
     name: 'messages-in-staging-queue',
     category: 'leak',
@@ -160,7 +166,10 @@ export function selectLeftoverMessages(snapshot: Snapshot): LeftoverMessages[] {
   })
 }
 
-/** Only an administrator can be sure that no run is active. A run may also have ended since the snapshot was taken. */
+/**
+ * Selects the candidates whose temporary queue still exists, since a run may have ended after the snapshot. Returns
+ * none unless the user is an administrator, who alone can be sure that no run is active.
+ */
 async function confirmLeftovers(client: HttpClient, candidates: readonly LeftoverMessages[]) {
   const leftovers: LeftoverMessages[] = []
   for (const each of candidates)
@@ -169,7 +178,8 @@ async function confirmLeftovers(client: HttpClient, candidates: readonly Leftove
 }
 
 /**
- * Polls twice, because every deletion has a mark briefly. rmqctl itself clears the marks of its temporary exchanges.
+ * Lists the deletion marks of exchanges that persist for a second, since every deletion has a mark briefly. Omits the
+ * marks of temporary exchanges, which rmqctl clears itself.
  */
 async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promise<deletionMarks.DeletionMark[]> {
   const marks = await listIfVisible('parameters', deletionMarks.list(client), [])
@@ -181,7 +191,7 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
   return (await deletionMarks.list(client)).filter((mark) => initialKeys.includes(keyOf(mark)))
 }
 
-/** The user may lack access to the lease of a run. */
+/** Whether a run holds its lease. Also true if the user may not see the lease. */
 const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
   isLeaseHeld(client, {vhost, name}).catch((error) => {
     if (error instanceof VhostNotFound) return false

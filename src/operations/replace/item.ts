@@ -11,7 +11,7 @@ export type ResourceDefinition = {
   durable: boolean
   auto_delete: boolean
   arguments: JsonObject
-  /** Only for exchanges. */
+  /** The exchange type. A queue has neither this field nor `internal`. */
   type?: string
   internal?: boolean
 }
@@ -35,7 +35,7 @@ export type ReplacementItem = {
   discardsIfUnavailable?: boolean
   /** The bindings of a discarded queue, kept until the new queue has them. */
   bindings?: BindingIdentity[]
-  /** A request that may have been interrupted. rmqctl has not moved any messages into its queue since. */
+  /** The declaration or deletion of a queue that may be in flight. rmqctl has moved no message into that queue since. */
   pending?: PendingRequest
 }
 

@@ -10,19 +10,19 @@ import type {ReplacementItem} from './item.js'
 import {isJournal, isJournalName, isName} from './journal_schema.js'
 
 /**
- * What another run needs to know to clean up after this one. It is stored on the broker as a global parameter before the
+ * The record from which another run can finish a replacement. It is stored on the broker as a global parameter before the
  * first change, so the field names are a persistent format. Every policymaker can read and write it: it must hold no
- * secret, and nothing may be done on its word alone; see `isVerified`.
+ * secret, and must be verified before it is acted on; see `isVerified`.
  */
 export type Journal = {
   /** The virtual host of the items, which also contains the run's lease. */
   vhost: string
   items: ReplacementItem[]
-  /** The users to block. Those who may be blocked now have their previous connection limit (`null` for none). */
+  /** The users to block. While a user may be blocked, `limit` is the previous connection limit (`null` for none). */
   blockedUsers: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
   defaultType?: string | undefined
-  /** Whether shovels of the run's definitions files may be deleted at the moment. */
+  /** Whether the run deletes shovels that use its queues, and may not have restored them yet. */
   hasStoppedShovels?: boolean | undefined
   /** The lease owner that last wrote the journal. Every run writes the journal before it changes anything else. */
   owner?: number
@@ -42,7 +42,7 @@ export interface StoredJournal {
 export interface UnusableJournal {
   /** The arguments of the rmqctl command to run next. */
   command: string[]
-  /** A sentence that starts in lower case and has no final period. */
+  /** What is wrong with the parameter, as a sentence that starts in lower case and has no final period. */
   problem: string
 }
 
@@ -82,15 +82,18 @@ function parseJournal(name: string, value: Json): StoredJournal | undefined {
 export const listJournals = async (client: HttpClient): Promise<StoredJournal[]> =>
   (await readJournals(client)).journals
 
-/** Whether a journal asks for nothing. It is empty while its checksum store is created or deleted. */
+/** Whether a journal has no items and no users, as while its checksum store is created or deleted. */
 export const isEmptyJournal = ({items, blockedUsers}: Journal): boolean =>
   items.length === 0 && blockedUsers.length === 0
 
-/** Omits the owner, which decides nothing in a recovery. */
+/** Computes the checksum of a journal and its name. Omits the owner, which decides nothing in a recovery. */
 export const checksumOf = ({name, journal}: StoredJournal): string =>
   computeChecksum({...journal, name, owner: undefined})
 
-/** Only an administrator may change the limits of a user and the settings of a virtual host. */
+/**
+ * Returns the object that stores a journal's checksum: a user if the run needs an administrator, because it changes
+ * user limits or virtual host settings, and otherwise a policy.
+ */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
   journal.blockedUsers.length > 0 || journal.defaultType !== undefined
     ? createUserStore(client, name)

@@ -54,7 +54,10 @@ function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObjec
   )
 }
 
-/** A definition is sent to the broker, where a further field such as `vhost` could select another object. */
+/**
+ * Whether a value is a `ResourceDefinition`. It is sent to the broker, where an extra field such as `vhost` could
+ * select another object.
+ */
 function isDefinition(value: Value): boolean {
   if (!isObject(value)) return false
   const {durable, auto_delete, internal = false, type = '', arguments: args, ...otherFields} = value

@@ -73,7 +73,7 @@ export class Lease {
     if (this.#isLost) throw new LeaseLostError()
   }
 
-  /** Joins the renewal in flight, if there is one. */
+  /** Renews the lease, or joins the renewal in flight. */
   #renew(): Promise<void> {
     this.#renewal ??= this.#redeclare().finally(() => {
       this.#renewal = undefined
@@ -91,7 +91,10 @@ export class Lease {
     this.#renewedAt = sentAt
   }
 
-  /** Moves the lease if its node is down. Otherwise retries with twice the timeout if there was no response. */
+  /**
+   * Redeclares the lease queue, or moves the lease if its node is down. Retries with twice the timeout (in seconds) if
+   * there was no response.
+   */
   async #declareOrMove(timeout: number): Promise<boolean> {
     try {
       return await this.#declare(this.#client.withTimeout(timeout))
@@ -105,7 +108,10 @@ export class Lease {
     }
   }
 
-  /** Declares the first queue that is not down. Two runs that see different nodes down notice each other afterwards. */
+  /**
+   * Declares the first lease queue that is not down. Two runs that see different nodes down notice each other
+   * afterwards.
+   */
   async #claim(leaseQueues: readonly queues.Queue[]): Promise<boolean> {
     const isDown = (name: string) => leaseQueues.some((queue) => queue.name === name && !isAvailable(queue))
     for (let suffix = 1; isDown(this.#queueName); suffix++) this.#queueName = `${this.#ref.name}-${suffix}`
@@ -118,7 +124,7 @@ export class Lease {
   #hasOtherHolder = async (): Promise<boolean> =>
     (await listQueues(this.#client, this.#ref)).some((queue) => queue.name !== this.#queueName && isAvailable(queue))
 
-  /** @returns false if the queue belongs to another run */
+  /** Declares the lease queue. @returns false if the queue belongs to another run */
   async #declare(client = this.#client): Promise<boolean> {
     const queueArguments = {'x-queue-type': 'classic', 'x-expires': leaseTtlMs, 'x-max-length': this.owner}
     const declaration = {durable: true, auto_delete: false, arguments: queueArguments}
@@ -133,7 +139,7 @@ export class Lease {
 
   #removeQueue = () => ignoreNotFound(queues.remove(this.#client, this.#ref.vhost, this.#queueName, []))
 
-  /** Idempotent: a second call does nothing, because it could delete another run's lease. */
+  /** Deletes the lease queue. A second call does nothing, because it could delete another run's lease. */
   async release(): Promise<void> {
     if (!this.#timer) return
     clearInterval(this.#timer)

@@ -34,10 +34,10 @@ export const describeOrphans = (
   )
 
 /**
- * Builds a journal for the queues of a virtual host whose temporary queues have none. It is not stored yet.
+ * Builds a journal for the queues of a virtual host whose temporary queues no journal accounts for. Does not store it.
  *
  * @returns `undefined` if there are no such queues
- * @throws ToolError (75) if a run is active in the virtual host, since they may belong to it
+ * @throws ToolError (75) if a run is active in the virtual host, since the temporary queues may belong to it
  */
 export async function reconstructJournal(
   client: HttpClient,

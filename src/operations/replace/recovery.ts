@@ -23,7 +23,7 @@ import {comparedFields, isReplaced} from './queues/definition.js'
 /** The objects that a command line names. */
 export interface RunSelection {
   includes(item: ItemRef): boolean
-  /** Decides for a run that has no items left. */
+  /** Whether the command line names a virtual host. This selects the runs whose journals have no items. */
   includesVhost(name: string): boolean
 }
 
@@ -35,7 +35,7 @@ export const selectsRun = ({includes, includesVhost}: RunSelection, {vhost, item
 interface InspectedObject {
   item: ReplacementItem
   exists: boolean
-  /** Whether it matches the journal's new definition. */
+  /** Whether the live object matches the journal's new definition. */
   isReplaced: boolean
   hasTemporaryObject: boolean
 }
@@ -45,9 +45,9 @@ export interface UnfinishedRun extends StoredJournal {
   checksum: string
   /** Why a recovery requires `--trust-journal`, as a clause. `undefined` if it can run unattended. */
   distrustReason: string | undefined
-  /** Empty if the virtual host has been deleted. */
+  /** The journal's items with their live state. Empty if the virtual host has been deleted. */
   objects: InspectedObject[]
-  /** The journal's virtual host, or another one if it has been deleted. */
+  /** Where to declare the lease: in the journal's virtual host or, if that has been deleted, in any other. */
   leaseVhost: string
   /** The journal's users whose connection limit is 0. */
   blockedUsers: Journal['blockedUsers']
@@ -56,7 +56,7 @@ export interface UnfinishedRun extends StoredJournal {
 /**
  * Checks a journal against the broker, and changes nothing.
  *
- * @throws ToolError (77) if the user is not an administrator, and its virtual host may merely be hidden
+ * @throws ToolError (77) if the user is not an administrator, and the journal's virtual host may merely be hidden
  */
 export async function inspectRun(
   client: HttpClient,
@@ -116,7 +116,7 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
 }
 
 /**
- * Lists what a recovery writes on the word of a journal, as clauses without control characters.
+ * Lists the changes that a recovery makes because the journal says so, as clauses without control characters.
  *
  * @param isPlanned whether a change of the plan declares an object instead
  */

@@ -1,6 +1,9 @@
 import type {Requirements} from '../preflight.js'
 
-/** The messages wait in a quorum queue. If there can be any, the shovel plugin is needed too. */
+/**
+ * What every queue replacement needs from the broker and the user. If there may be messages to move, the shovel plugin
+ * is needed too.
+ */
 export const queueReplacementRequirements: Requirements = {
   purpose: 'replace queues',
   features: ['quorumQueues', 'currentCounts'],

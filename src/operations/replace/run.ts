@@ -32,7 +32,7 @@ export class ReplacementRun {
   readonly client: HttpClient
   /** Whether another process began the run, so that no plan has accounted for the messages in its temporary queues. */
   readonly isRecovered: boolean
-  /** Set if something is left for a later run, although this one succeeds. */
+  /** Whether the journal stays after a successful `execute`, because items are left for a later run. */
   keepsJournal = false
   #shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
@@ -74,7 +74,10 @@ export class ReplacementRun {
     return ReplacementRun.start(client, journal)
   }
 
-  /** If two conflicting runs start at the same time, at least one of them sees the other and must retry. */
+  /**
+   * Writes the journal, and then returns whether no other run conflicts with it. Of two runs that start at the same
+   * time, at least one sees the other and must retry.
+   */
   async #isOnlyRun(): Promise<boolean> {
     try {
       await this.#writeEmptyJournal()
@@ -141,7 +144,10 @@ export class ReplacementRun {
       value: omitUndefined({...journal, owner: this.#lease.owner}),
     })
 
-  /** An empty journal needs no checksum, and lets the next run find the checksum store if this one is killed. */
+  /**
+   * Writes a journal without items. It needs no checksum, and lets the next run find the checksum store if this run is
+   * killed.
+   */
   #writeEmptyJournal = () => this.#write({vhost: this.journal.vhost, items: [], blockedUsers: []})
 
   /**
@@ -200,7 +206,10 @@ export function areConflicting(a: Journal, b: Journal): boolean {
   )
 }
 
-/** Only a verified journal can hold up a run in another virtual host. */
+/**
+ * Lists the journals of the runs that conflict with a run. A journal of another virtual host counts only if it is
+ * verified.
+ */
 async function listConflicts(client: HttpClient, {name, journal}: StoredJournal): Promise<StoredJournal[]> {
   const conflicts: StoredJournal[] = []
   for (const other of await listJournals(client)) {

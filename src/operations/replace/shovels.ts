@@ -19,7 +19,7 @@ export type ShovelParameter = parameters.Parameter
 /**
  * Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters/shovel`.
  *
- * @throws ToolError (69) if one in the virtual host of an object is too large to read. Those of other tenants are omitted.
+ * @throws ToolError (69) if a shovel in the virtual host of an object is too large to read. Elsewhere, it is omitted.
  */
 export async function listShovels(client: HttpClient, objects: readonly ResourceRef[]): Promise<ShovelParameter[]> {
   const requiredVhosts = objects.map(({vhost}) => vhost)
@@ -57,8 +57,8 @@ export function describeUnmanagedShovel(client: HttpClient, {vhost, name}: Resou
 /**
  * Lists the shovels that must be deleted while the items are replaced.
  *
- * @param planned those that the plan has announced
- * @throws ToolError (2) if there is another one
+ * @param planned the shovels that the plan has announced
+ * @throws ToolError (2) if an unannounced shovel uses one of the queues
  */
 export async function listShovelsToStop(
   client: HttpClient,
@@ -92,7 +92,7 @@ const probeTimeoutMs = 30_000
  * shovel is to move no messages, so it deletes itself as soon as it has connected.
  *
  * @param queue gives the shovel its virtual host, and a name by which `finishPendingMoves` finds it after an interruption
- * @throws ToolError (69) if it does not
+ * @throws ToolError (69) if the shovel has not ended after 30 seconds
  */
 export async function runTestShovel(client: HttpClient, queue: ResourceRef): Promise<void> {
   const {vhost} = queue

@@ -36,7 +36,10 @@ export type CurrentNode = {
 /** The global parameter of one run. */
 export interface StoredRestartJournal {
   name: string
-  /** `heartbeat` changes with each write, and is `null` once the run has stopped in an orderly way. */
+  /**
+   * The progress and the lease. `heartbeat` changes with each write, and is `null` once the run has stopped in an
+   * orderly way.
+   */
   value: Progress & {heartbeat: number | null}
 }
 
@@ -160,7 +163,7 @@ export class RestartJournal {
   readonly #predecessors: readonly StoredRestartJournal[]
 
   /**
-   * @param progress changes to it are stored by the next heartbeat
+   * @param progress the run updates this object, and the next heartbeat stores it
    * @param predecessors the result of `listInterrupted`
    */
   constructor(

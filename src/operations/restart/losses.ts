@@ -49,8 +49,8 @@ function findLoss(
 }
 
 /**
- * The broker collects `messages` and `messages_persistent` on separate timers (seen on 3.10.8 and 4.2.5), so their
- * difference is reliable only for a queue whose length does not change.
+ * Counts the transient messages of a queue. The broker collects `messages` and `messages_persistent` on separate timers
+ * (seen on 3.10.8 and 4.2.5), so their difference is reliable only for a queue whose length does not change.
  */
 function countTransient(queue: ObservedQueue): Count {
   const {messages, messages_persistent: persistent, consumers} = queue.statistics
@@ -60,7 +60,10 @@ function countTransient(queue: ObservedQueue): Count {
   return isIdle ? Math.max(0, messages - persistent) : 0
 }
 
-/** Compares only fields that are collected together. Messages with an empty body show only in `messages_ram`. */
+/**
+ * Whether the statistics of a queue prove that it has transient messages. Compares only fields that are collected
+ * together. Messages with an empty body show only in `messages_ram`.
+ */
 const reportsTransient = ({statistics}: ObservedQueue): boolean =>
   statistics.message_bytes !== statistics.message_bytes_persistent ||
   Number(statistics.messages_ram) > Number(statistics.messages_persistent)

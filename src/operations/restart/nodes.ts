@@ -8,7 +8,7 @@ import {formatList} from '../../lib/text.js'
 
 /** One run of a node's Erlang runtime, as its statistics describe it. */
 export type NodeProcess = {
-  /** Such as `4.2.5`. */
+  /** The RabbitMQ version, such as `4.2.5`. */
   version: string
   pid: string
   uptimeMs: number
@@ -17,12 +17,12 @@ export type NodeProcess = {
 export interface NodeState {
   name: string
   isRunning: boolean
-  /** `undefined` before 3.11.19, which does not report it. */
+  /** Whether the node is in maintenance mode; `undefined` before 3.11.19, which does not report it. */
   isDrained: boolean | undefined
   acceptsClients: boolean
-  /** The nodes from which it is partitioned. */
+  /** The nodes from which this node is partitioned. */
   partitions: string[]
-  /** `undefined` while it is down, and until its first statistics. */
+  /** The node's runtime; `undefined` while the node is down, and until its first statistics. */
   process: NodeProcess | undefined
 }
 
@@ -115,11 +115,14 @@ export interface NodeCommand {
   argv: readonly string[]
   /** The command line, with secrets redacted. */
   text: string
-  /** Resolves to how it failed, such as `exited with 1`, or to `undefined` if it succeeded. */
+  /** Runs the program. Resolves to how it failed, such as `exited with 1`, or to `undefined` if it succeeded. */
   run(timeoutMs: number): Promise<string | undefined>
 }
 
-/** What the management API cannot do to a node. `drain` and `revive` exist only with --via. */
+/**
+ * The programs that restart, drain and revive a node, which the management API cannot do. `drain` and `revive` exist
+ * only with --via.
+ */
 export interface NodeCommands {
   restart: NodeCommand
   drain?: NodeCommand

@@ -29,7 +29,10 @@ import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, t
 import {fetchObservedQueues, hasSingleCopy, type ObservedQueue} from './queues.js'
 import {listQuorumRisks} from './replicas.js'
 
-/** A restart is recognised by the uptime, which only the statistics have. */
+/**
+ * What a rolling restart needs from the broker and the user. A restart is recognised by the uptime, which only the
+ * statistics have.
+ */
 export const restartRequirements: Requirements = {
   purpose: 'restart nodes safely',
   features: ['healthChecks'],
@@ -42,13 +45,13 @@ export interface RestartOptions {
   /** The command line of --exec, with its placeholders. */
   template: readonly string[]
   resolveCommands(node: string): Promise<NodeCommands>
-  /** Such as `4.2` or `4.2.5`. Without it, each node must keep its version. */
+  /** The version of --upgrade-to, such as `4.2` or `4.2.5`. Without it, each node must keep its version. */
   targetVersion: string | undefined
   allowsLoss: boolean
   enablesFeatureFlags: boolean
   /** The values of --trust-journal. */
   trustedChecksums: readonly string[]
-  /** The limit for each node to become safe to stop, and again for it to return. */
+  /** The time limit for each node to become safe to stop, and again for it to return. */
   timeoutMs: number
 }
 
@@ -58,21 +61,21 @@ export interface PlannedNode {
   version: string | undefined
   commands: NodeCommands
   status: 'pending' | 'skipped' | 'restarted' | 'failed'
-  /** Why it was skipped or has failed, as a clause. */
+  /** Why the node was skipped or has failed, as a clause. */
   reason?: string
-  /** From the start of the command until the node had caught up. */
+  /** The time from the start of the restart command until the node had caught up. */
   durationMs?: number
 }
 
 export interface RestartPlan {
   cluster: string
-  /** In the order of their restart. The run updates them. */
+  /** The nodes in the order of their restart. The run updates their status. */
   nodes: PlannedNode[]
   /** The node behind the only URL. The API is unreachable while it is drained or down. */
   apiNode: string | undefined
   /** The queues that are unavailable while their node is down, or do not survive that if they are not durable. */
   singleCopyQueues: ObservedQueue[]
-  /** Whether the broker confirms and drops messages for these queues while they are unavailable. */
+  /** Whether the broker confirms and drops messages for `singleCopyQueues` while they are unavailable. */
   dropsPublishes: boolean
   losses: MessageLoss[]
   /** What is replicated without the API showing its lag, such as `streams`. */
@@ -140,7 +143,10 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
   }
 }
 
-/** A different or much later command restarts all nodes, but also takes over one that was left out of service. */
+/**
+ * Returns the progress to start from. The same command resumes an interrupted run. A different or much later command
+ * restarts all nodes, but takes over a node that was left out of service.
+ */
 function resumeProgress(
   interrupted: readonly StoredRestartJournal[],
   states: readonly NodeState[],
@@ -181,7 +187,10 @@ async function planNode(
   return {...node, status: 'pending'}
 }
 
-/** Waits for the next statistics if they would not show the transient messages that were published just now. */
+/**
+ * Fetches all queues. Waits for the next statistics if the current ones would not show the transient messages that were
+ * published just now.
+ */
 async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<ObservedQueue[]> {
   const queues = await fetchObservedQueues(client)
   if (!isNeeded || !queues.some(hasOutdatedStatistics)) return queues

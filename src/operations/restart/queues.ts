@@ -79,6 +79,6 @@ export function countRequiredMirrors(queue: ObservedQueue, nodeNames: readonly s
 export const hasSingleCopy = (queue: ObservedQueue, nodeNames: readonly string[]): boolean =>
   !needsQuorum(queue) && !queue.slave_nodes?.length && countRequiredMirrors(queue, nodeNames) === 0
 
-/** Such as `queue 'orders' in vhost '/'`. */
+/** Names a queue in a message, such as `queue 'orders' in vhost '/'`. */
 export const formatQueueName = ({type, vhost, name}: Pick<Queue, 'type' | 'vhost' | 'name'>): string =>
   `${type === 'stream' ? 'stream' : 'queue'} '${name}' in vhost '${vhost}'`

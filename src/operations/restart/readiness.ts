@@ -20,7 +20,10 @@ import {fetchObservedQueues} from './queues.js'
 import {listQuorumRisks, ReplicaMonitor} from './replicas.js'
 import {type Check, StepFailed, summarize} from './wait.js'
 
-/** A command may return before the node stops, as `reboot` does. A node that runs on for longer was not restarted. */
+/**
+ * How long a node may keep running after its restart command has returned, as with `reboot`. A node that runs on for
+ * longer was not restarted.
+ */
 export const stopGraceMs = 30_000
 
 /**
@@ -63,8 +66,9 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
 }
 
 /**
- * Asks the broker, which also knows the stream coordinator and Khepri. The check is about the serving node, so it goes to
- * the node's own URL if there is one. On any other node, it shows that the groups of that node have all their members.
+ * Lists what would lose its quorum, by the broker's health check, which also covers the stream coordinator and Khepri.
+ * The check is about the serving node, so it goes to the node's own URL if there is one. On any other node, it shows
+ * that the groups of that node have all their members.
  */
 async function listQuorumCritical(client: HttpClient, name: string): Promise<string[]> {
   const result = await health.checkQuorum((client.hasSeveralUrls && (await client.forNode(name))) || client)

@@ -38,7 +38,10 @@ export function listQuorumRisks(
   })
 }
 
-/** The broker does not report a synchronisation that it has given up, so one is requested again after this time. */
+/**
+ * How long to wait before requesting the synchronisation of a mirror again. The broker does not report that it has
+ * given up.
+ */
 const syncRetryMs = 15_000
 
 /** Follows the replicas of all queues during one wait, and synchronises the mirrors that lack messages. */
@@ -82,7 +85,10 @@ export class ReplicaMonitor {
   #listUnsynchronised = ({slave_nodes: all = [], synchronised_slave_nodes: synchronised = []}: ObservedQueue) =>
     all.filter((node) => this.#isRelevant(node) && !synchronised.includes(node))
 
-  /** A queue is blocked while it synchronises, and holds a batch of messages in memory, so only a few do so at once. */
+  /**
+   * Starts to synchronise mirrors. A queue is blocked while it synchronises, and holds a batch of messages in memory,
+   * so only a few do so at once.
+   */
   async #synchronise(client: HttpClient, queues: readonly ObservedQueue[]): Promise<void> {
     const isDue = (queue: ObservedQueue) =>
       clock.now() - (this.#syncRequestedAt.get(keyOf(queue)) ?? Number.NEGATIVE_INFINITY) > syncRetryMs
@@ -119,7 +125,10 @@ export class ReplicaMonitor {
     return isAvailable(queue) ? undefined : `${formatQueueName(queue)} ${describeState(queue)}`
   }
 
-  /** `online` lists members that are drained or still recovering, and the broker's health checks ignore lag. */
+  /**
+   * Says, as a clause, which member of a quorum queue has not caught up with its Raft log. The queue's `online` field
+   * also lists members that are drained or still recovering, and the broker's health checks ignore lag.
+   */
   async #findLag(client: HttpClient, queue: ObservedQueue, nodeNames: readonly string[]): Promise<string | undefined> {
     const {replicas, isPartial} = await quorumStatus.get(client, queue.vhost, queue.name)
     if (isPartial) return `${formatQueueName(queue)} does not report the state of its members`

@@ -85,11 +85,15 @@ function listNotes(
   ].filter((note) => typeof note === 'string')
 }
 
-/** Such as `rabbit@mq1: restarted in 41 seconds, RabbitMQ 4.2.5`. */
+/** Reports a restarted node, such as `rabbit@mq1: restarted in 41 seconds, RabbitMQ 4.2.5`. */
 export const formatRestarted = ({name, durationMs = 0, version}: PlannedNode): string =>
   `${name}: restarted in ${formatApproximateDuration(durationMs)}, RabbitMQ ${version}`
 
-/** @param connectionArgs the flags with which another command reaches the cluster */
+/**
+ * Returns the closing lines of a completed restart.
+ *
+ * @param connectionArgs the flags with which another command reaches the cluster
+ */
 export function formatCompletion(
   plan: RestartPlan,
   result: RestartResult,

@@ -24,7 +24,7 @@ export interface RestartResult {
   failure?: string
   /** Whether a node has been drained or its command run, by this run or by the one that it resumes. */
   hasBegun: boolean
-  /** The node at which the run stopped, after it had drained it or run its command, and what became of it. */
+  /** The node that was being drained or restarted when the run stopped, and the state in which the run has left it. */
   abandoned?: {node: PlannedNode; state: 'running' | 'revived' | 'drained' | 'down' | 'unknown'}
   enabledFeatureFlags: string[]
   /** The stable feature flags that are still disabled after an upgrade. */
@@ -55,7 +55,10 @@ export class RestartRun {
     this.#result = {hasBegun: done.length > 0 || current !== null, enabledFeatureFlags: [], pendingFeatureFlags: []}
   }
 
-  /** Updates the nodes of the plan, and reports a failure in the result. It throws only for a defect of rmqctl. */
+  /**
+   * Restarts the pending nodes, updates their status in the plan, and reports a failure in the result. It throws only
+   * for a defect of rmqctl.
+   */
   async run(): Promise<RestartResult> {
     const result = this.#result
     let node: PlannedNode | undefined
@@ -176,13 +179,16 @@ export class RestartRun {
     return (await isRevived) ?? false
   }
 
-  /** @returns `undefined` if the API does not tell */
+  /** Fetches the state of a node. @returns `undefined` if the API does not tell */
   #findState = (name: string): Promise<NodeState | undefined> =>
     fetchNodeStates(this.#client.withTimeout(cleanupTimeoutMs / 1000))
       .then((states) => findState(states, name))
       .catch(ignoreError(ToolError))
 
-  /** A journal that cannot be updated does no harm, since its lease expires. One that cannot be deleted is left over. */
+  /**
+   * Releases the lease, and deletes the journal unless a later run must resume from it. An error fails an otherwise
+   * successful run, because its journal is left over.
+   */
   async #closeJournal(): Promise<void> {
     const {failure, hasBegun} = this.#result
     await this.#journal.close({keepsProgress: failure !== undefined && hasBegun}).catch((error) => {

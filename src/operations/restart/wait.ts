@@ -21,10 +21,10 @@ export class StepFailed extends ToolError {
 /** How long the cluster gets for the replication whose lag the API does not show, and for clients to reconnect. */
 export const settlingTimeMs = 10_000
 const pollIntervalMs = 1000
-/** The last observation before a timeout still gets this long. */
+/** The shortest timeout of one check, even if the wait is about to time out. */
 const minCheckTimeoutMs = 15_000
 
-/** Access that is denied for this long has been revoked. */
+/** How long the broker may deny access, as a starting node does, before the access counts as revoked. */
 const maxDeniedMs = 30_000
 
 /** Returns the first of several clauses, and how many follow. */
@@ -84,7 +84,7 @@ export class Waiter {
   }
 
   /**
-   * Like `until`, and again after the settling time, which does not count towards the timeout.
+   * Waits until a check passes, and until it passes again after the settling time, which does not count towards the timeout.
    *
    * @param commit the last part of the second check, which runs only if nothing else is in the way
    */
@@ -117,7 +117,10 @@ async function observe(client: HttpClient, check: Check): Promise<string[]> {
   return blockers
 }
 
-/** A node that starts or stops also responds with 401, 404 and 500, so every error of a request may pass. */
+/**
+ * Turns the error of a request into a reason to keep waiting, because a node that starts or stops also responds with
+ * 401, 404 and 500. Rethrows the errors that waiting cannot resolve.
+ */
 function toBlocker(error: unknown): string[] {
   const isFinal = [StepFailed, LeaseHeldError, InvalidName, LoginRefused].some(
     (errorClass) => error instanceof errorClass,

@@ -10,9 +10,9 @@ import {measureRisks} from '../../state/risks.js'
 /** A queue, and the dead-letter route that messages with one routing key take from there. */
 interface Route {
   queue: string
-  /** `undefined` for any key. */
+  /** The routing key of the messages; `undefined` for any key. */
   routingKey: string | undefined
-  /** As it was before the first of these messages. */
+  /** The virtual host as it was before the first message took this route. */
   state: VhostState
 }
 
@@ -106,13 +106,16 @@ export class ArrivalCheck {
     flow.volume = sumVolumes([flow.volume, {messages: 1, bytes: message.bytes}])
     for (const target of findRisks(route).flatMap(({displaced = []}) => displaced))
       getOrCompute(this.#routesByTarget, target, () => new Set<Route>()).add(route)
-    // The message may take the room that those in a delay queue will need.
+    // The message may take the room that the messages in a delay queue will need.
     const affected = [route, ...(this.#routesByTarget.get(queue) ?? [])]
     const risks = affected.flatMap((each) => this.#findRisksSoFar(each))
     return findRefusal('move', risks)
   }
 
-  /** All messages count against the length limit of their queue, but expired ones only against the targets that they reach. */
+  /**
+   * Finds the risks of a route for the messages counted so far. All messages count against the length limit of their
+   * queue, but expired messages only against the targets that they reach.
+   */
   #findRisksSoFar(route: Route): Risk[] {
     const targets = new Set(listTargets(route))
     const flows = [...this.#flows.values()]
@@ -124,7 +127,10 @@ export class ArrivalCheck {
     )
   }
 
-  /** The routing key matters only for a queue in which messages with some keys would be lost when they expire. */
+  /**
+   * Returns the cached route for a queue and a routing key. All keys share one route, unless the queue may lose
+   * messages when they expire.
+   */
   async #findRoute(queue: string, routingKey: string | undefined): Promise<Route> {
     const general = await getOrCompute(this.#routes, JSON.stringify([queue]), () => this.#load(queue))
     const dependsOnKey = findRisks(general).some((risk) => risk.cause === 'message-ttl' && !isExempt('move', risk))
@@ -136,7 +142,11 @@ export class ArrivalCheck {
     )
   }
 
-  /** @param backlog what the queue held before the restore, whose messages a new count would include */
+  /**
+   * Loads the route of a queue.
+   *
+   * @param backlog what the queue held before the restore; a new count would include restored messages
+   */
   async #load(queue: string, routingKey?: string, backlog = unknownVolume): Promise<Route> {
     const current = await loadVhost(this.#client, this.#vhost, {queues: routingKey ? [queue, routingKey] : [queue]})
     const loaded = backlog.messages === 'unknown' ? current : current.withFacts({volumes: new Map([[queue, backlog]])})

@@ -55,7 +55,7 @@ export async function backUpMessages(
   return drain.remainingCount
 }
 
-/** Reports the printed messages that no request to remove them has returned. */
+/** Warns of messages that were saved, but that the queue has dropped itself or that this command has not removed. */
 function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: string): void {
   if (exceededCount > 0)
     io.warn(

@@ -49,7 +49,11 @@ export class BackupFile {
     syncDirectory(dirname(path))
   }
 
-  /** Resolves once the messages are on disk. @throws BackupFileError; the file then ends with the previous message */
+  /**
+   * Appends messages, and resolves once they are on disk.
+   *
+   * @throws BackupFileError; the file then ends with the previous message
+   */
   async append(messages: readonly ReceivedMessage[]): Promise<void> {
     const lines = await Promise.all(messages.map(stringify))
     const bytes = Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))

@@ -39,7 +39,7 @@ interface PeekResult {
 
 const chunkLimits = {messages: 100, bytes: 8_000_000}
 
-/** The longest queue that is read in one request because it requeues at its tail. The broker holds it in memory. */
+/** The most messages to read in one request from a queue that requeues at its tail. The broker holds them all in memory. */
 const maxWholeQueue = 1000
 
 /**
@@ -93,7 +93,11 @@ export class Drain {
     await this.#removalRequest?.catch(() => {})
   }
 
-  /** @throws ToolError whose message states how many messages were removed, or may have been */
+  /**
+   * Saves and removes up to `count` messages.
+   *
+   * @throws ToolError whose message states how many messages were removed, or may have been
+   */
   async run(): Promise<void> {
     const {count, isChunked} = this.#options
     let chunkSize = isChunked ? 1 : count
@@ -156,7 +160,7 @@ export class Drain {
    * larger, until one covers them all.
    *
    * @param firstSeen gets the original position of each reordered message, by fingerprint
-   * @returns `undefined` if there are more of them than may be fetched
+   * @returns `undefined` if there are more redelivered messages than may be fetched
    */
   async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
     const {reorders, maxCount} = this.#options.plan
@@ -187,7 +191,10 @@ export class Drain {
     return [...peeked.slice(-1), ...peeked.slice(0, -1)]
   }
 
-  /** Returns the messages that are back in the queue. Those that have exceeded its delivery limit count as removed. */
+  /**
+   * Peeks at messages, and returns those that are back in the queue. Messages that have exceeded its delivery limit
+   * count as removed.
+   */
   async #fetchAndRequeue(maxCount: number): Promise<Received[]> {
     const {plan, peek, isChunked} = this.#options
     while (this.#wantedCount > 0) {
@@ -294,7 +301,7 @@ function fingerprintMessage(message: Received): string {
 
 const increment = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1)
 
-/** @returns whether the count was above zero */
+/** Decrements the count of a key, down to zero. @returns whether the count was above zero */
 function decrement(counts: Map<string, number>, key: string): boolean {
   const count = counts.get(key) ?? 0
   if (count > 1) counts.set(key, count - 1)

@@ -3,7 +3,7 @@ import {UnknownOutcome} from '../../../lib/errors.js'
 import {formatApproximateDuration} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
 
-/** An estimate from a shorter time would be mostly noise. */
+/** How long to publish before estimating the time left. An earlier estimate would be mostly noise. */
 const minSampleMs = 2000
 
 /** How long an interrupted command waits for the messages in flight. */
@@ -77,7 +77,10 @@ export class Publications {
     if (!isSending()) for (const line of this.#pendingLines) this.#unconfirmed.set(line, false)
   }
 
-  /** Such as `12 messages were published, up to line 24 except lines 20, 22`. All other lines remain to be published. */
+  /**
+   * Says what was published, such as `12 messages were published, up to line 24 except lines 20, 22`. All other lines
+   * remain to be published.
+   */
   get summary(): string {
     const text = `${pluralize(this.count, 'message')} ${this.count === 1 ? 'was' : 'were'} published`
     if (this.#lastLine === 0) return text
@@ -91,7 +94,11 @@ export class Publications {
     return lines.length > 0 ? ` The broker may also have received ${formatLines(lines)}.` : ''
   }
 
-  /** Such as `200 of 1000 messages published, about 40 seconds left`. @param total the number of messages, if known */
+  /**
+   * Returns the progress line, such as `200 of 1000 messages published, about 40 seconds left`.
+   *
+   * @param total the number of messages, if known
+   */
   describeProgress(total: number | undefined): string {
     const {count} = this
     if (count === 0) return ''
@@ -102,7 +109,7 @@ export class Publications {
   }
 }
 
-/** Such as `lines 20, 22-25`. @param lines in ascending order */
+/** Formats line numbers, such as `lines 20, 22-25`. @param lines in ascending order */
 function formatLines(lines: readonly number[]): string {
   const ranges: {first: number; last: number}[] = []
   for (const line of lines) {

@@ -26,7 +26,7 @@ export class MessageRestorer {
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
   /** The lasting exchange of each queue that needs one. */
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
-  /** The names of those that have been declared. */
+  /** The names of the lasting exchanges that have been declared. */
   readonly lastingExchanges = new Set<string>()
   #arrivals: ArrivalCheck
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
@@ -92,7 +92,10 @@ export class MessageRestorer {
     })
   }
 
-  /** Waits for the messages in flight first, so that each message is either in the counts or unconfirmed. */
+  /**
+   * Repeats `assertKept` for the unconfirmed messages, with new counts. Waits for the messages in flight first, so that
+   * each message is either in the counts or unconfirmed.
+   */
   async #checkAgain(): Promise<void> {
     await poll(async () => this.#client.changes.inFlight.size === 0, {until: Boolean, intervalMs: 20})
     this.#statesByExchange.clear()
@@ -120,7 +123,11 @@ export class MessageRestorer {
     if (reason) throw new ToolError(`${reason}. To publish anyway, add --allow-data-loss.`, 'differs')
   }
 
-  /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */
+  /**
+   * Publishes a message to an exchange.
+   *
+   * @returns whether the message was routed to a queue; `false` if the exchange does not exist
+   */
   async #send(message: messages.Message, exchange: string): Promise<boolean> {
     try {
       return await messages.publish(this.#publisher, this.#vhost, {...message, exchange})
@@ -162,7 +169,7 @@ export class MessageRestorer {
     return exchange
   }
 
-  /** Once this is called, for example by a shutdown hook, `publish` rejects instead of sending. */
+  /** Makes `publish` reject instead of sending, for example during a shutdown. */
   stop(): void {
     this.#controller.abort()
   }

@@ -12,9 +12,9 @@ export interface Backlog extends QueueDepth {
 }
 
 /**
- * Counts the source of a move. That takes up to one tick for a quorum queue. A move that raises the delivery limit waits for
- * another tick at its end, so it skips this one if the last count covers the move, or if a peek confirms a single message.
- * A peek at more would mark them all as delivered before.
+ * Counts the source of a move. A quorum queue refreshes its counts only at each tick, so this can take seconds. A move
+ * that raises the delivery limit waits for a tick at its end anyway. It skips the wait here if the last count covers
+ * the move, or if a peek confirms a single message. A larger peek would mark all its messages as redelivered.
  *
  * @param wanted the number of messages to move; `Infinity` for all
  * @throws ToolError as `fetchDepth` does

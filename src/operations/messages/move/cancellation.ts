@@ -12,7 +12,7 @@ export interface Cancellation {
   /**
    * Reports how far the move has come and ends the process, if it was interrupted.
    * @returns whether it was interrupted
-   * @throws ToolError (75) if --timeout has ended it before it was complete, (3) if the token has
+   * @throws ToolError (75) if --timeout has ended the move before it was complete, (3) if an expiring token has ended it
    */
   report(summary: string, isComplete: boolean): boolean
 }

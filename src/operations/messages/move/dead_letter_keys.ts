@@ -19,7 +19,7 @@ interface KeyedMove {
   /** The number of messages to move. */
   total: number
   filter?: HeaderFilter | undefined
-  /** Replaces the keys, which are otherwise read from the messages or inferred from the source. */
+  /** Replaces the routing keys, which are otherwise read from the messages or inferred from the source. */
   routingKey?: string | undefined
   /** The destination exchange, which decides which of the receivers gets a message. */
   exchange?: string
@@ -29,10 +29,13 @@ interface KeyedMove {
 interface KeyedRoute {
   queue: string
   exchange: string
-  /** The queues that it can lead to. */
+  /** The queues that the dead-letter exchange can lead to. */
   targets: ReadonlySet<string>
   isRouted: (messages: Messages) => Promise<boolean>
-  /** Whether it routes the name of the queue. The application then seems to publish through the default exchange. */
+  /**
+   * Whether the dead-letter exchange routes the queue's name as a key. The application then seems to publish through
+   * the default exchange.
+   */
   isKeyedByName: boolean
 }
 

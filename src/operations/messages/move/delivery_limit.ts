@@ -22,7 +22,10 @@ import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} fr
 // A shovel requeues the messages that it has prefetched when it ends or fails, and those that the destination rejects.
 // The delivery counts of a quorum queue's messages are unknown, so any requeue may exceed its delivery limit.
 
-/** Finite, because a queue without a limit requeues at its tail, and because -1 requires 4.0. */
+/**
+ * The delivery limit during a move. It is finite, because a queue without a limit requeues at its tail, and because -1
+ * requires 4.0.
+ */
 export const raisedLimit = 1_000_000
 
 type SourceQueue = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
@@ -43,7 +46,10 @@ export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): Deliver
   ),
 })
 
-/** Omits the policies of other moves, which can be deleted at any time. */
+/**
+ * Lists the policies of a queue's virtual host, except the temporary policies of moves out of the queue, which can be
+ * deleted at any time.
+ */
 const listPermanentPolicies = (queue: SourceQueue, rules: PolicyRules) =>
   rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
 

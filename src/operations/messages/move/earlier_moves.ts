@@ -18,8 +18,8 @@ import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /**
- * A move has ended if no shovel was seen for this long. Polls can miss a short shovel.
- * A move out of a quorum queue, and a rollback, also wait up to twice for a message count.
+ * How long an earlier move must have no shovel to count as ended, since polls can miss a short shovel. `withCounts` is
+ * for a move out of a quorum queue and for a rollback, which wait up to twice for a message count.
  */
 const quietPeriodsMs = {default: 6000, withCounts: 15_000}
 
@@ -27,7 +27,7 @@ type Source = ResourceRef & {type: string}
 
 const maxAttempts = 20
 
-/** Two moves that have both given way try again after different, random delays. */
+/** The longest random delay before a move tries again, after it has given way to a simultaneous move. */
 const maxBackoffMs = 500
 
 /**
@@ -55,7 +55,8 @@ export async function runAfterEarlierMoves<T>(
 }
 
 /**
- * Confirms a count of zero. A move of no messages opens no route, so it would not notice that another has just staged them.
+ * Checks that a source is not empty merely because another move has staged its messages. Other moves are normally found
+ * when the route opens, but a move of no messages has no route.
  *
  * @throws CompetingMoveError if a move out of the queue has a route in its virtual host
  */
@@ -175,8 +176,10 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: s
 }
 
 /**
+ * Returns the staged messages of a killed move to their source, and deletes the staging queues.
+ *
  * @param action what the killed move may have been doing with its staging queues
- * @returns an error if they have to stay
+ * @returns an error if the staging queues have to stay
  */
 async function returnStaged(client: HttpClient, staging: Staging, action: 'create' | 'delete') {
   try {

@@ -25,9 +25,10 @@ import {type BindingPattern, StagedRoute} from './staged_route.js'
 import {type TransferTarget, toExchangeTarget} from './staging_queues.js'
 
 /**
- * A route cannot guard queues behind an exchange that it does not own.
+ * Checks that no node failure can make one of the queues unroutable, as it can before 3.13. rmqctl can add a rejecting
+ * alternate exchange for that case only to its own exchanges.
  *
- * @throws ToolError (2) if one of the queues needs a guard
+ * @throws ToolError (2) if one of the queues may become unroutable
  */
 async function assertStaysRoutable(client: HttpClient, source: MoveSource, vhost: string, names: Iterable<string>) {
   const name = await findUnguardedQueue(client, source, vhost, names)

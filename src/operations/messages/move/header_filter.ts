@@ -35,7 +35,10 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
     return [...filter].every(([name, values]) => values.some((value) => isSameJson(headers[name], value)))
   })
 
-/** What a destination is checked for in advance. The real volume is known once the selected messages are staged. */
+/**
+ * The volume that a destination is checked for before a filtered move. The real volume is known once the selected
+ * messages are staged.
+ */
 export const smallestSelection = {messages: 1, bytes: 0}
 
 /**

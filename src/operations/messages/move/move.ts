@@ -37,7 +37,7 @@ export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listNotes' 
   source: MoveSource
   /** The number of messages to move. */
   total: number
-  /** What the source had before the destination was checked. */
+  /** The message counts of the source, from before the destination was checked. */
   backlog: Backlog
   /** Ends the move after the messages in flight. */
   signal: AbortSignal
@@ -62,8 +62,9 @@ export const createResult = (total: number): MoveResult => ({
 const defaultChunkSize = 1000
 
 /**
- * A classic queue on another node than the shovel can miss the shovel's last acknowledgements, and requeues those
- * messages (seen on 3.13.7 and 4.2.5). A next shovel would count them again, and leave as many others behind.
+ * Whether the source is a classic queue in a cluster. On another node than the shovel, such a queue can miss the last
+ * acknowledgements, and requeues those messages (seen on 3.13.7 and 4.2.5). The next shovel would count them again, and
+ * leave as many others behind.
  */
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
@@ -238,7 +239,10 @@ class Move {
     this.#capacity -= size
   }
 
-  /** A shovel counts the messages that have returned to the source as moved. */
+  /**
+   * Corrects the result by the rejected and unroutable messages, which a shovel counts as moved although they are back
+   * in the source.
+   */
   async #countRejected(): Promise<void> {
     const {result, options} = this
     const {source, queue, signal} = options
@@ -252,7 +256,10 @@ class Move {
   }
 }
 
-/** The counts cannot tell new messages from those whose acknowledgements the source has missed. */
+/**
+ * Warns if the source holds more messages than expected. They may be new, or duplicates whose acknowledgements the
+ * source has missed.
+ */
 async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, expectedCount: number): Promise<void> {
   const surplus = (await fetchDepth(client, source)).messages - expectedCount
   if (surplus > 0 && (await mayMissAcknowledgements(client, source)))
@@ -262,7 +269,8 @@ async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, exp
 }
 
 /**
- * A queue that goes down rejects messages. The shovel requeues them in the source, but counts them as moved.
+ * Checks after a chunk that the receiving queues are available. A queue that goes down rejects messages, which the
+ * shovel requeues in the source but counts as moved.
  *
  * @param moved the number of messages moved before the last shovel started
  * @throws ToolError (3) if a receiver is unavailable
@@ -279,7 +287,8 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
 }
 
 /**
- * An exchange that loses its last route confirms messages and drops them.
+ * Checks after a chunk that the destination exchange still routes every message. An exchange that has lost its route
+ * confirms messages and drops them.
  *
  * @param moved the number of messages moved before the last chunk
  * @throws ToolError (3) if that may have happened to the last chunk

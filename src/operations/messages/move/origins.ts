@@ -11,7 +11,7 @@ export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', '
 
 /** The queue in which a message has failed. */
 export interface Origin {
-  /** `undefined` if the headers name no eligible queue. */
+  /** The name of the queue; `undefined` if the headers name no eligible queue. */
   queue: string | undefined
   evidence: (typeof evidenceKinds)[number]
   /** The headers that name the queue. */
@@ -27,13 +27,13 @@ export interface Origin {
 export class Origins {
   /** The queues that dead-letter to the source, other than delay queues that serve several queues. */
   readonly deadLettering: readonly string[]
-  /** The queues from which the topology suggests that messages come: those above, and `Q` for the source `Q_error`. */
+  /** The queues from which the topology suggests that messages come: `deadLettering`, and `Q` for the source `Q_error`. */
   readonly expected: readonly string[]
   readonly #state: VhostState
   readonly #source: string
   readonly #lastHops = new Map<string, string | undefined>()
 
-  /** @param state has all queues and routes */
+  /** @param state the virtual host, loaded with all its queues and routes */
   constructor(state: VhostState, source: string) {
     this.#state = state
     this.#source = source
@@ -93,7 +93,10 @@ export class Origins {
     return hasTtl && this.#listDeadLetterQueues(name).length > 1
   }
 
-  /** Spring names only the original route, which may also lead to other consumer groups. */
+  /**
+   * Finds the origin from the exchange and routing key in Spring's headers. That route may also lead to other consumer
+   * groups, so the result is `undefined` if several queues qualify.
+   */
   #findReceiver(exchange: string, routingKey: string): string | undefined {
     const receivers = this.#state.findReceivers(exchange, {routingKey})
     const related = receivers.filter((name) => this.isTrusted(name) || `${name}.dlq` === this.#source)

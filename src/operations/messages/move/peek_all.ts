@@ -8,7 +8,7 @@ import {withPeeks} from '../peek.js'
 import type {DeliveryLimitPlan} from './delivery_limit.js'
 import {type HeaderFilter, selectMessages} from './header_filter.js'
 
-/** The broker holds all messages of a peek in memory, as it does those that a shovel prefetches. */
+/** The most messages that one peek fetches. The broker holds them all in memory. */
 export const maxPeekedMessages = 1000
 
 /**
@@ -31,7 +31,7 @@ export async function peekAll(
     .catch(ignoreError(DryRunEnd))
 }
 
-/** A quorum queue shuffles the messages of a peek at more than 32 (seen on 4.2.5). */
+/** The most messages to peek at in a quorum queue, which shuffles a peek of more than 32 (seen on 4.2.5). */
 const maxOrderedPeek = 30
 
 /**

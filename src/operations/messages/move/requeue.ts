@@ -20,7 +20,10 @@ import {dataLossError, type MoveResult, withRouteCleanup} from './route.js'
 interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal'> {
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
-  /** Asks whether messages may go to queues for which only their headers vouch; `undefined` if they may anyway. */
+  /**
+   * Asks the user whether messages may go to queues that only their headers name; `undefined` if no confirmation is
+   * needed.
+   */
   confirm: ((queues: readonly string[]) => Promise<boolean>) | undefined
 }
 
@@ -51,7 +54,7 @@ export async function requeueMessages(
   return new Requeue(client, context, state, options).run()
 }
 
-/** The size of the chunks respects this limit. */
+/** Whether a risk comes from `max-length`. A requeue avoids that risk by limiting the size of its chunks. */
 const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
 
 class Requeue {
@@ -126,7 +129,7 @@ class Requeue {
     return risk && describeRisk(risk)
   }
 
-  /** Checks the origins that are known in advance. The route checks each later one when it has messages for it. */
+  /** Checks the origins that are known in advance. The route checks each later origin when it has messages for it. */
   async #checkOrigins(queues: readonly string[]): Promise<Pick<MoveOptions, 'findLoss' | 'fetchCapacity'>> {
     const {client} = this
     const {source, total, backlog, filter} = this.options

@@ -53,6 +53,8 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
+   * Declares the exchanges and staging queues of the route.
+   *
    * @param queues the origins that are known and checked in advance
    * @throws ToolError as `openStaged` does
    */
@@ -100,7 +102,7 @@ export class RequeueRoute extends StagedRoute {
     return this.transfer({from, to, count}, {signal})
   }
 
-  /** Removes the copies, and returns their origins that have no binding yet. */
+  /** Consumes the copies of the unsorted messages, and returns the origins in them that have no binding yet. */
   async #readNewOrigins(count: number): Promise<Origin[]> {
     const found = new Map<string, Origin>()
     for (let offset = 0; offset < count; ) {
@@ -128,7 +130,7 @@ export class RequeueRoute extends StagedRoute {
    * Declares an exchange for each kind of evidence, which passes on what it cannot route. A single exchange would duplicate
    * a message whose headers name two origins.
    *
-   * @returns the first one
+   * @returns the name of the exchange for the strongest evidence
    */
   async #addEvidenceExchanges(): Promise<string> {
     let next = `${this.name}-unmatched`

@@ -29,7 +29,7 @@ export interface ShovelOutcome {
    * twice and others not at all.
    */
   wasDisrupted: boolean
-  /** Whether the shovel was deleted because of `isCancellable`. */
+  /** Whether the shovel was deleted because the move was interrupted; see `ChunkOptions.isCancellable`. */
   wasCancelled?: boolean
   /** Whether a destination has rejected staged messages. */
   wasRejected?: boolean
@@ -271,7 +271,8 @@ export class TemporaryRoute {
   }
 
   /**
-   * A shovel that publishes to a missing exchange requeues its messages until they reach their delivery limit.
+   * Checks that the route is intact. A shovel that publishes to a missing exchange requeues its messages until they
+   * reach their delivery limit.
    *
    * @throws ToolError (3) if the route's exchange is gone, for example because the process was suspended and a later move
    *   took it for killed, or if the lasting exchange no longer leads to exactly its queue
@@ -356,7 +357,10 @@ function defineRejectingQueue(node: string): queues.QueueDeclaration {
 /** The broker is unavailable, and will resume the move when it recovers. */
 export class MoveInProgressError extends ToolError {}
 
-/** Another move out of the same queue has started since this one looked. This one has moved nothing. */
+/**
+ * A move has given way, before moving anything, to another move out of the same queue that started at the same time
+ * (75).
+ */
 export class CompetingMoveError extends ToolError {
   constructor(source: ResourceRef) {
     super(`nothing was moved, because other moves out of '${source.name}' are running: try again later.`, 'temporary')
@@ -368,7 +372,7 @@ export class StagedMessagesError extends ToolError {}
 
 /** Creates the error (2) that refuses a move. */
 export const dataLossError = (reason: string) =>
-  new ToolError(`nothing was moved: ${reason}. To move them anyway, add --allow-data-loss.`, 'differs')
+  new ToolError(`nothing was moved: ${reason}. To move the messages anyway, add --allow-data-loss.`, 'differs')
 
 /**
  * Runs a move and then closes its route. Leaves the route open after a `MoveInProgressError`, because the shovel still

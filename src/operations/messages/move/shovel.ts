@@ -41,8 +41,8 @@ const pollDelayMs = (pollCount: number): number => Math.min(50 * 1.25 ** pollCou
 /** The interval at which the source is counted while a shovel runs. */
 const countIntervalMs = 500
 /**
- * When a shovel ends, a quorum queue discards acknowledgements that are waiting for its disk behind 32 others, so those
- * messages would be moved again (4.3.6).
+ * Returns the prefetch limit of a shovel. When a shovel ends, a quorum queue discards acknowledgements that are waiting
+ * for its disk behind 32 others, so those messages would be moved again (4.3.6).
  */
 const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 /** How long a shovel may be idle before it is deleted. Only a classic queue reports immediately that it is empty. */
@@ -51,7 +51,10 @@ const idleTimeoutMs = ({type, messages}: QueueDepth): number => (type === 'class
  * How long a shovel may hold unacknowledged messages without progress. After a broker crash it may hang indefinitely.
  */
 const stallTimeoutMs = 15_000
-/** How long the source may only grow. Publishers that are faster than a shovel make it look like a stalled one. */
+/**
+ * How long a shovel counts as working while its source only grows. Publishers that are faster than a shovel make it
+ * look like a stalled one.
+ */
 const outpacedTimeoutMs = 120_000
 /** How long to wait for an unavailable broker. */
 const outageTimeoutMs = 120_000

@@ -35,6 +35,8 @@ export interface MoveSource extends ResourceRef, DeliveryLimitPlan {
 }
 
 /**
+ * Fetches the definition of a queue that must be running.
+ *
  * @throws ToolError (65) if the queue does not exist
  * @throws QueueUnavailable
  */
@@ -86,7 +88,7 @@ export interface MoveDestination {
   receivers: readonly string[]
   /** Returns how many messages the destination can accept, by counts from after a `clock` time or now. */
   fetchCapacity: (since?: number) => Promise<number>
-  /** Loads the receivers again. Returns why they would lose some of so many messages, unless that is allowed. */
+  /** Loads the receivers again. Returns why they would not keep this number of messages, unless loss is allowed. */
   findLoss: (messages: number) => Promise<string | undefined>
   /** For an exchange that gets messages without staging: whether each of them still reaches a queue. */
   stillRoutes?: TransferTarget['stillRoutes']
@@ -107,7 +109,7 @@ export interface MoveRequest {
   source: MoveSource
   /** The number of messages to take from the source. For 0, no route is declared. */
   total: number
-  /** Selects those of them to move. */
+  /** Selects the messages to move. The other messages return to the source. */
   filter?: HeaderFilter | undefined
   /** The number of messages that the filter selects, if it is known. */
   selected?: number | undefined
@@ -174,7 +176,10 @@ export const describeStaged = (name: string, route: StagedRoute): MoveDestinatio
   listNotes: () => route.listNotes(),
 })
 
-/** A queue that dead-letters to the default exchange sends messages to the queue that their routing key names. */
+/**
+ * Adds the queue that `--routing-key` names to the queues to load. It gets the messages that are dead-lettered to the
+ * default exchange.
+ */
 export const withKeyedQueue = (names: readonly string[], {routingKey}: MoveRequest) =>
   routingKey ? [...names, routingKey] : names
 

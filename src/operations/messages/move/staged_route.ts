@@ -45,7 +45,7 @@ type ReturnReason = 'unselected' | 'unmatched'
 interface Layout {
   /** The type of the sorting exchange. */
   type: string
-  /** The suffix of its alternate exchange. */
+  /** The name suffix of the sorting exchange's alternate exchange. */
   alternate?: string
   /** The number of queues that the caller adds. */
   queueCount: number
@@ -55,7 +55,10 @@ interface Layout {
 interface Lane extends Omit<Transfer, 'count'> {
   /** Whether the target was checked for all messages before the move. Otherwise it is checked for each transfer. */
   isChecked: boolean
-  /** Has copies of the staged messages until the target is known to have routed them; see `TransferTarget.stillRoutes`. */
+  /**
+   * The queue that keeps copies of the staged messages until the target is known to have routed them; see
+   * `TransferTarget.stillRoutes`.
+   */
   copies?: StagingQueue | undefined
 }
 
@@ -74,7 +77,7 @@ export class StagedRoute extends TemporaryRoute {
   readonly delivered = new Map<string, number>()
   /** The number of messages that have returned to the source. */
   readonly returned: Record<ReturnReason, number> = {unselected: 0, unmatched: 0}
-  /** Gets the selected messages. */
+  /** The exchange that gets the selected messages, and routes them to the staging queues. */
   readonly sortingExchange: string
   readonly #client: HttpClient
   readonly #options: StagingOptions
@@ -323,10 +326,10 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * An exchange confirms the messages that it cannot route, and drops them. If it has lost a route during a transfer, their
-   * copies take their place in the staging queue, from where `close` returns them to the source.
+   * Recovers a transfer during which the target exchange has lost a route, and so may have confirmed and dropped
+   * messages. Their copies take their place in the staging queue, from where `close` returns them to the source.
    *
-   * @throws ToolError (3) in that case
+   * @throws ToolError (3) if the exchange may have dropped messages
    */
   async #restageIfUnrouted({from, to, copies, count}: Lane & Transfer, signal: AbortSignal): Promise<void> {
     if (!copies || !(await hasLostRoute(to))) return
@@ -360,12 +363,15 @@ export class StagedRoute extends TemporaryRoute {
     return new ToolError(summary, 'partial', {cause})
   }
 
-  /** A later move deletes all exchanges of this one before it returns the staged messages. */
+  /**
+   * Whether a later move has taken over. Such a move deletes all exchanges of this route before it returns the staged
+   * messages.
+   */
   async #wasTakenOver(): Promise<boolean> {
     return (await exchanges.listNamesByPrefix(this.#client, this.vhost, this.name)).length === 0
   }
 
-  /** Also returns undelivered messages to the source. @throws ToolError (3) if that fails */
+  /** Deletes the temporary objects, and returns undelivered messages to the source. @throws ToolError (3) if that fails */
   override async close(): Promise<void> {
     if (this.#staging.queues.length === 0) return super.close()
     const isDrained = !this.#hasFailed && !this.#holdsMessagesBack
@@ -384,14 +390,17 @@ export class StagedRoute extends TemporaryRoute {
 
 const hasLostRoute = async ({stillRoutes}: TransferTarget) => stillRoutes !== undefined && !(await stillRoutes())
 
-/** The broker finishes only the running shovel by itself. */
+/**
+ * Rethrows an error. After an outage, adds that messages may stay staged: the broker finishes only the running shovel
+ * by itself.
+ */
 function explainOutage(error: unknown): never {
   if (!(error instanceof MoveInProgressError)) throw error
   const message = `messages may wait in staging queues until you run this command again: ${error.message}`
   throw new MoveInProgressError(message, 'partial', {cause: error})
 }
 
-/** Any failure after messages have left the source is a partial one. */
+/** Rethrows a ToolError as a partial failure (3), because messages have already left the source. */
 function explainStop(error: unknown): never {
   if (!(error instanceof ToolError) || error.exit === 'partial') explainOutage(error)
   throw new ToolError(`the move stopped: ${error.message}`, 'partial', {cause: error})

@@ -15,9 +15,9 @@ import {type Staging, toStagingPrefix} from './staging_queues.js'
 export interface StagingOptions {
   /** The number of messages to take from the source. */
   total: number
-  /** Selects those of them that are sorted. */
+  /** Selects the messages to sort. The other messages return to the source. */
   filter?: HeaderFilter | undefined
-  /** How many the filter is known to select. */
+  /** How many messages the filter is known to select. */
   selected?: number | undefined
   isLossAllowed: boolean
 }
@@ -89,7 +89,7 @@ async function assertQueuesKeepMessages(
   const incoming = {source, messages: total, mustFit: true}
   const hasDeliveryLimit = state.possibleRetentions(name).some((each) => each.limit('delivery-limit') < raisedLimit)
   const reason = hasDeliveryLimit
-    ? 'they may drop messages at its delivery limit'
+    ? "they may drop messages at that policy's delivery limit"
     : findRefusal('hold', await measureArrivalRisks(client, state, [name], incoming), {previousTtlMs})
   if (reason !== undefined) throw dataLossError(`an operator policy applies to the staging queues, and ${reason}`)
 }

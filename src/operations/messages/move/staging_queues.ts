@@ -27,7 +27,10 @@ export interface Staging {
   source: ResourceRef
   /** The name of the move. */
   name: string
-  /** Each process has its own, because replacing a running shovel duplicates the messages in flight. */
+  /**
+   * The name of the shovels that empty the staging queues. Each process uses its own, because replacing a running
+   * shovel duplicates the messages in flight.
+   */
   shovelName: string
   queues: StagingQueue[]
 }
@@ -51,9 +54,9 @@ export async function countStaged(client: HttpClient, queue: StagingQueue): Prom
 
 /** The queue or exchange to which the messages of a staging queue go. */
 export interface TransferTarget extends ResourceRef {
-  /** The queues that may receive them. */
+  /** The queues that may receive the messages. */
   receivers: readonly string[]
-  /** Replaces their routing keys. */
+  /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
   /** Decides which risks are accepted. `return` is for the source, whose time limits applied before the move too. */
   operation?: 'move' | 'requeue' | 'return'
@@ -92,7 +95,11 @@ export interface Transfer {
 /** The check of a target has failed, and no message was sent to it. */
 export class WouldLoseMessages extends ToolError {}
 
-/** @throws WouldLoseMessages (3), or ToolError (65) if one of its queues does not exist */
+/**
+ * Checks that the target of a transfer would keep its messages.
+ *
+ * @throws WouldLoseMessages (3), or ToolError (65) if a receiving queue does not exist
+ */
 export async function assertKept(client: HttpClient, {from, to, count}: Transfer): Promise<void> {
   const {vhost, receivers, routingKey, operation = 'move'} = to
   const state = await loadVhost(client, vhost, {queues: routingKey ? [...receivers, routingKey] : receivers})
@@ -194,7 +201,7 @@ function assertEmpty({name}: StagingQueue, count: number): void {
 /**
  * Deletes the staging queues of a move. Their policy goes first: its absence tells a later move that they were empty.
  *
- * @throws ToolError (3) if one has messages; nothing is deleted then
+ * @throws ToolError (3) if a staging queue has messages; nothing is deleted then
  */
 export async function deleteStaging(client: HttpClient, staging: Staging): Promise<void> {
   const {vhost} = staging.source

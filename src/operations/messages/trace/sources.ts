@@ -44,7 +44,10 @@ export async function assertTraceTargetsExist(client: HttpClient, vhost: string,
 const exchangeNotFoundError = (vhost: string, name: string) =>
   new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
 
-/** Other exchange types distribute messages among their queues, so a tap queue would divert some of them. */
+/**
+ * The exchange types that can be tapped. Other types distribute messages among their queues, so a tap queue would
+ * divert some of them.
+ */
 const tappableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 
 /**

@@ -39,7 +39,7 @@ export const toPlannedQueue = (name: string, definition: ResourceDefinition): Qu
   type: String(definition.arguments['x-queue-type'] ?? 'classic'),
 })
 
-/** Defines the temporary queue of a queue, except for its overflow and members. It inherits the dead-lettering. */
+/** Defines the temporary queue of a queue, except for its overflow and members. It dead-letters as the old queue does. */
 export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKey}: Retention): QueueDefinition {
   const args = omitUndefined({
     'x-queue-type': 'quorum',
@@ -55,7 +55,7 @@ export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKe
 }
 
 /**
- * What the plan allowed does not hold for a queue that another client has declared since, such as a stream.
+ * Checks that a queue still has its old definition. The plan does not cover a queue that another client has declared since.
  *
  * @throws ToolError (2) if the queue differs from the one in the plan, or QueueUnavailable (69) if it is also down
  */

@@ -26,11 +26,14 @@ import {comparedFields, temporaryDeliveryLimit} from './definition.js'
 // Closing a consumer's connection requeues messages, and so does a shovel that fails. An old quorum queue would drop
 // those that are at its delivery limit.
 
-/** Keeps a pattern of names with 255 bytes within the size limit of PCRE. */
+/**
+ * The most queue names in one policy pattern. Even with 255 bytes each, the pattern stays within the size limit of
+ * PCRE.
+ */
 const maxQueuesPerPolicy = 100
 
 /**
- * Like `planDeliveryLimit`, for a queue of any type that is to be replaced, and for its temporary queue.
+ * Determines how to keep a replaced queue and its temporary queue from dropping requeued messages at a delivery limit.
  *
  * @returns with `mayDeadLetter` if the only risk is in the old queue, so that its dead-letter queues can avert it
  */
@@ -57,7 +60,7 @@ export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean 
 }
 
 /**
- * Raises the delivery limits of the old quorum queues among some items, with copies of their policies. They are
+ * Raises the delivery limits of the old quorum queues among some items, with copies of their policies. The copies are
  * deleted with the journal. Idempotent.
  *
  * @throws ToolError (2) before any change, if a queue may lose messages at a limit that no policy can raise

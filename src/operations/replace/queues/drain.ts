@@ -43,7 +43,12 @@ export async function confirmQuorumQueuesEmpty(group: QueueGroup): Promise<void>
   await group.forEach(members, (member) => drainUntil(group, member, () => isEmptyAndUnused(group, member)))
 }
 
-/** Starts a shovel only if the counts show a ready message. Those of a quorum queue may be stale. */
+/**
+ * Moves the messages of an old queue to its temporary queue, if its counts show a ready message. The counts of a quorum
+ * queue may be stale.
+ *
+ * @returns whether the move was disrupted
+ */
 async function moveListedMessages(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   if (member.queue?.type === 'stream') return false
   return (await fetchDepth(group.client, member.item)).messages_ready > 0 && moveOut(group, member)
@@ -80,8 +85,8 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
 }
 
 /**
- * Checks what the broker does not check when it deletes an old queue: `if-empty` ignores unacknowledged messages, and
- * a quorum queue supports neither it nor `if-unused`.
+ * Whether an old queue can be deleted without loss. The broker's own conditions are not enough: `if-empty` ignores
+ * unacknowledged messages, and a quorum queue supports neither `if-empty` nor `if-unused`.
  */
 export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, movedAt}: QueueReplacement) {
   if (queue?.type === 'stream') return true
@@ -101,7 +106,7 @@ export async function discardUnavailableQueues(group: QueueGroup): Promise<void>
   await group.forEach(candidates, async (member) => {
     const {item} = member
     const saveBindingsIfUnavailable = async () => {
-      // A new client waits in full for a queue that was unresponsive before.
+      // A new HTTP client does not remember the queue as unresponsive, and so gives it the full time to respond.
       const [queue] = await queues.list(client.withTimeout(120), vhost, ['name', 'messages'], {
         name: item.name,
         source: 'queue',

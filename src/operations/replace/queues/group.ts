@@ -19,7 +19,7 @@ import type {ShovelScheduler} from './shovel_scheduler.js'
 /** What the phases know about one queue. It is not stored: another run reads it from the broker again. */
 export interface QueueReplacement {
   readonly item: ReplacementItem
-  /** The queue that holds the messages and bindings in the meantime. */
+  /** The queue that holds the messages and bindings during the replacement. */
   readonly tempQueue: ResourceRef
   /** The queue that has the item's name, old or new, as last listed. */
   queue?: Queue | undefined
@@ -170,7 +170,7 @@ export async function declareQueue(
   }
 }
 
-/** Larger groups wait less often, but have more temporary queues at a time. */
+/** The most queues in a group. Larger groups wait less often, but have more temporary queues at a time. */
 const maxGroupSize = 100
 
 /**

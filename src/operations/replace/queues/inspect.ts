@@ -8,7 +8,7 @@ import {type PendingRequest, removeOrphanedQueue} from '../../state/orphaned_que
 import {comparedFields, isReplaced} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
-/** Lists the queues of the virtual host, and updates what the members know about theirs. */
+/** Lists the queues of the virtual host, and records for each member whether its queue and temporary queue exist. */
 export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queue>> {
   const listedQueues = await queues.list(group.client, group.vhost, [...comparedFields, 'node'])
   const queuesByName = new Map(listedQueues.map((queue) => [queue.name, {...queue, vhost: group.vhost}]))
@@ -39,7 +39,10 @@ export async function inspectQueues(group: QueueGroup): Promise<void> {
   await deleteRoutes(group, [...queuesByName.keys()])
 }
 
-/** Must run before any message is moved: the stored journal must not call a queue with messages empty. */
+/**
+ * Deletes the quorum queues that an interrupted request left half declared or half deleted, and removes the requests
+ * from the journal. Must run before any message is moved, because a journaled request marks its queue as empty.
+ */
 async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<string, Queue>): Promise<void> {
   const pendingMembers = group.members.filter(({item}) => item.pending)
   await group.forEach(pendingMembers, async (member) => {
@@ -52,13 +55,16 @@ async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<strin
   if (pendingMembers.length > 0) await refreshQueues(group)
 }
 
-/** The deletion of an old queue is followed by the declaration of the new one without another journal write. */
+/**
+ * Returns the last request that was sent for a member. If the new queue exists, that is its declaration, which follows
+ * the journaled deletion without another journal write.
+ */
 function toLastRequest(member: QueueReplacement): PendingRequest {
   const request = member.item.pending as PendingRequest
   return request.queue === member.item.name && isReplaced(member) ? {...request, action: 'create'} : request
 }
 
-/** Deletes the objects of the routes that were left open. They are named after the temporary queue. */
+/** Deletes the policies, exchanges and queues of interrupted moves. Their names start with that of the temporary queue. */
 async function deleteRoutes(group: QueueGroup, queueNames: readonly string[]): Promise<void> {
   const {client, vhost} = group
   const exchangeNames = (await exchanges.list(client, vhost, ['name'])).map(({name}) => name)

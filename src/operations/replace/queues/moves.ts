@@ -19,7 +19,7 @@ export async function moveMemberMessages(
   guard: Guard = () => {},
 ): Promise<boolean> {
   const [source, destination] = direction === 'out' ? [item, tempQueue] : [tempQueue, item]
-  // A lasting exchange has moved to the temporary queue like any other, and must not lead the messages there again.
+  // The binding of the lasting exchange has moved to the temporary queue too, and must not lead the messages there again.
   if (direction === 'back')
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, listLastingNames(item.name))
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)

@@ -27,7 +27,7 @@ import {clearTemporaryPolicies} from './temporary_policy.js'
 import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.js'
 
 export interface ProgressOptions extends Pick<GroupContext, 'onQuorumQueueFilled'> {
-  /** Once it is aborted, no further replacement is begun. Those in flight are finished. */
+  /** Interrupts the run: no further replacement is begun, but the replacements in flight are finished. */
   signal?: AbortSignal | undefined
   /** Called while a queue is replaced, with the estimated share of its work that is done, from 0 to 1. */
   onItemProgress?: ((item: ReplacementItem, share: number) => void) | undefined
@@ -60,7 +60,7 @@ const phases = [
  * Replaces queues and preserves their messages and bindings, which temporary queues hold in the meantime. Every phase
  * is idempotent: if the process or the broker stops midway, another call resumes from there.
  *
- * A queue that fails is rolled back, and `onItemDone` gets its error. That has exit code 3 if the old queue was a stream
+ * A queue that fails is rolled back, and `onItemDone` gets its error. The error has exit code 3 if the old queue was a stream
  * or unavailable and has been deleted, or if the new queue does not accept all messages (LeftoverMessagesError).
  *
  * @throws IncompleteReplacementError (3) if a rollback fails too, for example because the broker is unreachable
@@ -79,7 +79,11 @@ export async function replaceQueues(run: ReplacementRun, options: ProgressOption
   await clearTemporaryPolicies(run)
 }
 
-/** @returns the queues to replace again, this time with a temporary queue */
+/**
+ * Runs all phases for one group, and rolls back the queues that fail.
+ *
+ * @returns the queues to replace again, this time with a temporary queue
+ */
 async function replaceGroup(
   context: GroupContext,
   replacements: readonly QueueReplacement[],
@@ -104,7 +108,7 @@ async function replaceGroup(
   return retries
 }
 
-/** A replacement counts as done if the new queue exists after the rollback. */
+/** Rolls failed replacements back, and reports each to `onItemDone`: as a success if the new queue exists afterwards. */
 async function rollBackAndReport(
   context: GroupContext,
   failures: QueueGroup['failures'],
@@ -124,7 +128,7 @@ async function rollBackAndReport(
   if (incompleteError) throw incompleteError
 }
 
-/** The messages of a stream or a discarded queue are not moved, so a rollback cannot restore them. */
+/** Adds to an error that a stream or a discarded queue is empty after its rollback, because its messages were not moved. */
 function withLossNote({item, wasDeleted}: QueueReplacement, error: ToolError): ToolError {
   const isLossy = item.from.arguments['x-queue-type'] === 'stream' || item.bindings !== undefined
   if (!isLossy || !wasDeleted || isPartialFailure(error)) return error

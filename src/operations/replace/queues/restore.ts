@@ -31,7 +31,7 @@ type LossFinder = (member: QueueReplacement) => Promise<string | undefined>
 
 /** Prevents the start of a shovel whose destination would lose messages. */
 class LossPredicted extends Error {
-  /** @param reason a clause */
+  /** @param reason why the queue would lose messages, as a clause */
   constructor(readonly reason: string) {
     super()
   }
@@ -109,7 +109,7 @@ async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueRe
 }
 
 /**
- * Moves the messages that reached the temporary queue last.
+ * Moves back the messages that reached the temporary queue between the first move and the return of the bindings.
  *
  * @throws LeftoverMessagesError (3) if the queue rejects them
  */

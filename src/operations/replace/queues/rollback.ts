@@ -17,14 +17,17 @@ import {deleteTemporaryQueues} from './temporary_queue.js'
 
 type Phase = (group: QueueGroup) => Promise<unknown>
 
-/** A shovel that is still running could move messages into a temporary queue after it was found empty. */
+/** Waits for the group's shovels, which could otherwise move messages into a temporary queue after it was found empty. */
 const finishMoves: Phase = ({client, members}) =>
   finishPendingMoves(
     client,
     members.map(({item}) => item),
   )
 
-/** A queue gets its bindings back even if its messages cannot be moved, so that its clients can work again. */
+/**
+ * Moves messages and bindings back. A queue gets its bindings even if its messages cannot be moved, so that its clients
+ * can work again.
+ */
 const restoreService: Phase = (group) => {
   const {client} = group
   const requirements = {purpose: 'move the messages back', plugins: ['rabbitmq_shovel'], publishes: true} as const
@@ -46,7 +49,7 @@ const restoreService: Phase = (group) => {
  * Ends failed or interrupted replacements, and moves the messages and bindings back to the queues. A missing queue is
  * declared as it was. If the new queue exists already, it stays.
  *
- * @returns the errors of those that could not be rolled back; their messages stay where they are
+ * @returns the errors of the queues that could not be rolled back; their messages stay where they are
  * @throws LeaseLostError (3) if another run has taken over
  */
 export async function rollBackQueues(
@@ -59,7 +62,10 @@ export async function rollBackQueues(
   return group.failures
 }
 
-/** `changed` if another client has deleted the queue or its temporary queue, or declared a different one. */
+/**
+ * The result of aborting one replacement. It is `changed` if another client has deleted the queue or its temporary
+ * queue, or declared a different queue.
+ */
 export type AbortOutcome = 'rolled back' | 'replaced' | 'changed'
 
 /**

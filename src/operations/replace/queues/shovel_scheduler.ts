@@ -19,14 +19,14 @@ export class ShovelScheduler {
   readonly #unusedNames: string[] = []
   readonly #lock = new Mutex()
 
-  /** Like `moveChunk`, for a user who has permissions in the virtual host. */
+  /** Runs `moveChunk` once the previous shovel has ended or had its head start. */
   async move(client: HttpClient, chunk: Omit<ChunkOptions, 'shovelName'>): Promise<ShovelOutcome> {
     const endTurn = await this.#lock.acquire()
     const cancelTimer = clock.setTimer(endTurn, headStartMs)
     try {
       const name = this.#unusedNames.pop() ?? generateTemporaryName('move')
       const outcome = await moveChunk(client, {...chunk, shovelName: name})
-      // Otherwise the shovel may still be running, and starting it again would duplicate messages.
+      // After a disruption the shovel may still be running, and reusing its name would duplicate messages.
       if (!outcome.wasDisrupted) this.#unusedNames.push(name)
       return outcome
     } finally {

@@ -15,7 +15,10 @@ import {findStaleReplicaRisk, listDownNodes} from './members.js'
 import {createPublisherCheck} from './publishers.js'
 import {loadDestinations} from './restore.js'
 
-/** A queue that looked empty and unbound is not. It is unchanged, and must be replaced with a temporary queue. */
+/**
+ * A queue that looked empty and unbound is in use after all. It is unchanged, and its replacement must be repeated
+ * using a temporary queue.
+ */
 export class TemporaryQueueNeededError extends ToolError {}
 
 /**
@@ -52,7 +55,10 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
   })
 }
 
-/** Only a quorum queue can be left half deleted. */
+/**
+ * Returns the request to journal for a swap: the deletion of an old quorum queue, which alone can be left half deleted,
+ * or else the declaration.
+ */
 const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   action: queue?.type === 'quorum' ? 'delete' : 'create',
   queue: item.name,
@@ -83,7 +89,10 @@ async function deleteIf(
   return isDeleted === true
 }
 
-/** If that fails, declares the old queue at once, because the rollback begins only when the group is done. */
+/**
+ * Declares the new queue. If that fails, declares the old queue at once, because the rollback begins only when the
+ * group is done.
+ */
 async function declareNewQueue(group: QueueGroup, member: QueueReplacement, node: string | undefined): Promise<void> {
   const {name, from, to} = member.item
   try {

@@ -61,8 +61,8 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Messages can leave a temporary queue only through the lasting exchange. If the preflight check could not read the
- * user's permissions for it, it is declared before any message is moved.
+ * Declares the lasting exchanges before any message is moved, if the preflight check could not read the user's
+ * permissions for them. Messages can leave a temporary queue only through such an exchange.
  */
 async function proveLastingExchanges(group: QueueGroup, members: readonly QueueReplacement[]): Promise<void> {
   const {client} = group
@@ -71,7 +71,7 @@ async function proveLastingExchanges(group: QueueGroup, members: readonly QueueR
 }
 
 /**
- * Finds the old queues that need a temporary queue, with the messages that it must hold. A classic queue without
+ * Finds the old queues that need a temporary queue, each with its message count. A classic queue without
  * messages and bindings needs none: its counts are current, and the broker refuses its deletion if a message arrives.
  * An empty queue with bindings needs one, since an exchange can route a message to it at any moment.
  */
