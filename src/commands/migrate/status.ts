@@ -1,4 +1,6 @@
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
+import {mapValues} from '../../lib/collections.js'
+import {atom} from '../../lib/erlang/term.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {type ClientApplication, formatApplication} from '../../model/application.js'
@@ -47,7 +49,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     const applications = await listConnectedApplications(this.old.client, this.explicitVhost)
     this.#warnOfApplications(applications)
     const status = {
-      queues: queues.map(toQueueFields),
+      queues: queues.map((queue) => mapValues(toQueueFields(queue), (value) => value ?? atom('nil'))),
       blocked_transfers: blockedTransfers,
       remaining_clients: applications,
       missing_bindings: missingCount,

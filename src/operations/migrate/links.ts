@@ -199,29 +199,43 @@ export interface LinkFailure {
 export async function waitForLinks(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
   const options = {intervalMs: 500, timeoutMs: startTimeoutMs}
   return clusters.new.waitFor('the shovels to start', () =>
-    poll(() => listFailures(clusters, links), {...options, until: ({length}) => length === 0}),
+    poll(() => listFailures(clusters, links, startedStates), {...options, until: ({length}) => length === 0}),
   )
 }
 
 /**
- * Finds the links whose shovels fail. A shovel that fails at a message is running for a moment after each reconnect, so
- * they are observed for a second.
+ * Finds the links whose shovels fail or are blocked. A shovel that fails at a message is running for a moment after each
+ * reconnect, so the shovels are observed for a second.
  */
 export async function findFailingLinks(
   clusters: ClusterClients,
   links: readonly MigrationLink[],
 ): Promise<LinkFailure[]> {
   if (links.length === 0) return []
-  return poll(() => listFailures(clusters, links), {until: ({length}) => length > 0, intervalMs: 250, timeoutMs: 1000})
+  return poll(() => listFailures(clusters, links, forwardingStates), {
+    until: ({length}) => length > 0,
+    intervalMs: 250,
+    timeoutMs: 1000,
+  })
 }
 
-async function listFailures(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
+const forwardingStates = ['running', 'flow']
+/** A shovel that an alarm blocks has started, and continues by itself when the alarm is cleared. */
+const startedStates = [...forwardingStates, 'blocked']
+
+async function listFailures(
+  clusters: ClusterClients,
+  links: readonly MigrationLink[],
+  expectedStates: readonly string[],
+): Promise<LinkFailure[]> {
   const findStatus = await fetchShovelStatuses(clusters.new)
   const failures: LinkFailure[] = []
   for (const link of links) {
     const {state = 'not started', reason = ''} = findStatus(link) ?? {}
-    if (['running', 'blocked', 'flow'].includes(state)) continue
-    failures.push({link, reason: await explainShovelFailure(clusters[link.active], reason || state)})
+    if (expectedStates.includes(state)) continue
+    if (state === 'blocked')
+      failures.push({link, reason: `a resource alarm on the ${link.active} cluster blocks the shovel`})
+    else failures.push({link, reason: await explainShovelFailure(clusters[link.active], reason || state)})
   }
   return failures
 }

@@ -76,13 +76,25 @@ describe('migrate status', () => {
     })
     expect(parse((await runMigrate('status', '--formatter', formatter)).stdout)).toEqual({
       queues: [
-        {vhost: '/', name: 'a', active: 'new', old: 3, new: ''},
-        {vhost: '/', name: 'b', active: 'new', old: 'unknown', new: ''},
+        {vhost: '/', name: 'a', active: 'new', old: 3, new: null},
+        {vhost: '/', name: 'b', active: 'new', old: 'unknown', new: null},
       ],
       blocked_transfers: [{vhost: '/', name: 'b', state: 'blocked', reason: 'failed to connect to source'}],
       remaining_clients: hosts.map((host) => ({name: '', product: '', user: 'web', host, connections: [`${host}:5`]})),
       missing_bindings: 0,
     })
+  })
+
+  it.each([
+    ['blocked', [{name: 'a', state: 'blocked', reason: 'a resource alarm on the new cluster blocks the shovel'}]],
+    ['flow', []],
+  ])('tells an alarm from flow control for a shovel in the state %s', async (state, expected) => {
+    mockClusters({
+      blue: {'/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', messages: 3}]},
+      green: {'/api/parameters': [createMigrationShovel('a', 'new')], '/api/shovels': [createStatus('a', {state})]},
+    })
+    const {stdout} = await runMigrate('status', '--formatter', 'json')
+    expect(JSON.parse(stdout).blocked_transfers).toMatchObject(expected)
   })
 
   it('has empty lists in JSON if nothing remains', async () => {
