@@ -597,6 +597,7 @@ Notes:
 
     it.each([
       ['another shape', otherRun, {a: 1}],
+      ['no virtual host for a replacement', 'rmqctl-replacing-1', {format: 2}],
       ['an unknown field', otherRun, {...stopped, skipped: []}],
       ['an unknown field for its node', otherRun, {...stopped, current: {...current, isFenced: true}}],
       ['an unknown field for a replacement', 'rmqctl-replacing-1', {...conversionJournal, shovels: []}],

@@ -135,12 +135,14 @@ export async function findInterrupted(
   ])
   for (const stored of journals.filter(({journal}) => (vhost ?? journal.vhost) === journal.vhost)) {
     const {name, journal, hasUnknownFormat} = stored
-    if (hasUnknownFormat) unusable.push({command: ['list_global_parameters'], problem: describeUnknownFormat(name)})
+    if (hasUnknownFormat)
+      unusable.push({name, command: ['list_global_parameters'], problem: describeUnknownFormat(name)})
     if (isEmptyJournal(journal)) continue
     if (await mayBeActive(client, journal.vhost, name)) runningJournals.push(journal)
     else if (await isVerified(client, stored)) abandonedJournals.push(journal)
     else
       unusable.push({
+        name,
         command: ['apply', '--abort', '--dry-run', '-p', journal.vhost],
         problem: `the global parameter '${name}' says that ${describeJournal(journal)} is unfinished, but cannot be verified`,
       })

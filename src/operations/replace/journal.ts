@@ -40,6 +40,7 @@ export interface StoredJournal {
 
 /** A global parameter that has the name of a journal, but that rmqctl can only report. */
 export interface UnusableJournal {
+  name: string
   /** The arguments of the rmqctl command to run next. */
   command: string[]
   /** What is wrong with the parameter, as a sentence that starts in lower case and has no final period. */
@@ -64,6 +65,7 @@ export async function readJournals(
     if (stored) journals.push(stored)
     else
       unusable.push({
+        name,
         command: ['clear_global_parameter', name],
         problem: `the global parameter ${quoteName(name)} is not a valid journal, and is ignored`,
       })

@@ -208,14 +208,20 @@ export function areConflicting(a: Journal, b: Journal): boolean {
 
 /**
  * Lists the journals of the runs that conflict with a run. A journal of another virtual host counts only if it is
- * verified.
+ * genuine.
  */
 async function listConflicts(client: HttpClient, {name, journal}: StoredJournal): Promise<StoredJournal[]> {
   const conflicts: StoredJournal[] = []
   for (const other of await listJournals(client)) {
     const mayConflict = other.hasUnknownFormat || areConflicting(journal, other.journal)
     if (other.name === name || !mayConflict) continue
-    if (other.journal.vhost === journal.vhost || (await findVerified(client, other))) conflicts.push(other)
+    if (other.journal.vhost === journal.vhost || (await isGenuine(client, other))) conflicts.push(other)
   }
   return conflicts
+}
+
+/** Whether a journal is not forged. For an unknown format, the proof is its checksum user, which needs an administrator. */
+async function isGenuine(client: HttpClient, stored: StoredJournal): Promise<boolean> {
+  if (stored.hasUnknownFormat) return (await createUserStore(client, stored.name).read()).length > 0
+  return (await findVerified(client, stored)) !== undefined
 }

@@ -15,7 +15,8 @@ import {unsynchronisedMirrorsRule} from '../diagnostics/upgrade/queues.js'
 import {readinessRules} from '../diagnostics/upgrade/readiness.js'
 import {findSingleStepObstacle, matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {Requirements} from '../preflight.js'
-import {describeJournal, describeUnknownFormat, listJournals} from '../replace/journal.js'
+import {describeJournal, describeUnknownFormat, readJournals, type StoredJournal} from '../replace/journal.js'
+import {isJournalName} from '../replace/journal_schema.js'
 import {
   type CurrentNode,
   listInterrupted,
@@ -199,12 +200,15 @@ async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boo
 }
 
 /** Lists the conversions and other replacements that are in progress or were interrupted, as clauses with advice. */
-export const listConversions = async (client: HttpClient): Promise<string[]> =>
-  (await listJournals(client)).map(({name, journal, hasUnknownFormat}) =>
+export async function listConversions(client: HttpClient): Promise<string[]> {
+  const {journals, unusable} = await readJournals(client)
+  const describe = ({name, journal, hasUnknownFormat}: StoredJournal) =>
     hasUnknownFormat
       ? describeUnknownFormat(name)
-      : `${describeJournal(journal)} is unfinished: let convert_queues or apply finish it, or roll it back with --abort`,
-  )
+      : `${describeJournal(journal)} is unfinished: let convert_queues or apply finish it, or roll it back with --abort`
+  const namesWithoutVhost = unusable.map(({name}) => name).filter(isJournalName)
+  return [...journals.map(describe), ...namesWithoutVhost.map(describeUnknownFormat)]
+}
 
 function findSizeProblem(nodeCount: number, usesKhepri: boolean): [string] | undefined {
   if (nodeCount < 2) return ['the cluster has one node, so it cannot stay available: restart that node directly']

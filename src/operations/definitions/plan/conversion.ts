@@ -15,7 +15,7 @@ import {
 import {supports} from '../../../model/capabilities.js'
 import {classicArguments} from '../../../model/queue_arguments.js'
 import type {VhostState} from '../../../model/vhost_state.js'
-import {type Journal, listJournals} from '../../replace/journal.js'
+import {describeUnknownFormat, type Journal, listJournals} from '../../replace/journal.js'
 import {describeOrphans} from '../../replace/lost_journal.js'
 import {type RunSelection, selectsRun} from '../../replace/recovery.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
@@ -59,6 +59,11 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     listNamedVhosts(client, options.vhosts),
     listJournals(client),
   ])
+  // A queue may be missing only because that run has deleted it.
+  const unknown = journals.find(
+    ({journal, hasUnknownFormat}) => hasUnknownFormat && options.vhosts.includes(journal.vhost),
+  )
+  if (unknown) throw new NothingChanged(`${describeUnknownFormat(unknown.name)}.`)
   const conversions = []
   const loaded = new Map<string, LoadedVhost>()
   for (const name of options.vhosts) {

@@ -12,10 +12,10 @@ import {
   type UnfinishedRun,
 } from '../../replace/recovery.js'
 import {usesItem} from '../../replace/shovels.js'
-import {binding, exchange, parameter, queue, user, vhost} from '../kinds/index.js'
+import {binding, exchange, parameter, permission, queue, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import {selectMatching} from './affected_state.js'
-import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag, vhostNameOf} from './plan.js'
+import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
 import {duringReplacement} from './replacement_risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => itemKeyOf(kind === 'queue' ? queue : exchange, {vhost, name})
@@ -46,8 +46,7 @@ export async function planRecoveries(
   const recoveries: Recovery[] = []
   for (const stored of journals) {
     const {journal} = stored
-    // A journal with an unknown format may cover any object of its virtual host.
-    const mayCoverChange = stored.hasUnknownFormat && changes.some((change) => vhostNameOf(change) === journal.vhost)
+    const mayCoverChange = stored.hasUnknownFormat && changes.some((change) => mayDisturbRun(change, journal.vhost))
     const concernsObjects =
       mayCoverChange || selectsRun(selection, journal) || concernsRun(journal, listedItems, changes)
     if (concernsObjects || (concernsUsers(journal, changes) && (await isVerified(client, stored))))
@@ -55,6 +54,15 @@ export async function planRecoveries(
     else if (selection.includesVhost(journal.vhost)) notes.push(`${describeJournal(journal)} is unfinished`)
   }
   return {recoveries, notes}
+}
+
+/**
+ * Whether a change could disturb a run of which only the virtual host is known. Permissions are exempt, so that a tenant
+ * cannot keep its access by forging a journal.
+ */
+function mayDisturbRun({kind, item, action}: Change, vhostName: string): boolean {
+  if (kind === vhost) return action === 'delete' && item.name === vhostName
+  return kind !== permission && item.vhost === vhostName
 }
 
 function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery {

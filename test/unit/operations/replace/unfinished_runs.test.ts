@@ -5,13 +5,18 @@ import {
   exchange,
   operatorPolicy,
   parameter,
+  permission,
   policy,
   queue,
   user,
   vhost,
 } from '../../../../src/operations/definitions/kinds/index.js'
-import type {Change} from '../../../../src/operations/definitions/plan/plan.js'
-import {concernsRun, concernsUsers} from '../../../../src/operations/definitions/plan/unfinished_runs.js'
+import type {Change, Plan} from '../../../../src/operations/definitions/plan/plan.js'
+import {
+  concernsRun,
+  concernsUsers,
+  planRecoveries,
+} from '../../../../src/operations/definitions/plan/unfinished_runs.js'
 import {findInterrupted} from '../../../../src/operations/replace/interrupted.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/replace/item.js'
 import {checksumOf, type Journal} from '../../../../src/operations/replace/journal.js'
@@ -537,6 +542,36 @@ describe('with an interrupted run', () => {
       expect(await run('apply', file)).toMatchObject(unknownFormat)
       forge({format: 2, vhost: 'web'})
       expect(await run('apply', file)).toMatchObject({exitCode: 0})
+    })
+
+    it.each([
+      ['a user', 'undefined', {kind: user, item: {name: 'tenant'}}, 0],
+      ['permissions', '/', {kind: permission, item: {vhost: '/', user: 'tenant'}}, 0],
+      ['its virtual host', '/', {kind: vhost, item: {name: '/'}}, 1],
+    ])(
+      'an unknown format stops the deletion of %s only if messages are at stake',
+      async (_, vhostName, entry, count) => {
+        forge({format: 2, vhost: vhostName})
+        const plan = {changes: [{...entry, action: 'delete', effects: {}}], internalQueues: []} as unknown as Plan
+        expect((await planRecoveries(connectToMock(), [], plan)).recoveries).toHaveLength(count)
+      },
+    )
+
+    it('an unknown format explains why a queue to convert is missing', async () => {
+      interrupt()
+      forge({format: 2})
+      expect(await run('convert_queues', 'orders')).toMatchObject(unknownFormat)
+    })
+
+    it.each([
+      ['stops a replacement if an administrator wrote it', true, 'classic'],
+      ['stops no replacement if it is forged', false, 'quorum'],
+    ])('an unknown format in another virtual host %s', async (_, hasChecksumUser, type) => {
+      broker.addQueue('orders')
+      forge({format: 2, vhost: 'web'})
+      if (!hasChecksumUser) broker.users.clear()
+      const {stdout} = await rerun()
+      expect(broker.queues.get('orders')?.type, stdout).toBe(type)
     })
 
     it('an unknown format is not taken for a missing journal', async () => {
