@@ -129,14 +129,17 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const {count = Number.POSITIVE_INFINITY, exchange} = this.flags
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
     const deadline = clock.now() + timeout * 1000
+    // The messages that are in the tap at the deadline are still printed.
+    let backlog = Number.POSITIVE_INFINITY
     for (let remaining = count; remaining > 0 && !signal.aborted; ) {
       await this.#assertTimeToDisableTracing(tap)
-      const isLastFetch = clock.now() > deadline
-      const messages = await tap.fetchMessages(Math.min(remaining, 100))
+      const isOverdue = clock.now() > deadline
+      const messages = await tap.fetchMessages(Math.min(remaining, backlog, 100))
       const events = messages.map(read).filter(isApplicationEvent)
       for (const event of events) await this.#printEvent(event)
       remaining -= events.length
-      if (isLastFetch) return this.#assertCountReached(remaining, timeout)
+      if (isOverdue) backlog = Math.min(backlog - messages.length, messages.at(-1)?.message_count ?? 0)
+      if (backlog <= 0) return this.#assertCountReached(remaining, timeout)
       if (messages.length === 0) await clock.sleep(pollMs)
     }
   }

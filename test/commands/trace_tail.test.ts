@@ -61,7 +61,7 @@ describe('trace_tail on a broker', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('stops at its timeout although messages keep arriving', async () => {
+  it('prints its backlog at the timeout, and stops although messages keep arriving', async () => {
     const message = {
       exchange: 'events',
       routing_key: 'paid',
@@ -72,10 +72,10 @@ describe('trace_tail on a broker', () => {
     }
     broker.on(/^POST \/queues/, () => {
       vi.advanceTimersByTime(1500)
-      return [200, [message]]
+      return [200, [{...message, message_count: 4}]]
     })
     const outcome = await run('trace_tail', '--exchange', 'events', '--count', '50', '--timeout', '2')
-    expect(outcome).toMatchObject({exitCode: 75, stderr: 'Error: only 3 of 50 messages were received in 2 seconds.\n'})
+    expect(outcome).toMatchObject({exitCode: 75, stderr: 'Error: only 7 of 50 messages were received in 2 seconds.\n'})
   })
 
   it('declares a queue that no policy can make reject or dead-letter its copies', async () => {
