@@ -32,7 +32,9 @@ export default class Completion extends BaseCommand<typeof Completion> {
   protected override validate() {
     const {for: link = 'rmqctl'} = this.flags
     if (identifyTool(link).name !== link)
-      throw new UsageError(`'${link}' is not a supported symlink name, such as rabbitmqctl`)
+      throw new UsageError(
+        `'${link}' is not a supported symlink name: use the name of a RabbitMQ CLI tool, such as rabbitmqctl`,
+      )
   }
 
   protected override async work() {

@@ -138,7 +138,7 @@ describe('doctor --ignore', () => {
 
   it.each([
     ['no-consumers', "did you mean 'no-consumer'?"],
-    ['path', 'neither a rule nor a check that warns'],
+    ['path', 'not a rule or a connection check that doctor can ignore'],
     ['tls:mq', 'takes no pattern'],
     ['no-consumer:', 'matches every name'],
     ['no-consumer:a|', 'matches every name'],

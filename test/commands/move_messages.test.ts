@@ -562,7 +562,7 @@ describe('the exchange of a message moved with --to-exchange', () => {
     unbindAtShovel(0)
     expect(await move()).toMatchObject({
       exitCode: 3,
-      stderr: expect.stringContaining('its routes have changed'),
+      stderr: expect.stringContaining('the routes of the exchange have changed'),
     })
     expect([contents().a?.toSorted(), broker.leftovers]).toEqual([['other', 'paid'], []])
   })

@@ -44,7 +44,7 @@ export function testEncryption(command: string, banner: string, isEncrypting: bo
       expect(await run(command, '"s3cret"', 'hunter2', ...flags)).toEqual({
         exitCode: 69,
         stdout: `${banner}\n`,
-        stderr: `Error: this Node.js does not support the ${algorithm}: use another one, or set NODE_OPTIONS=--openssl-legacy-provider if it is a legacy one.\n`,
+        stderr: `Error: this Node.js does not support the ${algorithm}: choose another algorithm, or enable legacy algorithms with NODE_OPTIONS=--openssl-legacy-provider.\n`,
       })
     })
   }

@@ -62,7 +62,7 @@ export function assertUsable({cipher, hash}: EncryptionMethod): void {
   if (hasCipher && listUsableHashes().includes(hash)) return
   const missing = hasCipher ? `hash ${hash}` : `cipher ${cipher}`
   throw new ToolError(
-    `this Node.js does not support the ${missing}: use another one, or set NODE_OPTIONS=--openssl-legacy-provider if it is a legacy one.`,
+    `this Node.js does not support the ${missing}: choose another algorithm, or enable legacy algorithms with NODE_OPTIONS=--openssl-legacy-provider.`,
     'unavailable',
   )
 }

@@ -23,7 +23,7 @@ function parseIgnoredRule(value: string): {rule: string; isMatch?: (name: string
   if (!names.includes(rule)) {
     const closest = findClosestMatch(rule, names)
     const advice = closest ? `did you mean '${closest}'?` : 'doctor prints the rule of each finding in brackets'
-    throw new UsageError(`--ignore '${rule}' is neither a rule nor a check that warns: ${advice}`)
+    throw new UsageError(`--ignore '${rule}' is not a rule or a connection check that doctor can ignore: ${advice}`)
   }
   if (pattern === undefined) return {rule}
   if (checkNames.includes(rule)) throw new UsageError(`--ignore ${rule} takes no pattern, because it has no objects`)

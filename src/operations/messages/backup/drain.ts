@@ -258,7 +258,10 @@ export class Drain {
     const {name, findBlocker} = this.#options
     for (const message of exceeded)
       if (await findBlocker(message))
-        throw new ToolError(`a message has left '${name}' at its delivery limit, and its copy is not exact.`, 'partial')
+        throw new ToolError(
+          `'${name}' has dropped or dead-lettered a message at its delivery limit, and the saved copy cannot restore it exactly.`,
+          'partial',
+        )
   }
 
   /** Says what the peeks before a refusal have done to the queue, as a sentence after a space. */

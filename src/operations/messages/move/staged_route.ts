@@ -314,7 +314,7 @@ export class StagedRoute extends TemporaryRoute {
       ? repeatAfterDelay(this.#client, check, this.#createdAt)
       : await runCheck(this.#client, check)
     if (await hasLostRoute(transfer.to))
-      throw new ToolError('its routes have changed. Run the command again.', 'partial')
+      throw new ToolError('the routes of the exchange have changed. Run the command again.', 'partial')
     const result = await this.transfer(transfer, {guard, signal}).catch(async (error) => {
       if (!(error instanceof MoveInProgressError)) await this.#restageIfUnrouted(transfer, signal)
       throw error
@@ -379,7 +379,7 @@ export class StagedRoute extends TemporaryRoute {
       const wasTakenOver = !isDrained && (await this.#wasTakenOver())
       await super.close()
       if (wasTakenOver && (await selectExisting(this.#client, this.#staging)).queues.length > 0)
-        throw new ToolError('another move seems to be returning them.', 'partial')
+        throw new ToolError('another move seems to be returning the staged messages.', 'partial')
       if (isDrained) await deleteStaging(this.#client, this.#staging)
       else await rollBackStaging(this.#client, await selectExisting(this.#client, this.#staging))
     } catch (error) {

@@ -179,7 +179,7 @@ export async function rollBackStaging(client: HttpClient, staging: Staging): Pro
     if (transfer.count === 0) continue
     const guard = await runCheck(client, () => assertKept(client, transfer))
     const {remaining} = await transferStaged(client, staging, transfer, {guard})
-    if (remaining > 0) throw new ToolError(`'${staging.source.name}' is full and rejects them.`, 'partial')
+    if (remaining > 0) throw new ToolError(`'${staging.source.name}' is full and rejects the messages.`, 'partial')
     total += transfer.count
   }
   // Only the lagging count of a quorum queue includes the messages that a failed shovel has yet to requeue.

@@ -39,7 +39,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
     const reason = findRefusal('hold', risks, {previousTtlMs: oldState.retention(item.name).limit('message-ttl')})
     if (reason !== undefined)
       throw new ToolError(
-        `an operator policy applies to all queues, including the temporary queue: ${reason}.`,
+        `an operator policy applies to the temporary queue: ${reason}. Exclude rmqctl-queue-* from that policy, or add --allow-data-loss.`,
         'unavailable',
       )
   })

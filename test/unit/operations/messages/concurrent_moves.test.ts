@@ -172,7 +172,7 @@ describe('staged messages', () => {
     broker.once(/^GET \/parameters\/shovel\/rmqctl/, () => broker.exchanges.clear())
     expect(await run('requeue_messages', 'failed')).toMatchObject({
       exitCode: 3,
-      stderr: expect.stringContaining('another move seems to be returning them'),
+      stderr: expect.stringContaining('another move seems to be returning the staged messages'),
     })
     expect(broker.startedShovels).toHaveLength(1)
   })

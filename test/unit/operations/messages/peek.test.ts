@@ -151,7 +151,7 @@ describe('a removal from a quorum queue', () => {
 describe('a backup that stops at a message which cannot be restored', () => {
   it.each([
     [1, 65, 'Each attempt counts toward the delivery limit of 20.'],
-    [20, 3, 'its copy is not exact'],
+    [20, 3, 'the saved copy cannot restore it exactly'],
   ])('says what it has done to one with %i requeues', async (requeues, exitCode, text) => {
     const {messages} = addQuorumQueue(1, {requeues: [requeues]})
     for (const message of messages) message.headers = {eta: null}
