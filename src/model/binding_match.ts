@@ -2,10 +2,13 @@ import {isSameJson, type JsonObject} from '../lib/json.js'
 import {includesPattern, matchesKey, overlapsPattern, toWords, type Words} from './topics.js'
 import type {Binding} from './topology.js'
 
-/** Whether something happens to all of the messages in question, to some of them at most, or to none. */
+/** Whether an outcome, such as matching a binding, holds for all of a set of messages, possibly for some, or for none. */
 export type Certainty = 'certainly' | 'possibly' | 'never'
 
-/** What is known about some messages. `{}` stands for any message. `CC` and `BCC` headers are not considered. */
+/**
+ * A set of messages to route, described by what is known of their routing key and headers. `{}` stands for any message.
+ * `CC` and `BCC` headers are not considered.
+ */
 export interface Messages {
   routingKey?: string | undefined
   /** A topic pattern that the routing keys of the messages match, if there is no single `routingKey`. */
@@ -24,7 +27,10 @@ export const singleTargetTypes = ['x-consistent-hash', 'x-modulus-hash', 'x-rand
 export const isModelledType = (type: string): boolean =>
   ['direct', 'topic', 'headers', ...broadcastTypes].includes(type)
 
-/** Returns the messages that a binding key lets through an exchange of this type. */
+/**
+ * Returns the routing key or topic pattern of the messages that match a binding key; `{}` (any) for other exchange types
+ * than direct and topic.
+ */
 export function toBoundMessages(type: string | undefined, key: string): Messages {
   if (type !== 'direct' && type !== 'topic') return {}
   const hasWildcard = type === 'topic' && toWords(key).some((word) => word === '*' || word === '#')
@@ -39,7 +45,10 @@ export const createTopicBudget = () => ({pairs: 2_000_000})
 
 type TopicBudget = ReturnType<typeof createTopicBudget>
 
-/** Charges for the comparison of two keys, and returns whether the budget allows it. Ordinary keys are free. */
+/**
+ * Deducts the cost of comparing two topic keys from the budget, and returns whether the budget covers it. Short keys cost
+ * nothing.
+ */
 function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
   const pairs = (left.length + 1) * (right.length + 1)
   if (pairs <= 200) return true

@@ -19,8 +19,8 @@ export function compileBytePattern(pattern: string, budget?: MatchBudget): (name
 }
 
 /**
- * Like `compileBytePattern`, for several patterns that share a time limit. A pattern that cannot be evaluated yields
- * `undefined` instead of an error.
+ * Compiles several PCRE patterns, which share a time limit, to match the UTF-8 bytes of a name as the broker does. A
+ * pattern that cannot be evaluated yields `undefined` instead of an error.
  */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
   const compiled = new PatternSet(patterns.map(tryCompile))

@@ -275,7 +275,7 @@ const capabilities = {
 
   /** Exported password hashes are MD5, and do not name their algorithm. */
   md5Exports: {since: '3.0', before: '3.6', source: 'release notes of 3.6.0'},
-  /** The 404 for an unknown path has the headers of other responses. */
+  /** The API's 404 for an unknown path has the same HTTP headers as its other responses. */
   markedUnknownPaths: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
   /** An administrator can access the objects of a virtual host without permissions in it. */
   administratorAccess: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
@@ -353,11 +353,16 @@ const capabilities = {
   channelsNeedStatistics: {before: '4.3', source: 'seen on 4.3.6'},
   /** Requeueing a message does not count toward its delivery limit. */
   uncountedRequeues: {since: '4.3', source: 'release notes of 4.3.0'},
-  /** The messages about replica changes name all Raft-based queue types, and such changes need a stable membership. */
+  /**
+   * Adding or removing a replica requires that no other membership change is under way, and the CLI's messages about it
+   * refer to all Raft-based queue types.
+   */
   raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
   /** A binding key of a topic exchange can have at most two `#` wildcards. */
   topicWildcardLimit: {since: '4.3.5', source: 'release notes of 4.3.5'},
-  /** A self-deleting shovel with a reconnect delay is restarted only after a failure, and not when it has finished. */
+  /**
+   * A shovel with `src-delete-after` and a reconnect delay is restarted only after a failure, and not when it has finished.
+   */
   transientShovels: {before: '4.3.5', source: 'rabbit_shovel_dyn_worker_sup.erl'},
 
   /** `cluster_status` shows CPU cores. */
@@ -368,15 +373,15 @@ const capabilities = {
   cliPolicyColumns: {since: ['3.9.27', '3.10.13', '3.11.5'], source: 'deps/rabbitmq_cli'},
   /** The error for invalid JSON quotes the text. */
   cliQuotesInvalidJson: {since: '3.11', source: 'rabbit_policy.erl'},
-  /** The commands for super streams are not called experimental. */
+  /** The CLI tools no longer describe the super stream commands as experimental. */
   cliStableSuperStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
-  /** `await_online_quorum_plus_one` names streams too. */
+  /** The output of `await_online_quorum_plus_one` mentions streams as well as quorum queues. */
   cliWaitsForStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
   /** An unknown queue is reported as `Object … was not found` (65). */
   cliObjectNotFound: {since: '3.11.16', source: 'deps/rabbitmq_cli'},
-  /** `import_definitions` refers to the logs. */
+  /** The output of `import_definitions` advises the user to check the node's logs. */
   cliImportAdvice: {since: ['3.11.27', '3.12.11'], source: 'deps/rabbitmq_cli'},
-  /** `check_if_node_is_quorum_critical` names streams too. */
+  /** The output of `check_if_node_is_quorum_critical` mentions streams as well as quorum queues. */
   cliChecksStreams: {since: '3.12', source: 'deps/rabbitmq_cli'},
   /** `check_port_connectivity` explains how it resolves the address. */
   cliNamesAddress: {since: '3.12', source: 'deps/rabbitmq_cli'},
@@ -394,7 +399,7 @@ const capabilities = {
   cliBinaryUnits: {since: '3.13', source: 'deps/rabbitmq_cli'},
   /** `shovel_status` lists the shovels of all nodes. */
   cliClusterWideShovels: {since: '3.13.2', source: 'deps/rabbitmq_shovel'},
-  /** `delete_shovel` says that it deletes the parameter of a shovel that it does not find. */
+  /** If `delete_shovel` does not find a running shovel, it prints that it deletes the runtime parameter instead. */
   cliDeletesShovelParameter: {since: '3.13.3', source: 'deps/rabbitmq_shovel'},
   /** `status` links to the support policy instead of saying whether the series is supported. */
   cliSupportLink: {since: '3.13.4', source: 'deps/rabbitmq_cli'},
@@ -402,9 +407,9 @@ const capabilities = {
   cliExperimentalOption: {since: '3.13.7', before: '4.0', source: 'deps/rabbitmq_cli'},
   /** The effective policy definition of a queue without policies is an empty list, not an empty map. */
   cliEmptyPolicyList: {before: '4.2.6', source: 'rabbit_amqqueue_process.erl'},
-  /** A classic queue has a leader and a member. */
+  /** `list_queues` fills the columns `leader` and `members` for classic queues too. */
   cliClassicLeaders: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** `list_connections` has replaced the list of the plugin for AMQP 1.0. */
+  /** `list_connections` includes AMQP 1.0 connections, and replaces the plugin's `list_amqp10_connections`. */
   cliNativeAmqp10: {since: '4.0', source: 'release notes of 4.0.1'},
   /** `status` shows sockets. */
   cliSockets: {before: '4.0', source: 'deps/rabbitmq_cli'},
@@ -437,8 +442,8 @@ export type Capability = keyof typeof capabilities
 export type Versions = string | readonly string[]
 
 /**
- * Whether every one of the versions has a capability, so that the oldest node of a cluster decides about a new one. A
- * version that is newer than the table has the newest known behaviour.
+ * Whether all the given RabbitMQ versions, such as those of a cluster's nodes, have a capability. A version that is newer
+ * than the table has the newest known behaviour.
  */
 export const supports = (versions: Versions, capability: Capability): boolean =>
   [versions].flat().every((version) => isInRange(version, capabilities[capability]))

@@ -10,13 +10,13 @@ export interface DeadLetterRoute {
   /** The queues that possibly or certainly get dead letters. */
   queues: string[]
   /**
-   * If no known routing key reaches a queue: the queues that the additional keys of a `CC` header could reach. A
-   * dead-letter routing key removes that header.
+   * The queues that dead letters could reach only through the extra routing keys of a `CC` header. Empty if a known routing
+   * key reaches a queue, or if a dead-letter routing key is set, which removes that header.
    */
   ccQueues: string[]
   /** Whether dead letters without a `CC` header reach any queue. */
   arrival: Certainty
-  /** The messages that bindings let into the queue and whose dead letters are not certain to arrive. */
+  /** The routing keys or patterns of the queue's bindings for which dead letters are not certain to reach a queue. */
   uncertainRoutes: {messages: Messages; arrival: Certainty}[]
 }
 

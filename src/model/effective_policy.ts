@@ -39,7 +39,7 @@ export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules)
   return resolvePossiblePolicies(target, rules)[0] as EffectivePolicy
 }
 
-/** Returns the policy for which `resolveEffectivePolicy` would throw, if there is one. */
+/** Returns a policy or operator policy that may apply to the target but whose pattern cannot be evaluated, if any. */
 export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
   findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
   findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
@@ -51,8 +51,9 @@ export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): Nam
 const maxUnknownPolicies = 5
 
 /**
- * Like `resolveEffectivePolicy`, but returns every possible result. There are several if policies of equal priority
- * match, in which case the broker's choice is undefined, or if a pattern cannot be evaluated.
+ * Returns every combination of policy and operator policy that the broker may apply to a queue or an exchange. There are
+ * several if policies of equal priority match, in which case the broker's choice is undefined, or if a pattern cannot be
+ * evaluated.
  *
  * @throws ToolError (65) if more than five patterns cannot be evaluated
  */

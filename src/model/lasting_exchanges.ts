@@ -34,8 +34,9 @@ export interface ExchangeTopology {
 }
 
 /**
- * Lists the names that the lasting exchange of a queue may have, in order of preference: `QUEUE.rmqctl` if the broker
- * allows it, and a name with a hash. Both start like the queue's name, so that a permission for that prefix covers them.
+ * Lists the possible names of a queue's lasting exchange, through which rmqctl delivers messages to it: preferably
+ * `QUEUE.rmqctl`, if the broker allows that, and else a name with a hash. Both start like the queue's name, so that a
+ * permission for that prefix covers them.
  */
 export function listLastingNames(queue: string): [string, ...string[]] {
   const preferred = `${queue}${lastingSuffix}`
@@ -49,7 +50,7 @@ export function listLastingNames(queue: string): [string, ...string[]] {
 const hasLastingProperties = (exchange: ExchangeTopology['exchanges'][number]): boolean =>
   exchange.type === 'fanout' && exchange.auto_delete === true && exchange.durable !== false && !exchange.internal
 
-/** Returns the names of the lasting exchanges that are bound to nothing but their queues. */
+/** Returns the names of the `QUEUE.rmqctl` exchanges that rmqctl delivers through, if they are bound only to their queue. */
 export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): Set<string> {
   const candidates = exchanges.filter((each) => each.name.endsWith(lastingSuffix) && hasLastingProperties(each))
   const names = new Set(candidates.map(({name}) => name))
@@ -61,8 +62,9 @@ export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): S
 }
 
 /**
- * Returns a function that chooses the lasting exchange of a queue: an existing one that leads nowhere else, or else a
- * name that is free. Its result is `undefined` if other exchanges have all the names.
+ * Returns a function that chooses the exchange through which rmqctl delivers to a queue, such as `orders.rmqctl`: an
+ * existing one that leads nowhere else, or else a name that is free. Its result is `undefined` if other exchanges have all
+ * the names.
  */
 export function createLastingChooser({exchanges, bindings}: ExchangeTopology): (queue: string) => string | undefined {
   const exchangesByName = new Map(exchanges.map((exchange) => [exchange.name, exchange]))

@@ -18,7 +18,7 @@ interface Variable {
 /** Whether a value of -n has the form `POD` or `rabbit@POD`. `rabbit` alone stands for the serving node. */
 export const mayNamePod = (node: string): boolean => node !== 'rabbit' && /^(rabbit@)?[^@.]+$/.test(node)
 
-/** Returns `mq-0` for `mq-0`, `rabbit@mq-0` and `rabbit@mq-0.mq-headless.prod`. */
+/** Extracts the pod name from a node name: `mq-0` for `mq-0`, `rabbit@mq-0` and `rabbit@mq-0.mq-headless.prod`. */
 export const toPodName = (node: string): string => node.replace(/^.*@|\..*$/g, '')
 
 /** Finds the broker's container in a pod. The operator and the Bitnami and CloudPirates charts all call it `rabbitmq`. */

@@ -3,7 +3,7 @@ import {supports} from './capabilities.js'
 
 export type Policy = {
   pattern: string
-  /** `queues`, `exchanges` or `all`; from 3.12 on also a queue type. */
+  /** The objects that the policy applies to: `queues`, `exchanges` or `all`; from 3.12 on also a queue type. */
   'apply-to': string
   definition: JsonObject
   priority: number | bigint

@@ -11,7 +11,7 @@ export type PollCounters = {
 /** A queue or a channel with its statistics. */
 type Pollable = {vhost: string; message_stats?: PollCounters}
 
-/** The fields of a queue or a channel that `countPolls` reads. */
+/** The API fields with the `basic.get` counters of a queue or a channel. */
 export const pollFields = ['message_stats.get', 'message_stats.get_no_ack', 'message_stats.get_empty']
 
 /** Returns how many `basic.get` requests a queue has received, or a channel has sent, since its statistics began. */

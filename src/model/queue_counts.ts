@@ -9,7 +9,10 @@ import {countsFromStatistics, type Queue} from './queue.js'
  */
 export type Count = number | 'unknown'
 
-/** The fields of `GET /api/queues` that `isAvailable` and `describeOutage` read. They need no statistics (3.10.8 to 4.3.6). */
+/**
+ * The fields of `GET /api/queues` that show whether a queue is running, and why not. They need no statistics (3.10.8 to
+ * 4.3.6).
+ */
 export const availabilityFields = ['type', 'state', 'node', 'members', 'online'] as const
 
 type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number] | typeof countsFromStatistics>>
@@ -52,12 +55,12 @@ export const noReplicaAdvice =
 export const withOutageState = (queue: Queue): Queue =>
   queue.state === 'running' ? {...queue, state: 'minority'} : queue
 
-/** The fields that `enable_queue_totals` adds. */
+/** The message counts that `GET /api/queues` returns without statistics if `enable_queue_totals` is set. */
 export const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'] as const
 
 /**
- * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams
- * are seconds old, and so are `countsFromStatistics`. The broker checks only classic queues before deleting them: it
+ * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams are
+ * seconds old, and so are counts taken from the statistics. The broker checks only classic queues before deleting them: it
  * rejects if-empty and if-unused for quorum queues, and ignores them for streams.
  */
 export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
@@ -95,7 +98,7 @@ export function describeUnknownCounts(queues: readonly Queue[], vhost: string): 
   return first && `${describeOutage({...first, vhost})}, so its counts are unknown${more}.`
 }
 
-/** The predicate of `describeOutage`, such as `is down on node rabbit@three`. */
+/** Explains why a queue has no count, in words that follow its name, such as `is down on node rabbit@three`. */
 export function describeState(queue: Availability): string {
   const {state, node, members = [], online = []} = queue
   const location = node === undefined ? '' : ` on node ${node}`

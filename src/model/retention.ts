@@ -128,7 +128,7 @@ export class Retention {
   /**
    * Lists the limits that make the queue drop unconsumed messages.
    *
-   * @param baseline omits the limits at which this other queue drops at least as many
+   * @param baseline the settings of another queue; if given, only the limits that are stricter than its own are listed
    */
   listDroppingLimits(baseline?: Retention): RetentionLimit[] {
     const getDropThreshold = (retention: Retention | undefined, name: RetentionLimit) =>
@@ -150,5 +150,5 @@ function toNumber(value: Json | undefined): number {
   return number < 0 ? Number.POSITIVE_INFINITY : number
 }
 
-/** The units of `max-age`. */
+/** The length in seconds of each unit of a stream's `max-age`, such as the `D` of `7D`. */
 export const secondsPerAgeUnit: Record<string, number> = {Y: 365 * 86400, M: 30 * 86400, D: 86400, h: 3600, m: 60, s: 1}

@@ -28,7 +28,7 @@ export interface Topology {
   policies: readonly Pick<NamedPolicy, 'name' | 'definition'>[]
   /** The queues whose bindings the broker does not list, as while their node is down. They may be bound to any exchange. */
   queuesWithUnknownBindings?: readonly string[]
-  /** The names that were looked up, if not all exchanges were loaded. Following any other throws NotLoaded. */
+  /** The names of the exchanges that were fetched, if not all were. Routing through any other exchange throws NotLoaded. */
   loadedExchanges?: ReadonlySet<string>
 }
 
@@ -53,7 +53,7 @@ export interface Route {
   end?: 'cycle' | 'repeated' | 'missing'
 }
 
-/** Where one exchange may pass some messages. */
+/** One routing step: the queues and exchanges to which one exchange may pass a given set of messages. */
 interface Hop {
   /** The destinations of the bindings that possibly or certainly match. */
   targets: {name: string; isQueue: boolean; isCertain: boolean; binding?: Route['binding']}[]
@@ -70,7 +70,7 @@ const bindingKeys = new WeakMap<JsonObject, string>()
 const toBindingKey = (binding: JsonObject) =>
   getOrCompute(bindingKeys, binding, () => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null)))
 
-/** Comparing up to this many bindings is cheaper than searching a trie. */
+/** The most bindings of an exchange that are compared one by one. With more, searching a trie is cheaper. */
 const maxUnindexedBindings = 4
 
 /** The most routes that `Routing` caches. A route takes about a kilobyte, and there may be one for every binding. */
@@ -85,7 +85,10 @@ const maxCachedRoutes = 500
  */
 export class Routing {
   readonly queuesWithUnknownBindings: readonly string[]
-  /** The lasting exchanges that lead only to their queues. They say nothing about the keys that applications use. */
+  /**
+   * The `QUEUE.rmqctl` exchanges through which rmqctl delivers to single queues. Their bindings say nothing about the keys
+   * that applications use.
+   */
   readonly lastingExchanges: ReadonlySet<string>
   readonly #exchanges: ReadonlyMap<string, Exchange>
   readonly #policies: ReadonlyMap<string, NamedPolicy['definition']>
@@ -94,7 +97,7 @@ export class Routing {
   readonly #byQueue: ReadonlyMap<string, Binding[]>
   readonly #loadedExchanges: ReadonlySet<string> | undefined
   readonly #hops = new Map<string, Map<string, Hop>>()
-  /** Caches the hop of each exchange for messages with any key and headers, which all routes through the exchange share. */
+  /** Caches where each exchange may route a message with an arbitrary key and headers. */
   readonly #generalHops = new Map<string, Hop>()
   readonly #queuesByHops = new WeakMap<Map<string, Hop>, Set<string>>()
   readonly #lostBindings = new Map<Routing, Map<string, Binding[]>>()
@@ -200,7 +203,7 @@ export class Routing {
    * Returns whether messages published to an exchange reach a queue. `certainly` does not mean that all reach the same
    * queue.
    *
-   * @param counts selects the queues that count; defaults to all
+   * @param counts selects the queues to consider; defaults to all
    */
   reachesQueue(exchange: string, messages: Messages = {}, counts: (queue: string) => boolean = () => true): Certainty {
     if (exchange === '' && messages.routingKey === undefined) return 'possibly'
@@ -223,8 +226,8 @@ export class Routing {
   }
 
   /**
-   * Returns the messages that each binding of a queue lets in, not counting the default and lasting exchanges.
-   * Exchanges further upstream may let in fewer.
+   * Returns the routing key or pattern that each binding of a queue matches, ignoring the default exchange and rmqctl's own
+   * `QUEUE.rmqctl` exchanges. Exchanges further upstream may pass on fewer keys.
    */
   listBoundMessages(queue: string): Messages[] {
     if (this.#loadedExchanges) throw new NotLoaded(`not loaded: the bindings of queue '${queue}'`)
@@ -241,7 +244,7 @@ export class Routing {
     return own.length === others.length && own.every((binding, index) => binding === others[index])
   }
 
-  /** Lists the bindings of a hop by destination, and then its alternate exchange. */
+  /** Lists the routes out of one exchange: its matching bindings, sorted by destination, and then its alternate exchange. */
   #listSteps(source: string, hop: Hop | undefined): Route[] {
     if (!hop) return []
     const steps = hop.targets
@@ -259,7 +262,10 @@ export class Routing {
     return [...steps, alternate]
   }
 
-  /** Returns the hop of each exchange that the messages may pass. */
+  /**
+   * Follows messages from an exchange, and returns the destinations of each exchange that they may pass. The result is
+   * cached.
+   */
   #follow(exchange: string, messages: Messages): Map<string, Hop> {
     const {routingKey = null, keyPattern = null, headers = null} = messages
     const key = JSON.stringify([exchange, routingKey, keyPattern, headers && toCanonicalJson(headers)])
@@ -320,7 +326,7 @@ export class Routing {
   }
 }
 
-/** Whether every message that takes these hops from an exchange reaches a queue that counts. */
+/** Whether every message that is published to `exchange` and routed along `hops` reaches a queue that `counts` selects. */
 function deliversAll(exchange: string, hops: ReadonlyMap<string, Hop>, counts: (queue: string) => boolean): boolean {
   const first = hops.get(exchange)
   // The rest of the route cannot save a message that matches no binding here.

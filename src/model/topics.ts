@@ -52,7 +52,10 @@ const skipLeft: Step = [1, 0]
 const skipRight: Step = [0, 1]
 const skipBoth: Step = [1, 1]
 
-/** Whether the allowed steps lead to the end of both lists. Each position is tried once, so many `#` stay cheap. */
+/**
+ * Whether two lists of topic words can both be consumed to the end by the steps that `listSteps` allows. Each position is
+ * tried once, so many `#` stay cheap.
+ */
 function walk(left: Words, right: Words, listSteps: (left?: string, right?: string) => Step[]): boolean {
   const width = right.length + 1
   const reached = new Set([0])

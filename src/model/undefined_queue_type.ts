@@ -8,17 +8,17 @@ export const hasUndefinedQueueType = (args: Json | undefined): boolean =>
   isObject(args) && args['x-queue-type'] === 'undefined'
 
 /**
- * Whether a virtual host, as the API or an export has it, stores `undefined` as its default queue type. The top-level
- * field is `undefined` also if nothing is stored. So is the one in `metadata` on 4.0.
+ * Whether a virtual host, from the API or an export, stores the string `undefined` as its default queue type. Only
+ * `metadata` is read, because the top-level field has that value even if nothing is stored. On 4.0, so does `metadata`.
  */
 export const hasUndefinedDefaultType = ({metadata}: {metadata?: unknown}): boolean =>
   isObject(metadata) && metadata.default_queue_type === 'undefined'
 
-/** Returns the definition of a queue without a type that is `undefined`, which the broker treats as no type. */
+/** Removes `type` and `x-queue-type` from a queue's definition if they are the string `undefined`, which means no type. */
 export const withoutUndefinedQueueType = (queue: JsonObject): JsonObject =>
   omitUndefinedIn(omitIfUndefined(queue, 'type'), 'arguments', 'x-queue-type')
 
-/** Returns the definition of a virtual host without a default queue type that is `undefined`. */
+/** Removes `default_queue_type` from the definition of a virtual host if it is the string `undefined`. */
 export const withoutUndefinedDefaultType = (vhost: JsonObject): JsonObject =>
   omitUndefinedIn(omitIfUndefined(vhost, 'default_queue_type'), 'metadata', 'default_queue_type')
 

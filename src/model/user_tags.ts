@@ -24,7 +24,7 @@ export function findMistakenTags(tags: readonly string[]): {tag: string; intende
   })
 }
 
-/** Describes each result of `findMistakenTags` in a note. */
+/** Returns a "Did you mean" note for each user tag that looks like a mistake, such as `admin` for `administrator`. */
 export const describeMistakenTags = (username: string, tags: readonly string[]): string[] =>
   findMistakenTags(tags).map(
     ({tag, intended}) =>

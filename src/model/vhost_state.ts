@@ -9,7 +9,7 @@ import {type Count, countOf, hasStaleCounts, sumOf} from './queue_counts.js'
 import {Retention} from './retention.js'
 import {NotLoaded, Routing, type Topology} from './routing.js'
 
-/** The number of some messages, and the size of their bodies in bytes. */
+/** A message count, and the total size of the message bodies in bytes. */
 export interface Volume {
   messages: Count
   bytes: Count
@@ -34,13 +34,16 @@ export interface VhostFacts {
   /** The loaded queues, by name. The value is `undefined` for a queue that is known not to exist. */
   queues: ReadonlyMap<string, QueueRecord | undefined>
   hasAllQueues: boolean
-  /** The effective policy definitions of queues, where they are known better than from `rules`. */
+  /** The effective policy definitions of some queues, by name. They take precedence over those computed from `rules`. */
   definitions?: ReadonlyMap<string, JsonObject> | undefined
   topology?: Omit<Topology, 'policies'> | undefined
   consumers?: ReadonlyMap<string, Count> | undefined
-  /** Volumes that are more recent than the counts in `queues`. */
+  /** Measured message counts and sizes, by queue name. They are more recent than the counts in `queues`. */
   volumes?: ReadonlyMap<string, Volume>
-  /** Whether the volume of a quorum queue is exact, was measured while it was in use, or was deliberately not measured. */
+  /**
+   * The result of checking each quorum queue for traffic: `idle` (its count is exact), `active` (it was in use while being
+   * counted) or `unchecked` (deliberately skipped).
+   */
   activity?: ReadonlyMap<string, 'idle' | 'active' | 'unchecked'>
   /** The runtime parameters that define federation upstreams and their sets. */
   upstreams?: readonly JsonObject[] | 'unknown' | undefined
@@ -90,7 +93,10 @@ export class VhostState {
     return this.#hasRejectingQueues
   }
 
-  /** Whether this state was predicted from another, and an exchange routes every message to the same queues as there. */
+  /**
+   * Whether this state is a result of `other.withChanges`, and the changes leave the routes and queues of an exchange
+   * alone.
+   */
   hasRoutesOf(other: VhostState, exchange: string): boolean {
     if (this.#origin !== other) return false
     return getOrCompute(this.#keptRoutes, exchange, () => {
@@ -126,7 +132,7 @@ export class VhostState {
   /**
    * Returns the settings of a queue under each policy that may apply to it.
    *
-   * @throws ToolError (65) as `resolvePossiblePolicies` does
+   * @throws ToolError (65) if too many policy patterns cannot be evaluated
    */
   possibleRetentions(name: string): Retention[] {
     return getOrCompute(this.#retentions, name, () => {
@@ -137,12 +143,15 @@ export class VhostState {
     })
   }
 
-  /** Returns the first of `possibleRetentions`. A decision about safety must consider all of them. */
+  /**
+   * Returns the retention settings of a queue under the first policy that may apply. A decision about safety must consider
+   * all `possibleRetentions`.
+   */
   retention(name: string): Retention {
     return this.possibleRetentions(name)[0] as Retention
   }
 
-  /** Whether a queue is a delay queue under one of its possible policies. */
+  /** Whether a queue has both a message TTL and a dead-letter exchange under any of the policies that may apply. */
   mayDelay(name: string): boolean {
     return this.possibleRetentions(name).some((each) => each.isDelayQueue)
   }
@@ -189,7 +198,7 @@ export class VhostState {
     return this.facts.consumers?.get(name) ?? this.#throwNotLoaded(`the consumers of '${name}'`)
   }
 
-  /** Returns the same virtual host, with more or better knowledge about it. */
+  /** Returns a copy of this state in which the given facts, such as newly measured counts, replace the old ones. */
   withFacts(facts: Partial<VhostFacts>): VhostState {
     const next = new VhostState({...this.facts, ...facts})
     if (!('topology' in facts || 'rules' in facts)) next.#routing = this.#routing

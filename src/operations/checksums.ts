@@ -24,7 +24,10 @@ function withoutUndefined(value: unknown): Json {
   return Object.fromEntries(fields.map(([name, field]) => [name, withoutUndefined(field)]))
 }
 
-/** A temporary object that has the name of a journal, and holds its checksums. */
+/**
+ * A temporary user or policy that holds the checksums of a journal (a run's stored progress), so that a forged journal is
+ * detected. It has the journal's name.
+ */
 export interface ChecksumStore {
   /** Returns the stored checksums, or an empty array if the object does not exist or the user may not read it. */
   read(): Promise<string[]>
@@ -64,15 +67,15 @@ const findIfVisible = <T>(request: Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(request).catch((error) => (isForbidden(error) ? undefined : Promise.reject(error)))
 
 /**
- * Writes the versions of one journal so that, whichever request fails, the broker has the stored version's checksum.
- * Earlier checksums are removed, because a policymaker could write their versions again.
+ * Updates a journal (a run's stored progress) and its checksum in such an order that they match whichever request fails.
+ * Old checksums are removed, because a policymaker could otherwise restore an old version of the journal.
  */
 export class ChecksumWriter {
   /** The checksums of the journal versions that the broker may have. */
   #candidates: string[]
   #lastStored: string | undefined
 
-  /** @param initial the checksum of a journal that the run takes over */
+  /** @param initial the checksum of the existing journal, if an interrupted run is being resumed */
   constructor(initial?: string) {
     this.#candidates = initial === undefined ? [] : [initial]
   }

@@ -22,8 +22,9 @@ const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
 type NodeChooser = (queue: Pick<Queue, 'name' | 'type' | 'arguments'>, previousNode?: string) => string | undefined
 
 /**
- * Reads the nodes that are running and not drained (`GET /api/nodes`), and on a cluster the leaders that they have
- * (`GET /api/queues`) and the policies. Without the monitoring tag, the choice is left to the broker.
+ * Returns a function that chooses the node for each new queue, so that leaders are spread evenly. It reads the nodes in
+ * service (`GET /api/nodes`), and on a cluster their leaders (`GET /api/queues`) and the policies. Without the monitoring
+ * tag, the choice is left to the broker.
  *
  * @param isLeaving whether a queue of the virtual host is about to be deleted, so that its leader does not count
  */

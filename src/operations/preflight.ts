@@ -28,7 +28,7 @@ export interface ResourceAccess {
 
 /** What an operation of several steps needs from a cluster, so that it does not fail halfway. */
 export interface Requirements {
-  /** A verb phrase for the messages, such as `move messages`. */
+  /** What the operation does, as a verb phrase for error messages, such as `move messages`. */
   purpose: string
   features?: readonly FeatureName[]
   tag?: AccessLevel
@@ -79,8 +79,8 @@ export async function preflight(client: HttpClient, requirements: Requirements, 
 }
 
 /**
- * Like `preflight`, for an operation that has begun, and is about to be resumed or rolled back. It uses a token
- * for as long as that is valid.
+ * Checks the requirements of an operation that is about to be resumed or rolled back. Unlike `preflight`, it accepts an
+ * access token that is about to expire.
  *
  * @throws ToolError (77) for a missing tag or permission, (69) for anything else
  */
@@ -133,7 +133,7 @@ const tagsByAccessLevel: Readonly<Record<AccessLevel, readonly string[]>> = {
   management: ['administrator', 'policymaker', 'monitoring', 'management'],
 }
 
-/** Returns which tag the user lacks, as a clause, or `undefined`: `GET /api/whoami`. */
+/** Checks that the user has the required tag, and returns the problem as a clause if not: `GET /api/whoami`. */
 export const checkTag: Check = async (client, {purpose, tag}) => {
   if (tag === undefined) return undefined
   const {name, tags} = await session.whoami(client)

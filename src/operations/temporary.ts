@@ -23,7 +23,7 @@ export const overridePriority = 1_000_000_000
 /** Returns whether a name is that of a queue in which a move stages messages. */
 export const isStagingQueue = (name: string): boolean => /^rmqctl-move(-[0-9a-z]+){3}-staging-\d+$/.test(name)
 
-/** The name prefix of the objects that `generateMoveName` names. */
+/** The name prefix of the temporary objects that rmqctl creates to move messages: `rmqctl-move-`. */
 export const movePrefix = `${prefix}move-`
 
 /** The name prefix of the objects that move messages between two clusters until a migration is finished. */
@@ -47,15 +47,18 @@ const hashQueue = (vhost: string, name: string) =>
     .digest('hex')
     .slice(0, 8)
 
-/** Generates a temporary name that ends with a hash of the source queue, so that a later move can find the object. */
+/**
+ * Generates the name for the temporary objects of a message move: `rmqctl-move-TIME-RANDOM-HASH`. The hash identifies the
+ * source queue, so that a later move can find them.
+ */
 export const generateMoveName = ({vhost, name}: {vhost: string; name: string}): string =>
   `${generateTemporaryName('move')}-${hashQueue(vhost, name)}`
 
-/** Returns a pattern for the names that `generateMoveName` gives for a source queue, with any suffix. */
+/** Returns a pattern that matches the names of the temporary objects of any message move from a queue. */
 export const toMoveNamePattern = ({vhost, name}: {vhost: string; name: string}): RegExp =>
   new RegExp(`^${prefix}move-[0-9a-z]+-[0-9a-f]{8}-${hashQueue(vhost, name)}\\b`)
 
-/** Returns whether a policy has a name from `generateMoveName`, and none of the shovels is named after the same queue. */
+/** Whether a policy is a temporary policy of a message move, and no shovel for the same source queue exists. */
 export function isUnusedMovePolicy(
   policy: {vhost: string; name: string},
   shovels: readonly {vhost?: string; name: string}[],

@@ -1,6 +1,6 @@
 /** One way in which a queue behaves differently after it has been replaced or migrated, or under a new default type. */
 export interface BehaviourChange {
-  /** A key of `EffectiveSettings`, or the name of a feature, such as `global-qos`. */
+  /** The setting or feature that changes: a policy key such as `max-length`, or a name such as `global-qos`. */
   feature: string
   /**
    * How serious the change is:

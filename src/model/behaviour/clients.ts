@@ -11,7 +11,7 @@ export interface QueueActivity {
   messages: Count
   /** The applications that consume from the queue or may poll it. */
   clients: ClientApplication[]
-  /** The applications whose consumers may use global QoS: see `listWithGlobalPrefetch`. */
+  /** The applications whose consumers may use global QoS, which is a prefetch limit shared by a whole channel. */
   globalQosClients: ClientApplication[]
   /** The applications that have an exclusive consumer on the queue. */
   exclusiveClients: ClientApplication[]
@@ -26,9 +26,9 @@ export interface QueueActivity {
   isCeleryQueue?: boolean
 }
 
-/** How a broker treats a declaration of an existing queue, before and after the change, and who may send one. */
+/** The facts that decide whether clients can still redeclare a queue after it is replaced or migrated. */
 export interface DeclarationRules {
-  /** The type that the broker adds to a declaration without one, before and after the change: see `resolveDefaultType`. */
+  /** The queue type that the broker adds to a declaration without `x-queue-type`, before and after the change. */
   defaultType: {before: string | undefined; after: string | undefined}
   /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set after the change. */
   hasRelaxedChecks: boolean
@@ -36,15 +36,15 @@ export interface DeclarationRules {
   vhostClients: readonly ClientApplication[] | 'unknown'
 }
 
-/** Returns the rules for a change after which the virtual host has the default queue type `after`. */
+/** Returns a copy of the rules in which the default queue type of the virtual host changes to `after`. */
 export const withDefaultType = (rules: DeclarationRules, after: string | undefined): DeclarationRules => ({
   ...rules,
   defaultType: {...rules.defaultType, after},
 })
 
 /**
- * Returns the type that the broker adds to a declaration without one, or `undefined` if it adds none. Such a
- * declaration creates a classic queue, but the relaxed checks do not apply to it (seen on 3.13.7).
+ * Returns the queue type that the broker adds to a declaration without `x-queue-type`, or `undefined` if it adds none. In
+ * that case the queue is classic, but `relaxed_checks_on_redeclaration` does not apply (seen on 3.13.7).
  *
  * @param reported the `default_queue_type` of the virtual host
  */
@@ -53,7 +53,10 @@ export function resolveDefaultType(reported: Json | undefined, version: string):
   return supports(version, 'implicitQueueType') ? 'classic' : undefined
 }
 
-/** Lists the features that the clients of a queue may use and that it no longer has. */
+/**
+ * Lists the consumer features that stop working when a classic queue changes type: global QoS, exclusive consumers, and
+ * `basic.get` with a single active consumer.
+ */
 export function compareConsumers(
   before: QueueState,
   {queue, rules}: QueueState,
@@ -83,7 +86,10 @@ export function compareConsumers(
   return changes
 }
 
-/** Like `compareConsumers`, for workers that have been stopped, as is usual before a conversion. */
+/**
+ * Reports the loss of global QoS for a classic queue that changes type and has no clients, but looks like a Celery queue.
+ * Workers are usually stopped before a conversion, so `compareConsumers` does not see them.
+ */
 export function compareStoppedConsumers(
   before: QueueState,
   {queue, rules}: QueueState,
@@ -127,9 +133,9 @@ export function compareDeclarations(
 }
 
 /**
- * Describes declarations that fail with 406.
+ * Creates the behaviour change that reports that some queue declarations will fail with 406 PRECONDITION_FAILED.
  *
- * @param how completes "declarations …"
+ * @param how which declarations fail, such as `with x-max-priority`
  * @param clients the applications that are likely to send such a declaration
  */
 export function describeRejection(how: string, clients: DeclarationRules['vhostClients']): BehaviourChange {
@@ -139,7 +145,10 @@ export function describeRejection(how: string, clients: DeclarationRules['vhostC
   return {feature: 'declaration', impact: 'clients', message: `${message}, which may affect ${affected}`}
 }
 
-/** Whether the default type applies to a declaration of a queue. A queue that no other type supports is always classic. */
+/**
+ * Whether the default queue type of the virtual host applies to a queue. Transient, auto-delete and exclusive queues are
+ * always classic.
+ */
 export const followsDefaultType = (queue: QueueDefinition & {exclusive?: boolean}): boolean =>
   queue.durable && !queue.auto_delete && !queue.exclusive
 

@@ -21,7 +21,7 @@ import {
   resolveQueueSettings,
 } from './settings.js'
 
-/** A queue as it is, and the definition that it gets. */
+/** A queue's current state, and its definition after a conversion or migration. */
 export interface QueueTransition {
   before: QueueState
   after: QueueDefinition
@@ -33,7 +33,7 @@ export interface TargetVhost {
   rules: PolicyRules
   /** The queues that the new policies must not affect. */
   existingQueues: readonly QueueDefinition[]
-  /** Whether queues that clients declare later should get the same defaults, because the whole virtual host changes. */
+  /** Whether the new policies should also cover queues that are declared later, as when a whole virtual host is converted. */
   includesFutureQueues: boolean
 }
 
@@ -67,7 +67,7 @@ export function derivePreservingPolicies(transitions: readonly QueueTransition[]
   return rules.policies.slice(target.rules.policies.length)
 }
 
-/** Explains the result of `derivePreservingPolicies` to the user, in sentences without a full stop. */
+/** Returns notes for the user, without full stops, about the policies that were added to preserve the settings of queues. */
 export function describePreservingPolicies(policies: readonly NamedPolicy[]): string[] {
   if (policies.length === 0) return []
   const names = formatList([...new Set(policies.map(({name}) => JSON.stringify(name)))], 5)
@@ -83,7 +83,7 @@ export function describePreservingPolicies(policies: readonly NamedPolicy[]): st
 interface Goal extends QueueTransition {
   /** The policy that applied to the old queue. */
   source: NamedPolicy | undefined
-  /** The policy definition that the new queue needs: see `buildPreservingDefinition`. */
+  /** The policy definition that gives the new queue as many settings of the old one as possible. */
   definition: JsonObject
 }
 
@@ -109,8 +109,8 @@ const addPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): Poli
 const priorityOf = (policy: NamedPolicy): number => Number(policy.priority)
 
 /**
- * Whether the user has a classic and a quorum policy with the same pattern, and so has chosen the settings of the new
- * queue.
+ * Whether the old queue's policy is for classic queues, and the user has written a quorum policy with the same pattern. The
+ * user has then chosen the settings of the new queue, so the old ones are not preserved.
  */
 function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
   const next = resolveFor(after, rules).policy
@@ -118,7 +118,7 @@ function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
   return isPair && source.pattern === next.pattern && !next.name.startsWith(`${source.name}-quorum`)
 }
 
-/** Whether a queue has the settings that its goal would give it, whichever of several equal policies the broker picks. */
+/** Whether the policies in `rules` give the new queue the settings to preserve, however the broker breaks a priority tie. */
 function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
   return listPossiblePolicies({queue, rules}).every((actual) => {
     const desired = mergeDefinitions(definition, actual.operatorPolicy?.definition ?? {})
@@ -128,10 +128,10 @@ function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
 }
 
 /**
- * Copies the policies of the old type for the new one. Copies also apply to queues that are declared later, so they keep
- * the order of their sources, including those that match no queue now.
+ * Copies the policies that apply to the old queue type, and adapts them to the new type. Copies also apply to queues that
+ * are declared later, so they keep the order of their sources, including those that match no queue now.
  *
- * @param goals all with the same old and new type
+ * @param goals the queues to convert, which all have the same old and new type
  * @returns no copies if one would override a policy that exists only for the new type
  */
 function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
@@ -253,14 +253,17 @@ interface GovernedQueue {
   version: string
 }
 
-/** The settings that can also come from an argument, an operator policy or a default, where a policy can correct them. */
+/**
+ * The settings for which a new policy can restore the old value, even if that came from an argument, an operator policy or
+ * a default.
+ */
 const correctableSettings = [...backlogLimits, 'delivery-limit', 'overflow']
 
 /**
  * Builds the definition of a policy that gives the new queue as many settings of the old one as possible. It may be
  * empty.
  *
- * @param after has the policies that the new queue would get otherwise
+ * @param after the new queue, with the policies that it would otherwise get
  */
 function buildPreservingDefinition(before: GovernedQueue, after: GovernedQueue): JsonObject {
   const {queue, version} = after

@@ -7,7 +7,7 @@ import {Retention, retentionLimits} from '../retention.js'
 /** The definition of a queue, which need not exist yet. */
 export type QueueDefinition = Pick<Queue, 'name' | 'type' | 'durable' | 'auto_delete' | 'arguments'>
 
-/** A queue with all that determines its behaviour. */
+/** A queue with the policies and the RabbitMQ version that determine its behaviour. */
 export interface QueueState {
   /**
    * The queue. `policy` is the policy that the broker reports, or `null` for none. If it is absent, the policy is
@@ -76,7 +76,7 @@ export function listPossiblePolicies({queue, rules}: QueueState): EffectivePolic
   return [...new Set(candidates.map(({operatorPolicy}) => operatorPolicy))].map((each) => combinePolicies(policy, each))
 }
 
-/** Returns the settings of a queue under each of `listPossiblePolicies`. */
+/** Returns the effective settings of a queue under each policy that may apply to it. */
 export const listPossibleSettings = (state: QueueState): EffectiveSettings[] =>
   listPossiblePolicies(state).map(({definition}) => resolveQueueSettings(state.queue, definition, state.rules.version))
 

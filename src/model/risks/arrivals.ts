@@ -12,9 +12,12 @@ export interface Incoming extends Volume {
   routingKey?: string | undefined
   /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
   ifRejected?: 'dropped' | 'retried' | undefined
-  /** Whether an overflow counts even if it is dead-lettered, because the messages belong in this queue. */
+  /** Whether exceeding a length limit is a risk even if the dropped messages are dead-lettered to a queue that keeps them. */
   mustFit?: boolean
-  /** What the operation sends to other queues, which may have the same dead-letter queues. By default, it is unknown. */
+  /**
+   * The number and size of the messages that the operation sends to other queues, which may share dead-letter queues with
+   * this one. By default, it is unknown.
+   */
   elsewhere?: Volume
 }
 
@@ -27,13 +30,13 @@ interface Path {
   budget: {queues: number}
   /** The most messages and bytes that the last queue of the path may dead-letter. */
   volume: Volume
-  /** What each queue has received on all paths so far, since several may lead to it. */
+  /** The number and size of the dead letters that each queue has received so far, summed over all routes that lead to it. */
   received: Map<string, Volume>
 }
 
 const maxExaminedQueues = 50
 
-/** Starts a dead-letter path at a queue, for an unknown number of messages. */
+/** Creates the initial state of a search along the dead-letter routes of a queue, for an unknown number of messages. */
 export const startPath = (name: string): Path => ({
   queues: [name],
   budget: {queues: maxExaminedQueues},
@@ -44,8 +47,8 @@ export const startPath = (name: string): Path => ({
 const mayForward = (state: VhostState, name: string) => state.possibleRetentions(name).some((each) => each.mayDiscard)
 
 /**
- * Deducts the targets that may dead-letter in turn from the search budget, before any is examined, so that a search
- * that cannot finish ends early.
+ * Reduces the number of queues that a dead-letter search may still examine by the targets that may dead-letter in turn.
+ * This happens before any is examined, so that a search that cannot finish ends early.
  */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
   budget.queues -= targets.filter(
@@ -57,7 +60,7 @@ function chargeBudget(state: VhostState, targets: readonly string[], {queues, bu
  * Finds the ways in which a queue would lose incoming messages, or drop others for them. A dead-lettered message is not
  * lost if another queue is certain to keep it. Consumers are assumed to be faster than a TTL, but not than the sender.
  *
- * @param state has the routes of the queue, which must exist
+ * @param state the virtual host, loaded with the queue, which must exist, and its dead-letter routes
  * @see https://www.rabbitmq.com/docs/maxlength
  * @see https://www.rabbitmq.com/docs/ttl
  */
@@ -95,7 +98,10 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
   return isPredictable ? hazards : hazards.map((hazard) => ({...hazard, messages: 'unknown'}))
 }
 
-/** Returns a hazard for each length limit that a volume may exceed, whether the queue drops or rejects the excess. */
+/**
+ * Returns a possible loss for each length limit that this many messages or bytes may exceed, whether the queue drops or
+ * rejects the excess.
+ */
 export function findOverflows(retention: Retention, {messages, bytes}: Volume): Hazard[] {
   const mayExceed = (count: Count, limit: number) => (count === 'unknown' ? Number.isFinite(limit) : count > limit)
   const [maxLength, maxBytes] = [retention.limit('max-length'), retention.limit('max-length-bytes')]
@@ -123,7 +129,7 @@ export const withMetadata = ({messages, bytes}: Volume): Volume => ({
   bytes: messages === 'unknown' ? 'unknown' : sumOf([bytes, messages * metadataBytes]),
 })
 
-/** Returns a volume with one more message of the average size. */
+/** Adds one message of average size to a message count and its total bytes. */
 export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
   messages: sumOf([messages, 1]),
   bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
@@ -168,19 +174,23 @@ function findRejections(
   return targets.some(isFlooded) ? [...hazards, {cause: 'flooding'}] : hazards
 }
 
-/** Whether arrivals push other messages out of a queue, which is a loss even if the arrivals are kept elsewhere. */
+/**
+ * Whether a hazard means that incoming messages push older ones out of a full queue. That is a loss even if the incoming
+ * messages are kept elsewhere.
+ */
 export const displacesOthers = ({cause, displaced = []}: Hazard): boolean =>
   displaced.length > 0 || cause.startsWith('max-length') || cause === 'flooding'
 
-/** Lists the queues that may overflow, given the hazards of arrivals in `target`. */
+/** Lists the queues that may overflow when messages arrive in `target`: that queue, or those that it dead-letters to. */
 export const listDisplaced = (target: string, hazards: readonly Hazard[]): string[] =>
   hazards
     .filter(displacesOthers)
     .flatMap(({cause, displaced = []}) => (cause === 'message-ttl' ? displaced : [target, ...displaced]))
 
 /**
- * Returns what remains of a hazard if the queue dead-letters the messages: nothing if they are certain to be kept, and
- * push no others out. Unless the path has a known volume, any length limit on the way may be reached.
+ * Reassesses a possible loss (`hazard`) by following the queue's dead-letter route. The result is empty if another queue is
+ * certain to keep the messages without dropping others. If `path` has no message count, any length limit on the route may
+ * be reached.
  *
  * @see https://www.rabbitmq.com/docs/dlx
  */
@@ -236,7 +246,7 @@ const findDisplacementMs = (hazardsByTarget: ReadonlyMap<string, Hazard[]>): num
 export const findEarliestMs = (hazards: readonly Hazard[]): number =>
   Math.min(...new Set(hazards.map(({delayMs = 0}) => delayMs)))
 
-/** Finds the ways in which a target loses the dead letters of a source. */
+/** Finds the ways in which the queue `target` may lose the messages that the queue `source` dead-letters to it. */
 export function findDeadLetterHazards(
   state: VhostState,
   source: string,

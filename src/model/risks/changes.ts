@@ -17,7 +17,7 @@ import {
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 import {findDisplacement, findLostRoute} from './routes.js'
 
-/** One queue in two states, each under one of its possible policies. */
+/** A queue before and after a change, with its retention settings under one of the policies that may apply each time. */
 interface Transition {
   name: string
   before: VhostState
@@ -32,7 +32,8 @@ interface Transition {
  * Finds the ways in which a queue loses messages that it would have kept: because it is deleted, or because its settings
  * or its dead-letter route change. If several policies may apply, the worst case counts.
  *
- * @param before has the queue, and all routes if it has or gets a dead-letter exchange
+ * @param before the current virtual host, loaded with the queue, and with all routes if the queue has or gets a dead-letter
+ *   exchange
  * @param after a result of `before.withChanges`, or a virtual host of another cluster
  */
 export function findChangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
@@ -52,7 +53,9 @@ export function findChangeRisks(before: VhostState, after: VhostState, name: str
   return toQueueRisks(before, name, hazards)
 }
 
-/** Whether the last count of a queue exceeds a lower length limit that it gets, so that it dead-letters its oldest messages. */
+/**
+ * Whether a change lowers a queue's length limit below its last known backlog, so that it dead-letters its oldest messages.
+ */
 export function deadLettersExcess(before: VhostState, after: VhostState, name: string): boolean {
   const messages = before.lastCount(name)
   if (messages === 0 || after.findQueue(name) !== before.findQueue(name)) return false
@@ -98,8 +101,8 @@ function listRetentionPairs(before: VhostState, after: VhostState, name: string,
 }
 
 /**
- * Serializes the policies that may apply to a queue, to detect a change. If there are several, their patterns count
- * too, because a new pattern may put another policy into effect.
+ * Serialises the policies that may apply to a queue, to detect a change. If there are several, their patterns count too,
+ * because a new pattern may put another policy into effect.
  */
 function serializePolicies(state: VhostState, name: string): string {
   const {queue, rules} = state.queueState(name)
@@ -135,7 +138,10 @@ function findLengthHazards(transition: Transition): Hazard[] {
   })
 }
 
-/** Returns what remains of the hazard of a queue that already exceeds its new length limit, after dead-lettering. */
+/**
+ * Finds the possible losses of a queue that already exceeds its new length limit; none if the excess is safely
+ * dead-lettered.
+ */
 function followExcess(transition: Transition, hazard: Hazard): Hazard[] {
   const {name, after, to} = transition
   const remaining = followDeadLetters(after, name, to, hazard)

@@ -28,7 +28,7 @@ type Exemption = (risk: Risk, circumstances: Circumstances) => boolean | undefin
 const hourMs = 3_600_000
 const weekMs = 7 * 24 * hourMs
 
-/** Exempts a time limit of a week or more as housekeeping, unless the operation introduces it. */
+/** Exempts a time limit of a week or more, which counts as routine clean-up, unless the operation introduces it. */
 const longTimeLimit: Exemption = ({delayMs = 0, fields, isDeadLettered}) =>
   delayMs >= weekMs && (fields.length === 0 || isDeadLettered)
 

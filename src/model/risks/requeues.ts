@@ -13,10 +13,10 @@ export interface RequeueOutcome {
 }
 
 /**
- * Follows the messages of a quorum queue that exceed its delivery limit, under each policy that may apply. All of its
- * messages may do so.
+ * Determines whether the messages that exceed a quorum queue's delivery limit are safely dead-lettered or lost, under each
+ * policy that may apply. It assumes that all messages exceed the limit.
  *
- * @param state has the queue and the routes of its dead-letter exchanges
+ * @param state the virtual host, loaded with the queue and the routes of its dead-letter exchanges
  * @param contents the routing keys of the messages; by default, any
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
@@ -58,7 +58,11 @@ function followRoute(state: VhostState, name: string, retention: Retention, mess
   return {deadLetterQueues: [...keeping], risks: []}
 }
 
-/** Infers the routing keys in a queue from its bindings, or from its name if it has none. @param state has all routes */
+/**
+ * Infers the routing keys in a queue from its bindings, or from its name if it has none.
+ *
+ * @param state the virtual host, loaded with all exchanges and bindings
+ */
 export function inferContents(state: VhostState, name: string): Messages[] {
   const bound = state.routing.listBoundMessages(name)
   return bound.length > 0 ? bound : [{routingKey: name}]

@@ -3,7 +3,7 @@ import {type Json, toCanonicalJson} from '../../lib/json.js'
 import {type Count, describeOutage, isAvailable} from '../queue_counts.js'
 import type {VhostState} from '../vhost_state.js'
 
-/** The ways to lose messages. Each has a clause that is true for one object and for several. */
+/** The causes of message loss, each with the description that reports print for one affected object or several. */
 export const riskCauses = {
   deletion: 'messages are deleted with their queue',
   'max-length': 'a full queue drops its oldest messages',
@@ -32,7 +32,7 @@ type RiskCause = keyof typeof riskCauses
 const lengthRemedy = 'raise the limit, or let consumers shorten the queue'
 const routeRemedy = 'keep the route until the queue is empty and idle'
 
-/** How a plan can avoid each cause, as an imperative. The risks of a replacement have their own `remedy`. */
+/** The advice that is printed for avoiding each cause of message loss. The risks of a replacement have their own `remedy`. */
 export const riskRemedies: Record<RiskCause, string | undefined> = {
   deletion: 'empty it with move_messages or purge_queue',
   'max-length': lengthRemedy,
@@ -65,44 +65,57 @@ export interface RiskObject {
 /** One way in which an operation may lose messages of a queue or an exchange. */
 export interface Risk extends RiskObject {
   cause: RiskCause
-  /** `now` if the operation itself drops messages, and `later` if that takes time or further traffic. */
+  /**
+   * When the loss happens: `now` if the operation itself drops messages, and `later` if that takes time or further traffic.
+   */
   when: 'now' | 'later'
   /** How many messages are certain to be lost unless a client consumes them. Unknown if the loss is only possible. */
   messages: Count
-  /** The settings that change, by policy key. An absent value is not set. */
+  /**
+   * The changed settings that cause the risk, by policy key. `from` or `to` is absent if the setting is unset on that side.
+   */
   fields: readonly {path: string; from?: Json; to?: Json}[]
-  /** A specific description instead of the text in `riskCauses`. It follows the name, as in `keeps at most 10 messages`. */
+  /**
+   * A description that replaces the generic one in `riskCauses`. It follows the object's name, as in
+   * `keeps at most 10 messages`.
+   */
   detail?: string | undefined
-  /** Specific advice instead of the text in `riskRemedies`. */
+  /** Advice on avoiding this risk, which replaces the generic advice in `riskRemedies`. */
   remedy?: string
   /** A queue that the messages no longer reach. */
   lostTarget?: string | undefined
-  /** A key with which messages no longer reach a queue. */
+  /** A routing key with which messages no longer reach a queue. */
   routingKey?: string | undefined
   /** The last known number of messages in the queue. A count of 0 that may be stale is unknown. */
   backlog?: Count
-  /** Set if the queue is unavailable: see `describeOutage`. */
+  /** Why the queue is unavailable, if it is, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
   outage?: string
-  /** How long the messages are kept, according to the time limits on their way. */
+  /** The time until the messages are lost: the sum of the TTLs and other time limits along their dead-letter route. */
   delayMs?: number
   /** Whether the messages may reach a dead-letter queue, although it is not certain to keep them. */
   isDeadLettered?: boolean
   /** The queues that the dead-lettered or rerouted messages may overflow, so that other messages are dropped. */
   displaced?: readonly string[]
-  /** Whether the queue has not reached the length limit that is the cause. */
+  /** Whether the queue is still below the length limit that causes the risk. */
   isBelowLimit?: boolean
 }
 
-/** A risk without its object. By default, it is a possible loss at a later time. */
+/**
+ * A way to lose messages that is not yet attributed to a queue or an exchange. By default, it is a possible loss at a later
+ * time.
+ */
 export type Hazard = Pick<Risk, 'cause'> & Partial<Risk>
 
-/** Attributes a hazard to an object that need not exist. */
+/** Creates the risk of a queue or an exchange, which need not exist, by completing a partial risk (`hazard`) with defaults. */
 export function toRisk(object: RiskObject, hazard: Hazard): Risk {
   const {kind, vhost, name} = object
   return {when: 'later', messages: 'unknown', fields: [], ...hazard, kind, vhost, name}
 }
 
-/** Converts hazards to risks of a queue, one per cause: the worst hazard, with the `displaced` queues of the others too. */
+/**
+ * Completes partial risks (`hazards`) for a queue, and keeps the worst one for each cause. That one also lists the queues
+ * that the others may overflow.
+ */
 export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
   const {vhost} = state.facts
   const {queue} = state.queueState(name)

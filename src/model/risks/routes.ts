@@ -7,13 +7,13 @@ import {unknownVolume, type VhostState} from '../vhost_state.js'
 import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom, listDisplaced} from './arrivals.js'
 import {type Hazard, type Risk, toRisk} from './risk.js'
 
-/** Where the broker sends the messages that a queue or an exchange cannot keep. */
+/** A dead-letter exchange or an alternate exchange, in one state of the virtual host. */
 interface Outlet {
   state: VhostState
   exchange: string
   /** The dead-letter routing key, which replaces the keys of the messages. */
   routingKey?: string | undefined
-  /** Returns the ways in which a target queue loses the messages from this outlet. */
+  /** Returns the ways in which a queue may lose the messages that this exchange routes to it. */
   findHazards: (queue: string) => Hazard[]
 }
 
@@ -22,8 +22,9 @@ type RouteHazard = Pick<Risk, 'routingKey' | 'lostTarget' | 'isDeadLettered' | '
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
 /**
- * Determines whether some of the messages are less certain to reach a queue through one outlet than through another, or
- * reach only new queues that drop them sooner. A queue that stays a target has its own risks.
+ * Compares a dead-letter or alternate exchange before and after a change. Returns a possible loss if some messages become
+ * less certain to reach a queue, or reach only new queues that drop them sooner. Queues that are reached both times are
+ * assessed separately.
  */
 export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messages[]): RouteHazard | undefined {
   const toSent = ({routingKey}: Outlet, messages: Messages) => ({
@@ -77,15 +78,15 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
 const delaysFor = (state: VhostState, name: string, targets: readonly string[]) =>
   state.mayDelay(name) && state.deadLetterRoute(name)?.queues.some((each) => targets.includes(each))
 
-/** Determines whether an outlet may push other messages out of the queues that it newly reaches. */
+/** Determines whether a dead-letter or alternate exchange may overflow the queues that it newly routes to. */
 export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {
   const displaced = targets.flatMap((target) => listDisplaced(target, findHazards(target)))
   return displaced.length > 0 ? {displaced, isBelowLimit: displaced.every((name) => hasRoom(state, name))} : undefined
 }
 
 /**
- * Lists sample messages for each binding that `from` reaches and `to` does not. The samples reveal a lost route when
- * both outlets route some of the messages, but not the same ones.
+ * Lists sample messages for each binding that `from` reaches and `to` does not. The samples reveal a lost route when both
+ * exchanges route some of the messages, but not the same ones.
  */
 function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
   return from.state.routing.listLostBindings(from.exchange, to.state.routing, to.exchange).flatMap((binding) =>
@@ -103,7 +104,7 @@ function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Message
  * Finds the ways in which an exchange loses messages after changes: its alternate exchange no longer keeps what it cannot
  * route, or its federation links stop. Any update of its policy restarts them (seen on 4.2.5).
  *
- * @param before has all routes
+ * @param before the current virtual host, loaded with all exchanges and bindings
  * @see https://www.rabbitmq.com/docs/ae
  */
 export function findExchangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {

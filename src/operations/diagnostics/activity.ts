@@ -7,9 +7,9 @@ import type {Snapshot} from '../snapshot/snapshot.js'
 import {ClusterView} from './cluster_view.js'
 
 /**
- * Adds the histories that the health rules need to a snapshot: those of stalled channels, of queues that have messages
- * or may lose them, and of their dead-letter queues. Such a queue is removed if it has been deleted since it was listed,
- * because it would seem to have lost its consumers and bindings.
+ * Adds recent statistics samples to a snapshot, for the health rules: those of stalled channels, of queues that have
+ * messages or may lose them, and of their dead-letter queues. Such a queue is removed if it has been deleted since it was
+ * listed, because it would seem to have lost its consumers and bindings.
  *
  * @param queueName restricts the queues to this one and its dead-letter queues
  */
@@ -32,7 +32,7 @@ export async function addHistories(client: HttpClient, snapshot: Snapshot, queue
   return {...snapshot, queues: await addLongHistories(client, queues), channels}
 }
 
-/** The period that `listRecentIncreases` covers. */
+/** How far back the activity of a queue counts as recent. */
 export const recentSeconds = 30
 
 /** Returns by how much a counter of a queue has increased in each five seconds of its history, newest first. */
@@ -41,19 +41,19 @@ function listIncreases(details: MetricDetails | undefined): number[] {
   return values.slice(1).map((older, index) => Number(values[index]) - older)
 }
 
-/** Like `listIncreases`, for `recentSeconds`. */
+/** Returns by how much a counter of a queue has increased in each five seconds of the last 30, newest first. */
 export const listRecentIncreases = (details: MetricDetails | undefined): number[] =>
   listIncreases(details).slice(0, recentSeconds / 5)
 
-/** Returns by how much a counter of a queue has increased in `recentSeconds`. */
+/** Returns by how much a counter of a queue has increased in the last 30 seconds. */
 export const sumRecentIncreases = (details: MetricDetails | undefined): number =>
   listRecentIncreases(details).reduce((sum, increase) => sum + increase, 0)
 
-/** Whether a client has published to a queue in `recentSeconds`. The broker does not count dead letters that arrive. */
+/** Whether a client has published to a queue in the last 30 seconds. The broker does not count dead letters that arrive. */
 export const isReceiving = ({message_stats: stats}: QueueSnapshot): boolean =>
   sumRecentIncreases(stats?.publish_details) > 0
 
-/** Whether increases from `listRecentIncreases` are more than one burst, which can straddle two intervals. */
+/** Whether a counter increased in at least three sampling intervals. A single burst can straddle two. */
 export const isSustained = (increases: readonly number[]): boolean =>
   increases.filter((increase) => increase > 0).length >= 3
 

@@ -112,7 +112,9 @@ export class ClusterView {
     return this.deadLetterRoute(queue)?.queues.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
   }
 
-  /** Returns the queues that only a `CC` header can lead the expired messages of a delay queue to. */
+  /**
+   * Returns the queues that the expired messages of a delay queue can reach only through the routing keys in a `CC` header.
+   */
   findCcQueues(queue: QueueSnapshot): QueueSnapshot[] {
     const names = this.retention(queue).isDelayQueue ? this.deadLetterRoute(queue)?.ccQueues : undefined
     return names?.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
@@ -124,8 +126,8 @@ export class ClusterView {
   }
 
   /**
-   * Returns the model of a virtual host. It prefers the effective policies that the queues report, since the user may
-   * be unable to list policies.
+   * Returns the queues, policies and routing of one virtual host in the snapshot. It prefers the effective policies that
+   * the queues report, since the user may be unable to list policies.
    */
   state(vhost: string): VhostState {
     return getOrCompute(this.#states, vhost, () => {
@@ -181,10 +183,10 @@ export class ClusterView {
 
 type HealthRule = DiagnosticRule<ClusterView>
 
-/** Defines a rule for a running cluster. */
+/** Defines a `doctor` rule, whose `find` function reports one type of problem in a running cluster. */
 export function healthRule(name: string, category: HealthRule['category'], find: HealthRule['find']): HealthRule {
   return {name, category, find}
 }
 
-/** Like `healthRule`, for a rule that only warns although the default severity of its category is `error`. */
+/** Defines a `doctor` rule that reports warnings, even if its category defaults to errors. */
 export const warningRule: typeof healthRule = (name, category, find) => ({name, category, severity: 'warning', find})

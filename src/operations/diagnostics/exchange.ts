@@ -9,7 +9,7 @@ import {describeState} from '../../model/queue_counts.js'
 import type {Route} from '../../model/routing.js'
 import type {Exchange} from '../../model/topology.js'
 
-/** Where an exchange routes some messages. */
+/** The result of `describe_exchange`: where an exchange routes messages with a given routing key and headers. */
 export interface ExchangeDescription {
   vhost: string
   exchange: Exchange
@@ -18,7 +18,7 @@ export interface ExchangeDescription {
   routed: Certainty
   routes: Route[]
   /**
-   * The queues that may receive the messages, sorted by name. `outage` is a predicate such as
+   * The queues that may receive the messages, sorted by name. `outage` says why a queue is unavailable, such as
    * `is down on node rabbit@mq3`.
    */
   queues: {name: string; routed: Certainty; outage: string | undefined}[]

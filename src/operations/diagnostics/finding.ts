@@ -19,10 +19,10 @@ export type FindingSubject = {
   name: string
 }
 
-/** Returns the subject for a client problem that cannot be attributed to an exchange or a queue. */
+/** Returns a virtual host as the object of a finding, for a problem that cannot be attributed to an exchange or a queue. */
 export const vhostSubject = (name: string): FindingSubject => ({kind: 'vhost', name})
 
-/** Returns the subjects for the named objects, or for their virtual host if there are none. */
+/** Returns the objects that a finding is about: the named queues or exchanges, or their virtual host if there are none. */
 export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names: string[]): FindingSubject[] =>
   names.length > 0 ? names.map((name) => ({kind, vhost, name})) : [vhostSubject(vhost)]
 
@@ -32,7 +32,7 @@ export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names
  */
 export type Severity = 'error' | 'warning'
 
-/** The default severity of each category, for `doctor` and then for `check_upgrade`. A rule needs evidence to raise it. */
+/** The default severity of each category of finding: first those of `doctor`, then those of `check_upgrade`. */
 const severities = {
   blocked: 'error',
   down: 'error',
@@ -52,14 +52,14 @@ const severities = {
 
 type FindingCategory = keyof typeof severities
 
-/** A current or future problem. */
+/** A current or future problem that `doctor`, `describe_queue` or `check_upgrade` reports. */
 export interface Finding {
   /** The kind of problem, as one word. */
   category: FindingCategory
   severity: Severity
   /** The name of the rule that reported the finding. */
   rule: string
-  /** A clause that follows the names of the objects, or a full sentence if there are no objects. */
+  /** The problem, as a clause that follows the names of the objects, or as a full sentence if there are no objects. */
   message: string
   objects: FindingSubject[]
   /** The applications that cause the problem or are affected by it. */
@@ -83,7 +83,7 @@ export const queueFinding = ({vhost, name}: {vhost: string; name: string}, messa
 export interface DiagnosticRule<Input> {
   name: string
   category: FindingCategory
-  /** Replaces the default severity of the category. */
+  /** The severity of the rule's findings, if it differs from the default of the category. */
   severity?: Severity
   find(input: Input): RuleFinding[]
 }
@@ -91,7 +91,7 @@ export interface DiagnosticRule<Input> {
 /** What a rule reports. `runRules` adds the category, the name of the rule and, by default, the severity of the category. */
 export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
   Partial<Pick<Finding, 'clients' | 'severity'>> & {
-    /** Describes the problem for only some of the objects. See `divisibleFinding`. */
+    /** Rebuilds the finding for a subset of its objects, so that `--ignore` can hide the others. */
     restrictTo?: (isKept: (name: string) => boolean) => RuleFinding
   }
 
@@ -111,7 +111,8 @@ export const isIgnoredFinding = ({rule, objects}: Finding, ignores: IgnoreTest):
 /**
  * Runs rules and returns their findings in rule order.
  *
- * @param ignores gives the ignored objects of a finding a finding of their own, which the caller can omit
+ * @param ignores tells which objects the user ignores; they are split off into a separate finding, which the caller can
+ *   omit
  */
 export const runRules = <Input>(
   rules: readonly DiagnosticRule<Input>[],
@@ -137,8 +138,8 @@ function splitFinding(finding: RuleFinding, isIgnored: (name: string) => boolean
 }
 
 /**
- * Combines the findings of the snapshots of `mapSnapshots`, in the order of the rules. A finding about a node or the
- * cluster is in several of them, each time with other clients.
+ * Merges the findings of a cluster that was checked one virtual host at a time, and sorts them by rule. Repeated findings
+ * about a node or the cluster become one, with the clients of all.
  */
 export function mergeFindings(parts: readonly Finding[][], rules: readonly {name: string}[]): Finding[] {
   if (parts.length === 1) return parts.flat()

@@ -49,7 +49,10 @@ export interface ConsumerDescription {
   held: number | undefined
 }
 
-/** Describes a queue, including the findings of `queueRules`. Sends no requests. */
+/**
+ * Builds the result of `describe_queue` from a snapshot: the queue's policies, limits, consumers and problems. Sends no
+ * requests.
+ */
 export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueDescription {
   const {vhost, name, type} = details
   const hasKnownActivity = isAvailable(details) && !snapshot.lacksStatistics

@@ -24,8 +24,8 @@ import {noConsumerRule} from './health/backlog.js'
 class NeedsFullSnapshot extends Error {}
 
 /**
- * Takes a snapshot with what `queueRules` need for one queue, including histories. Usually it is partial: it has the
- * queue, its dead-letter route and its clients. docs/internals/performance.md says when the whole virtual host is read instead.
+ * Reads the data for diagnosing one queue, including recent statistics. Usually the snapshot has only the queue, its
+ * dead-letter route and its clients. docs/internals/performance.md says when the whole virtual host is read instead.
  *
  * @returns `undefined` if the queue does not exist
  * @throws the errors of `findDetails`
@@ -150,7 +150,11 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   return {...snapshot, hidden: [...new Set(hidden)].sort()}
 }
 
-/** Adds names to a set, and returns those that were new. */
+/**
+ * Adds names to a set, and returns those that were new.
+ *
+ * @throws NeedsFullSnapshot if there are now too many objects to fetch one by one
+ */
 function markRequested(requested: Set<string>, names: readonly string[]): string[] {
   const newNames = [...new Set(names)].filter((name) => !requested.has(name))
   for (const name of newNames) requested.add(name)

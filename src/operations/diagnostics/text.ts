@@ -15,14 +15,14 @@ const maxListed = 5
 
 export interface FindingStyle {
   width: number
-  /** Colors the category of a finding. */
+  /** Colours the category of a finding. */
   colorize: (category: string, severity: Severity) => string
   isVerbose: boolean
   /** Whether each finding ends with the name of its rule, which `doctor --ignore` takes. */
   showsRule?: boolean
 }
 
-/** Returns the style for an output stream, based on its width and color support. */
+/** Returns how findings are printed on an output stream, based on its width and colour support. */
 export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingStyle => ({
   width: getWrapWidth(stream),
   colorize: (category, severity) =>
@@ -63,7 +63,7 @@ function formatFinding(finding: Finding, style: FindingStyle, categoryWidth: num
   ]
 }
 
-/** Like `formatFindings`, with the errors and the warnings each under a heading. */
+/** Formats findings as human-readable lines, under the headings "Errors" and "Warnings". */
 export function formatFindingsBySeverity(findings: readonly Finding[], style: FindingStyle): string[] {
   const formatSection = (heading: string, group: readonly Finding[]) =>
     group.length > 0 ? [`${heading}:`, ...formatFindings(group, style)] : []

@@ -13,9 +13,8 @@ interface VhostObjects extends Pick<Topology, 'exchanges'> {
 }
 
 /**
- * Lists the explicit bindings of a virtual host that decide where its dead letters go, with the requests of
- * `listDeclaredFrom`: those behind a dead-letter exchange. If dead letters keep their routing keys and those make a
- * difference, it lists all bindings, since they tell which keys there are.
+ * Lists the explicit bindings that are reachable from the dead-letter exchanges of a virtual host. If a route depends on
+ * the original routing keys of dead letters, it lists all bindings, since they show which keys are in use.
  */
 export async function listDeadLetterBindings(
   client: HttpClient,

@@ -17,9 +17,9 @@ export type RateStats<Name extends string> = Partial<Record<`${Name}_details`, M
 
 export type ChannelSnapshot = Channel & {
   message_stats?: RateStats<'publish' | 'drop_unroutable' | 'ack' | 'deliver_get'> & PollCounters
-  /** Set if the channel should have got a history, but too many others did. */
+  /** Set if the channel is stalled, but its statistics samples were not fetched because over 50 channels are. */
   lacksHistory?: true
-  /** For a channel without counts: `true` if they were awaited in vain, `false` if it was opened during the wait. */
+  /** Why a channel has no message counts: `true` if the wait for them timed out, `false` if it was opened during that wait. */
   isOverdue?: boolean
 }
 
@@ -28,26 +28,26 @@ export type QueueSnapshot = Queue & {
   message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver' | 'get_empty'> &
     PollCounters &
     Partial<Record<'deliver' | 'deliver_no_ack' | 'ack' | 'publish', number>>
-  /** Ten minutes of samples. See `addLongHistories`. */
+  /** Ten minutes of delivery and acknowledgement samples. Fetched only for queues whose consumers seem stalled. */
   longHistory?: RateStats<'deliver_get' | 'ack'> | undefined
   /** The dead letters that a quorum queue with the `at-least-once` strategy holds until they are confirmed. */
   messages_dlx?: number
   /** The average body size of the ready messages, in bytes. */
   averageMessageBytes?: number
-  /** Set if the queue should have got a history, but has no statistics yet. */
+  /** Set if statistics samples were requested for the queue, but the broker has none yet. */
   lacksHistory?: true
 }
 
-/** The number of objects whose history is fetched at most, with one request each. */
+/** The most channels or queues whose statistics samples are fetched with one request each. */
 const maxHistoryRequests = 50
 
-/** Requests average rates over the last 20 seconds, because the latest rate can briefly be zero. */
+/** The query parameters for average rates over the last 20 seconds. The latest rate alone can briefly be zero. */
 export const recentRatesQuery = {msg_rates_age: '20', msg_rates_incr: '5'}
 
-/** Requests the last minute of a queue: its length every 15 seconds, and its counters every five. */
+/** The query parameters for a queue's last minute of samples: its length every 15 seconds, and its counters every five. */
 export const lastMinuteQuery = {lengths_age: '60', lengths_incr: '15', msg_rates_age: '60', msg_rates_incr: '5'}
 
-/** Requests the deliveries and acknowledgements of a channel or a queue in the last ten minutes. */
+/** The query parameters for ten minutes of delivery and acknowledgement samples of a channel or a queue. */
 const tenMinutesQuery = {
   msg_rates_age: '600',
   msg_rates_incr: '10',
@@ -55,8 +55,8 @@ const tenMinutesQuery = {
 }
 
 /**
- * Fetches the history of an object. Returns `undefined` if the object no longer exists, or if its name is not a valid path
- * segment.
+ * Runs a request for the statistics samples of a queue or a channel. Returns `undefined` if the object no longer exists, or
+ * if its name is not a valid path segment.
  */
 const findHistory = <T>(fetchHistory: () => Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(Promise.resolve().then(fetchHistory)).catch(ignoreError(InvalidName))
@@ -151,8 +151,8 @@ export async function addQueueHistories(
 }
 
 /**
- * Adds a `longHistory` to the 50 longest queues whose consumers have held messages throughout the minute of
- * `addQueueHistories`: `GET /api/queues/{vhost}/{name}` for each.
+ * Adds ten minutes of samples to the 50 longest queues whose consumers hold messages, but had no delivery or
+ * acknowledgement in the last minute: `GET /api/queues/{vhost}/{name}` for each.
  *
  * @returns all queues, in the same order
  */

@@ -6,7 +6,7 @@ import {countBy, groupBy} from '../../lib/collections.js'
 import {type LimitUsage, listIfVisible, type Snapshot} from './snapshot.js'
 
 /**
- * Returns a function that adds the limits of virtual hosts and users to the snapshots of one `mapSnapshots`:
+ * Returns a function that adds the limits of virtual hosts and users to each snapshot of a cluster, with their usage:
  * `GET /api/vhost-limits[/{vhost}]` and `GET /api/user-limits[/{user}]`.
  *
  * If only one virtual host is checked, only the users that are connected to it are included. Their connections to all

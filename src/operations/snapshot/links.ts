@@ -30,7 +30,7 @@ export async function fetchLinks(client: HttpClient, vhost?: string): Promise<Li
   return {shovels: shovelStatuses, links, hidden}
 }
 
-/** Adds the links of a virtual host, or of all, to a snapshot. */
+/** Adds the shovels and federation links of one virtual host, or of all, to a snapshot. */
 export const withLinks = (
   snapshot: Snapshot,
   {shovels, links, hidden}: Links,
@@ -65,8 +65,8 @@ async function listAllShovels(
 }
 
 /**
- * Polls until all items have started, for at most five seconds. A shovel or link that cannot connect restarts
- * repeatedly, and on 3.10.8 such a shovel never reports another state.
+ * Polls until all shovels or federation links have started, for at most five seconds. A shovel or link that cannot connect
+ * restarts repeatedly, and on 3.10.8 such a shovel never reports another state.
  */
 async function pollWhileStarting<T>(list: () => Promise<T[]>, stateOf: (item: T) => string): Promise<T[]> {
   const until = (items: T[]) => !items.some((item) => ['starting', 'not started'].includes(stateOf(item)))

@@ -88,11 +88,11 @@ async function addDetails(
 }
 
 /**
- * Fetches a queue whose counts lag in any case, without the filtered listing for which the broker queries every queue. A
- * node that is down leaves outdated statistics, so all nodes must be running. Only an administrator does not need the
- * `policy` of that listing.
+ * Fetches a quorum queue or a stream from the statistics, since its counts lag in any case. On a large broker, this avoids
+ * a listing for which the broker queries every queue. It needs all nodes in service, or the statistics may be outdated, and
+ * an administrator, since other users need the listing's `policy`.
  *
- * @returns `undefined` if the listing is cheap or needed
+ * @returns `undefined` if the caller should use the listing instead
  */
 async function findInStatistics(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
   if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined

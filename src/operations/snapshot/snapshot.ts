@@ -67,7 +67,7 @@ export interface Snapshot {
   lacksRates?: boolean
   /** Whether the snapshot covers only one queue, and so may lack the queues that dead-letter to that queue. */
   isPartial?: boolean
-  /** Whether the snapshot is one of several that `mapSnapshots` takes of a large cluster. */
+  /** Whether the snapshot covers one virtual host of a cluster that is too large to read at once. */
   isSplit?: boolean
 }
 
@@ -76,7 +76,10 @@ export interface LimitUsage {
   owner: {kind: 'vhost' | 'user'; name: string}
   resource: 'connection' | 'channel' | 'queue'
   limit: number
-  /** A lower bound if the user cannot see all connections, or if some have no statistics yet. */
+  /**
+   * The number of connections, channels or queues in use. It is a lower bound if the user cannot see all connections, or if
+   * some have no statistics yet.
+   */
   used: number
 }
 
@@ -86,7 +89,7 @@ type BindingSnapshot = Binding & {vhost: string}
 
 export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
 
-/** The rate fields of a channel. In a split snapshot, channels have only `rate`, and no `avg_rate`. */
+/** The rate fields of a channel. If a large cluster is read by virtual host, channels have only `rate`, and no `avg_rate`. */
 const channelRates = ['publish', 'drop_unroutable'].flatMap((name) =>
   ['avg_rate', 'rate'].map((rate) => `message_stats.${name}_details.${rate}`),
 )
@@ -122,7 +125,10 @@ export async function findIfVisible<T>(name: string, request: Promise<T>, hidden
   }
 }
 
-/** Like `findIfVisible`, but returns an empty array instead of `undefined`. */
+/**
+ * Awaits a list request, and returns an empty array if the resource is unavailable or the user may not see it. In the
+ * latter case, its name is appended to `hidden`.
+ */
 export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
   (await findIfVisible(resource, request, hidden)) ?? []
 
@@ -150,7 +156,7 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
       listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...query}),
     policies: () => listInVhost<NamedPolicy>('policies'),
     operatorPolicies: () => listInVhost<NamedPolicy>('operator-policies'),
-    /** Lists the bindings from some exchanges, with the requests of `listDeclaredFrom`. */
+    /** Lists the explicit bindings from the given exchanges. The result may include those of other exchanges. */
     bindings: (sources: readonly {vhost: string; name: string}[]) =>
       listDeclaredFrom(client, sources, columns.bindings.split(','), () =>
         listInVhost<BindingSnapshot>('bindings', {columns: columns.bindings}),
@@ -159,9 +165,9 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
 }
 
 /**
- * Takes a snapshot of a cluster or a virtual host and converts it, in about a dozen requests: `GET /api/overview`,
- * `/api/nodes` and `/api/health/checks/alarms`, and the connections, channels, queues, consumers, exchanges, policies and
- * operator policies. See `listDeadLetterBindings` for the bindings.
+ * Takes a snapshot of a cluster or a virtual host and passes it to `convert`, in about a dozen requests:
+ * `GET /api/overview`, `/api/nodes` and `/api/health/checks/alarms`, and the connections, channels, queues, consumers,
+ * exchanges, policies and operator policies. See `listDeadLetterBindings` for the bindings.
  *
  * A large cluster would fit neither into those responses nor into memory. If the user can read all its virtual hosts,
  * there is then one snapshot for each, and all have the same nodes and alarms.
@@ -195,7 +201,7 @@ export async function mapSnapshots<T>(
   return results.flat()
 }
 
-/** Takes a snapshot that has only what belongs to no virtual host. */
+/** Takes a snapshot with only the cluster-wide data: the version, nodes, alarms and statistics settings. */
 export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
   const hidden: string[] = []
   const [{rabbitmq_version: version}, caller, hasStats, collectsRates, nodes, alarms] = await Promise.all([
@@ -218,8 +224,8 @@ export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
 }
 
 /**
- * Lists channels, and waits for the counts of new ones. A split snapshot has no average rates, for which the broker would
- * go through all channels for each virtual host.
+ * Lists channels, and waits for the counts of new ones. If a large cluster is read by virtual host, average rates are
+ * omitted, because the broker would go through all channels each time.
  */
 function listCountedChannels(
   client: HttpClient,
@@ -231,7 +237,7 @@ function listCountedChannels(
 }
 
 /**
- * Adds the objects and clients of a virtual host, or of all, to the result of `takeNodeSnapshot`.
+ * Adds the queues, exchanges, policies and clients of one virtual host, or of all, to a snapshot of the nodes.
  *
  * @param listedChannels the channels, if the caller has just listed them
  */
@@ -265,8 +271,8 @@ export async function addObjects(
 }
 
 /**
- * Checks that lists are not `hidden` merely because their virtual host has just been deleted: `GET /api/vhosts/{vhost}`.
- * A user without the monitoring tag cannot tell that from a lack of permissions.
+ * Checks that a virtual host still exists if some of its lists were inaccessible (`hidden`): `GET /api/vhosts/{vhost}`. A
+ * user without the monitoring tag cannot tell a deletion from a lack of permissions.
  *
  * @throws VhostNotFound (65)
  */
@@ -294,7 +300,7 @@ async function listBindings(client: HttpClient, {queues, exchanges, policies, op
   return lists.flat()
 }
 
-/** Creates the snapshot of a cluster that has nothing. */
+/** Creates a snapshot without nodes, objects or clients. */
 export const createEmptySnapshot = (version: string): Snapshot => ({
   version,
   alarms: [],

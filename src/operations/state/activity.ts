@@ -13,7 +13,7 @@ import * as clients from './clients.js'
 /** The exchange types that map hashes to queues by the order of their bindings, which the API does not report. */
 const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 
-/** What decides how the clients of a virtual host react to new queues. */
+/** How clients use and declare the queues of a virtual host, which decides whether replacing a queue breaks them. */
 export interface ClientFacts {
   /** The use of each queue, by name. `users` are the users whose clients consume from the queue or may poll it. */
   activities: ReadonlyMap<string, QueueActivity & {users: string[]}>
@@ -26,7 +26,7 @@ export interface ClientFacts {
  * `GET /api/consumers/{vhost}`, `/api/vhosts/{vhost}` and its `connections` and `channels`. New clients appear within five
  * seconds.
  *
- * @param state has all queues and routes
+ * @param state the virtual host, loaded with all queues and routes
  * @throws StatisticsDisabled (69)
  */
 export async function fetchClientFacts(client: HttpClient, state: VhostState): Promise<ClientFacts> {
@@ -88,7 +88,10 @@ function findCeleryQueues({routing, topology}: VhostState): Set<string> {
   return new Set(taskBindings.map(({destination}) => destination))
 }
 
-/** Fetches only the `declarations` of `fetchClientFacts`. It needs no statistics. */
+/**
+ * Fetches what decides whether queue redeclarations succeed in a virtual host: its default queue type, the setting for
+ * relaxed checks, and its clients. It needs no statistics.
+ */
 export async function fetchDeclarationRules(client: HttpClient, state: VhostState): Promise<DeclarationRules> {
   const [settings, connections] = await Promise.all([
     fetchDeclarationSettings(client, state),

@@ -8,9 +8,9 @@ const consequence =
   'the broker converts their messages to AMQP 0-9-1 for rmqctl, which drops subject, to and other properties, and changes the types of IDs'
 
 /**
- * Warns, in sentences without a full stop, of what AMQP 0-9-1 shovels and gets do to AMQP 1.0 messages:
- * `GET /api[/vhosts/{vhost}]/connections`. The API does not report the protocol of a message, only those of the clients.
- * If it does not report those either, the warning says so.
+ * Returns warnings, without full stops, that AMQP 1.0 messages lose properties when rmqctl moves or gets them over AMQP
+ * 0-9-1: `GET /api[/vhosts/{vhost}]/connections`. The API does not report the protocol of a message, only those of the
+ * clients. If it does not report those either, the warning says so.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param newest the newest cluster that the clients will publish to
@@ -28,7 +28,7 @@ export async function listAmqp10Notes(client: HttpClient, vhost?: string, newest
   return [...vhostNames].map((name) => `vhost '${name}' has AMQP 1.0 clients: ${consequence}`)
 }
 
-/** Prints the result of `listAmqp10Notes` for a virtual host. */
+/** Warns if a virtual host may have AMQP 1.0 clients, whose messages lose properties when rmqctl moves or gets them. */
 export async function warnOfAmqp10Clients(client: HttpClient, vhost: string): Promise<void> {
   for (const note of await listAmqp10Notes(client, vhost)) client.warn(`${note}.`)
 }

@@ -24,7 +24,7 @@ export interface QueueClient {
 /** Whether a connection's user name is that of an actual user. The broker's own shovels and federation links have none. */
 const isRealUser = (user: string) => user !== 'none' && user !== ''
 
-/** The connection fields that `groupByApplication` reads. */
+/** The connection fields that identify a client application: its name, library, user and host. */
 export const applicationFields = [
   'name',
   'user',
@@ -60,7 +60,7 @@ export function groupByApplication(connections: readonly Connection[]): ClientAp
   return [...applications.values()]
 }
 
-/** Like `groupByApplication`, without the connections inside the broker and those of the shovels of a migration. */
+/** Groups connections into client applications, omitting those inside the broker and those of rmqctl's migration shovels. */
 export function listExternalApplications(connections: readonly Connection[]): ClientApplication[] {
   // The type `direct` would also match some MQTT, STOMP and AMQP 1.0 connections.
   const external = connections.filter(({protocol}) => !protocol?.startsWith('Direct'))

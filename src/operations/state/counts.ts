@@ -63,8 +63,8 @@ export const quorumRefreshMs = 5500
  * passed.
  *
  * @param isSufficient ends the polling early
- * @param since the `clock` time after which the counts must have been refreshed
- * @throws ToolError as `fetchDepth` does
+ * @param since the time after which the counts must have been refreshed, as returned by `clock.now()`
+ * @throws ToolError (65) if the queue does not exist, (69) if it reports no current counts
  */
 export async function fetchFreshDepth(
   client: HttpClient,
@@ -83,7 +83,7 @@ export async function fetchFreshDepth(
  * Fetches the total size in bytes of the messages in a queue, after waiting about 10 seconds for the statistics to
  * include all of them. Returns `'unknown'` for a stream, which does not report it, and without statistics.
  *
- * @param since the `clock` time at which the wait began, so that many queues can share it
+ * @param since when the wait began, as returned by `clock.now()`, so that many queues can share one wait
  */
 export async function fetchMessageBytes(client: HttpClient, {vhost, name}: ResourceRef, since: number): Promise<Count> {
   if (!(await hasStatistics(client))) return 'unknown'
@@ -97,7 +97,7 @@ const refreshIntervals = new WeakMap<HttpClient, Promise<number>>()
 
 /**
  * Returns the milliseconds within which quorum queues refresh their counts: `GET /api/config/effective` (cached). Only
- * administrators can see that the broker has a longer tick than the default.
+ * administrators can see that the broker has a longer `quorum_tick_interval` than the default.
  */
 export const fetchQuorumRefreshMs = (client: HttpClient): Promise<number> =>
   getOrCompute(refreshIntervals, client.unguarded, async () => {
@@ -110,7 +110,8 @@ export const fetchQuorumRefreshMs = (client: HttpClient): Promise<number> =>
   })
 
 /**
- * Waits until all quorum queues have refreshed their counts after a `clock` time: `GET /api/config/effective` (cached).
+ * Waits until all quorum queues have refreshed their counts after `since`, a time from `clock.now()`:
+ * `GET /api/config/effective` (cached).
  *
  * @throws ToolError (75) if the timeout would expire first
  */
@@ -122,15 +123,15 @@ export async function awaitQuorumTick(client: HttpClient, since: number): Promis
 
 /** A change to the messages of a quorum queue, which its count may not show yet. */
 export interface PendingCount {
-  /** The `clock` time of the change. */
+  /** When the messages changed, as returned by `clock.now()`. */
   changedAt: number
   /** The count after the change, unless clients have used the queue. */
   expected?: Count | undefined
 }
 
 /**
- * Polls until each queue reports its expected count or a new one, for at most one tick after its change. It gives up
- * silently if a request fails, or before --timeout would expire.
+ * Polls until each quorum queue reports its expected message count or a changed one, for at most one refresh interval
+ * (about five seconds) after its change. It gives up silently if a request fails, or before --timeout would expire.
  */
 export async function awaitPendingCounts(
   client: HttpClient,
@@ -183,8 +184,8 @@ export interface VolumeRequest extends Pick<Queue, 'name' | 'type'> {
 }
 
 /**
- * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than a `clock` time.
- * What a queue does not report is unknown. An empty queue has no size to wait for.
+ * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than `since`, a time
+ * from `clock.now()`. What a queue does not report is unknown. An empty queue has no size to wait for.
  */
 export async function fetchVolumes(
   client: HttpClient,
@@ -261,9 +262,7 @@ export async function fetchRejectedCount(
   return Math.max(0, Math.min(size, sourceSurplus, destinationShortfall))
 }
 
-/**
- * Queries the number of ready messages in a quorum queue. If there are any, that counts as a delivery of the first one.
- */
+/** Counts the ready messages of a quorum queue by getting and requeueing the first one, which counts as a delivery of it. */
 export async function countReady(client: HttpClient, queue: ResourceRef): Promise<number> {
   try {
     const [firstMessage] = await messages.get(client, queue, {count: 1, ackMode: 'keep', truncate: 1})

@@ -17,18 +17,21 @@ import {awaitQuorumTick, type ResourceRef} from './counts.js'
 export interface IdlePeriod {
   readonly queue: ResourceRef
   readonly position: string
-  /** When the position was first seen, by `clock.now`. */
+  /** When the Raft log was first seen at this position, as returned by `clock.now()`. */
   readonly since: number
   /** Set once an exact count in this period has found no messages. */
   isEmpty?: boolean
 }
 
-/** The latest idle period of each queue. The key is the change tracker, which the clients of one command share. */
+/**
+ * The latest period without Raft log changes for each quorum queue, by command. The key is `client.changes`, which all HTTP
+ * clients of one command share.
+ */
 const periodsByCommand = new WeakMap<object, Map<string, IdlePeriod | undefined>>()
 
 const getPeriods = (client: HttpClient) => getOrCompute(periodsByCommand, client.changes, () => new Map())
 
-/** Returns the idle period in which this command has last seen a queue, if any. */
+/** Returns the latest period in which this command has seen no change in the Raft log of a quorum queue, if any. */
 export const findIdlePeriod = (client: HttpClient, queue: ResourceRef): IdlePeriod | undefined =>
   getPeriods(client).get(keyOf(queue))
 
@@ -42,17 +45,17 @@ async function observeQueue(client: HttpClient, queue: ResourceRef): Promise<Idl
 }
 
 /**
- * Reads the logs of quorum queues with `findLogPosition`, and returns their current periods. An unchanged queue keeps its
- * period, so that a command waits only once for it. Queues whose log cannot be read are omitted.
+ * Reads the Raft log positions of quorum queues, and returns for each the period in which its log has been unchanged. An
+ * unchanged queue keeps its period, so that a command waits only once for it. Queues whose log cannot be read are omitted.
  */
 export const observeQueues = async (client: HttpClient, refs: readonly ResourceRef[]): Promise<IdlePeriod[]> =>
   (await mapConcurrently(refs, (queue) => observeQueue(client, queue))).flatMap((period) => period ?? [])
 
 /**
- * Waits until the queues have refreshed their counts within these idle periods. The counts are then exact while the
- * periods last.
+ * Waits until quorum queues have refreshed their message counts since their Raft logs last changed. The counts are then
+ * exact as long as the logs stay unchanged.
  *
- * @param lagMs how much longer than a tick the counts take
+ * @param lagMs an additional wait, beyond the refresh interval of quorum queues
  * @throws ToolError (75) if the timeout would expire first
  */
 export async function awaitExactCounts(client: HttpClient, periods: readonly IdlePeriod[], lagMs = 0): Promise<void> {
@@ -64,7 +67,8 @@ export const isStillIdle = async (client: HttpClient, period: IdlePeriod): Promi
   (await observeQueue(client, period.queue)) === period
 
 /**
- * Deletes or purges a queue if its idle period still lasts. A message that arrives between the two requests is lost.
+ * Deletes or purges a quorum queue if its Raft log is unchanged since `period` began. A message that arrives between the
+ * two requests is lost.
  *
  * @param write must use the client that it is given
  * @returns whether `write` was sent

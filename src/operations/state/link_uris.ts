@@ -12,8 +12,9 @@ function listUris(value: Json | undefined, field = ''): {field: string; uri: str
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 
 /**
- * Returns how a shovel or an upstream may reach another virtual host without credentials, as a clause that does not quote
- * the URI, or else `undefined`. The broker checks such a URI against the user who sets it at most, not against its author.
+ * Returns a problem if a URI of a shovel or a federation upstream is invalid, or leads to another virtual host of this
+ * cluster without credentials. The text does not quote the URI. The broker checks such a URI at most against the user who
+ * sets it, not against the author of the file.
  */
 export function describeForeignUri(parameter: JsonObject, vhost: string): string | undefined {
   if (!isLink(parameter)) return undefined
@@ -31,7 +32,11 @@ export function describeForeignUri(parameter: JsonObject, vhost: string): string
   return undefined
 }
 
-/** Checks the parameters of an import into one virtual host. @throws ToolError (65) */
+/**
+ * Checks that no shovel or federation upstream to be imported into a virtual host has a local URI for another one.
+ *
+ * @throws ToolError (65) if one does, or if a URI is invalid
+ */
 export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: string): void {
   for (const parameter of parameters) {
     const reason = describeForeignUri(parameter, vhost)

@@ -21,15 +21,18 @@ import type {Binding, Exchange} from '../../model/topology.js'
 import {type QueueRecord, VhostState} from '../../model/vhost_state.js'
 import {isPolicyOverride, migrationPrefix} from '../temporary.js'
 
-/** The part of a virtual host that a decision depends on. */
+/** Selects the queues and exchanges that `loadVhost` reads. */
 export interface Needs {
-  /** Existing queues, with their definitions and counts. */
+  /** The names of the queues to load, with their definitions and message counts. */
   queues?: readonly string[] | 'all'
-  /** Exchanges, with everything that they route to. */
+  /** The names of the exchanges to load, with everything that they route to. */
   exchanges?: readonly string[] | 'all'
   /** Queues that are about to be declared. In the state, they replace the existing ones. */
   declaredQueues?: readonly QueueDefinition[]
-  /** All queues with their `recordFields`, if the caller has just listed them. Their counts are then unknown. */
+  /**
+   * A listing of all queues with `recordFields`, to reuse if the caller has just fetched one. Their counts are then
+   * unknown.
+   */
   listedQueues?: readonly Queue[] | undefined
 }
 
@@ -179,7 +182,7 @@ export function withoutTemporaryPolicies(state: VhostState): VhostState {
   return state.withFacts({rules: {...rules, policies, operatorPolicies}})
 }
 
-/** Like `loadVhost`, for all queues and routes, without rmqctl's temporary policies. */
+/** Loads all queues, exchanges, bindings and policies of a virtual host, except rmqctl's temporary policies. */
 export const loadWholeVhost = async (client: HttpClient, vhost: string): Promise<VhostState> =>
   withoutTemporaryPolicies(await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'}))
 

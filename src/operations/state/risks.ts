@@ -32,10 +32,10 @@ import {loadVhost} from './load.js'
 const fullQueueCauses: readonly Risk['cause'][] = ['displacement', 'rejection', 'flooding']
 
 /**
- * Finds risks, and if a risk depends on an unknown message count or size, measures that and finds the risks again. That
- * takes about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
+ * Finds risks of message loss with `findRisks`. If one depends on an unknown message count or size, it measures that and
+ * calls `findRisks` again. That takes about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
  *
- * @param since the `clock` time after which the volumes must have been measured
+ * @param since the time after which counts and sizes must have been refreshed, as returned by `clock.now()`
  */
 export async function measureRisks(
   client: HttpClient,
@@ -51,10 +51,12 @@ export async function measureRisks(
 }
 
 /**
- * Like `measureRisks`, for changes to queues and routes. It also finds out whether quorum queues are empty and idle, and
- * does not wait again for those that are unchanged since an earlier call.
+ * Finds the risks of message loss from changes to queues and routes, and measures the message counts and sizes that they
+ * depend on. It also finds out whether quorum queues are empty and idle, and does not wait again for those that are
+ * unchanged since an earlier call.
  *
- * @param since a quorum queue can be deleted without a risk only if `observeQueues` has seen it by this `clock` time
+ * @param since when the check began, as returned by `clock.now()`. Deleting a quorum queue is safe only if `observeQueues`
+ *   has seen it by then.
  */
 export async function measureChangeRisks(
   client: HttpClient,
@@ -92,7 +94,10 @@ export async function measureChangeRisks(
   return {state: measured, risks: findRisks(measured)}
 }
 
-/** Like `measureChangeRisks`, without a wait: a risk that depends on an unknown volume remains. */
+/**
+ * Finds the risks of message loss from changes without waiting for message counts or sizes. A risk that depends on an
+ * unknown count or size is kept.
+ */
 export function assumeChangeRisks(
   loaded: VhostState,
   findRisks: (state: VhostState) => Risk[],
@@ -117,7 +122,7 @@ async function withProvenEmpty(client: HttpClient, state: VhostState): Promise<V
   return state.withFacts({volumes, activity: new Map(names.map((name) => [name, 'idle']))})
 }
 
-/** Lists the queues whose unknown volume decides whether a length limit is reached. */
+/** Lists the queues whose unknown message count or size decides whether a length limit is reached. */
 function listOpenVolumes(state: VhostState, risks: readonly Risk[]): VolumeRequest[] {
   const open = risks.flatMap((risk) => {
     const {cause, name, displaced = []} = risk
@@ -151,7 +156,10 @@ async function withCurrentConsumers(client: HttpClient, state: VhostState, names
   return state.withFacts({consumers: counts})
 }
 
-/** Records which queues have been used while they were counted. A count is exact if its period began by `since`. */
+/**
+ * Marks each quorum queue as `active` if its Raft log changed while it was counted, or as `idle` if the log has been
+ * unchanged since `since`, so that its count is exact.
+ */
 async function withActivity(client: HttpClient, state: VhostState, periods: readonly IdlePeriod[], since: number) {
   const activity = new Map(state.facts.activity)
   await consumeConcurrently([...periods], async (period) => {
@@ -171,7 +179,10 @@ function dependsOnSize(state: VhostState, {cause, name, displaced = []}: Risk): 
   return cause === 'max-length-bytes' || retentions.some((each) => Number.isFinite(each.limit('max-length-bytes')))
 }
 
-/** Like `measureRisks`, for messages that come from a source queue. Each of the named queues may get all of them. */
+/**
+ * Finds the risks of message loss from moving the messages of a source queue to the named queues, measuring counts and
+ * sizes if needed. Each of the named queues may get all the messages.
+ */
 export async function measureArrivalRisks(
   client: HttpClient,
   state: VhostState,
@@ -190,8 +201,9 @@ export async function measureArrivalRisks(
 }
 
 /**
- * Finds the exchanges whose federation links the broker restarts when runtime parameters change. It looks at all virtual
- * hosts: an upstream affects those of the same name (seen on 4.2.5), and a set all links (rabbit_federation_link_sup.erl).
+ * Finds the exchanges that may lose buffered messages because changing federation upstreams restarts their links. It looks
+ * at all virtual hosts: changing an upstream affects all upstreams of that name (seen on 4.2.5), and changing an upstream
+ * set affects all links (rabbit_federation_link_sup.erl).
  */
 export async function fetchUpstreamRisks(
   client: HttpClient,
@@ -218,7 +230,7 @@ export async function fetchUpstreamRisks(
  * drops the message.
  *
  * @param lossyQueues queues with `drop-head` overflow that must not overflow either
- * @param since as for `fetchFreshDepth`
+ * @param since the time after which the counts must have been refreshed, as returned by `clock.now()`
  */
 export async function fetchMinCapacity(
   client: HttpClient,

@@ -10,7 +10,7 @@ import type {Needs} from './load.js'
 /** The runtime parameter of a dynamic shovel. */
 type Shovel = {vhost?: Json; value?: Json}
 
-/** Returns a virtual host as the shovel will find it. */
+/** Loads the state that a virtual host will have when the shovel starts. */
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /** The source or the destination of a shovel. */
@@ -26,7 +26,7 @@ export interface End {
   address: string | undefined
 }
 
-/** Reads one end from the value of a shovel's runtime parameter. */
+/** Reads the source or the destination from a shovel's runtime parameter. */
 export function toEnd(shovel: Shovel, side: 'src' | 'dest'): End {
   const value = isObject(shovel.value) ? shovel.value : {}
   const uris = [value[`${side}-uri`]].flat().flatMap((uri) => parseUri(String(uri)) ?? [])
@@ -95,7 +95,10 @@ async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
   return !retentions.some((each) => Number.isFinite(each.limit('delivery-limit')))
 }
 
-/** Finds the risk of stopping a shovel: the queue that it has bound to its source exchange is exclusive to it. */
+/**
+ * Returns the risk of stopping a shovel whose source is an exchange: its exclusive queue is deleted with any buffered
+ * messages.
+ */
 export function findBufferRisks(shovel: Shovel): Risk[] {
   const {localVhost: vhost = String(shovel.vhost), exchange: name} = toEnd(shovel, 'src')
   return name === undefined ? [] : [toRisk({kind: 'exchange', vhost, name}, {cause: 'shovel', when: 'now'})]

@@ -45,8 +45,9 @@ export async function selectBindingsToImport(
 }
 
 /**
- * Imports the result of `selectBindingsToImport`: `POST /api/definitions`. The caller still creates all bindings as usual,
- * which reports any error and covers an import that was refused or skipped.
+ * Creates topic bindings by an import if the broker uses Mnesia, where an interrupted ordinary request could break them:
+ * `POST /api/definitions`. The caller still creates all bindings as usual, which reports any error and covers an import
+ * that was refused or skipped.
  *
  * @returns whether the broker has accepted an import
  */
@@ -60,7 +61,7 @@ export async function importTopicBindings(client: HttpClient, bindings: readonly
   )
 }
 
-/** The timeout for the reads after an interrupted request, which the same frozen node may hold up too. */
+/** The timeout for the lookups after an interrupted binding request. It is short, because a frozen node may block them too. */
 const lookupTimeoutMs = 2000
 
 /**
@@ -91,11 +92,17 @@ export async function warnIfInterrupted(
   }
 }
 
-/** Creates a binding as `bindings.create` does, with the warning of `warnIfInterrupted`. */
+/**
+ * Creates a binding with `POST /api/bindings`, and warns if an interruption may have left a topic binding that does not
+ * route.
+ */
 export const createWithoutImport = (client: HttpClient, binding: BindingIdentity): Promise<void> =>
   warnIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))
 
-/** Whether the bindings of an exchange are known to be stored in one transaction. Only administrators can see the store. */
+/**
+ * Whether the bindings of an exchange are known to be stored in one transaction. Only administrators can see whether the
+ * metadata store is Khepri.
+ */
 async function isStoredAtomically(client: HttpClient, vhost: string, exchange: string): Promise<boolean> {
   const reader = client.withResponseTimeout(lookupTimeoutMs)
   if ((await exchanges.find(reader, vhost, exchange))?.type !== 'topic') return true

@@ -26,8 +26,8 @@ export async function applyChanges(execution: Execution): Promise<void> {
 type Stage = () => Promise<void>
 
 /**
- * Orders the stages: creations and updates in the order of the kinds, then deletions in reverse order, and the current
- * user last. Old policies are deleted as soon as the new ones exist.
+ * Splits a plan into sequential stages: creations and updates by object type in dependency order, then deletions in reverse
+ * order, and the current user last. Old policies are deleted as soon as the new ones exist.
  */
 function buildStages(execution: Execution): Stage[] {
   const {changes, username} = execution
@@ -100,8 +100,8 @@ async function raiseLimits(execution: Execution, changes: readonly Change[]): Pr
 }
 
 /**
- * Applies the changes of policies or operator policies in the steps of `orderPolicyChanges`. It stops at the first
- * failed step, so that every queue has either its old or its new policy.
+ * Applies the changes of policies or operator policies in steps, ordered by priority (`orderPolicyChanges`). It stops at
+ * the first failed step, so that every queue has either its old or its new policy.
  */
 async function applyPolicyChanges(execution: Execution, changes: Change[]): Promise<void> {
   const {outcomes} = execution

@@ -33,7 +33,10 @@ export function assertExpectedPlan(expected: JsonObject, {cluster, plan}: Compar
   throw new NothingChanged('the plan differs from the --expect file. Run diff to see it.')
 }
 
-/** Identifies the risks of message loss, and the changes of behaviour that break clients. */
+/**
+ * Returns a comparable key for each risk of message loss in a JSON plan, and for each change of behaviour that breaks
+ * clients.
+ */
 const listRisks = ({changes, losses = []}: JsonObject): string[] => [
   ...(losses as JsonObject[]).map(toRiskKey),
   ...(changes as JsonObject[]).flatMap(({vhost = '', name = '', behaviour = []}) =>

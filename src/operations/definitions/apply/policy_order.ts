@@ -53,7 +53,10 @@ function nameCopy(policy: JsonObject, plannedNames: ReadonlySet<string>): string
   }
 }
 
-/** A copy of the old version of a policy, which exists until all other policies have been changed. */
+/**
+ * Returns the changes that create and delete a copy of a policy's old version, which exists until all other policies have
+ * been changed.
+ */
 function toTemporaryPolicy(
   change: Change,
   plannedNames: ReadonlySet<string>,

@@ -10,9 +10,9 @@ import {toReplacementItem} from './replacements.js'
 import type {Execution} from './revalidate.js'
 
 /**
- * Finishes an interrupted replacement as the plan's `Recovery` describes.
+ * Finishes a replacement of queues or exchanges that an earlier run left incomplete.
  *
- * @throws ToolError as `resumeRun` does
+ * @throws ToolError if `resumeRun` cannot finish it
  */
 export async function applyRecovery(
   {client, io, outcomes, allowsLoss}: Pick<Execution, 'client' | 'io' | 'outcomes' | 'allowsLoss'>,
@@ -44,8 +44,8 @@ export async function applyRecovery(
 const toKey = ({action, kind, item}: Change) => `${action} ${itemKeyOf(kind, item)}`
 
 /**
- * Checks the plan that was made again after the recoveries of the `initial` plan, and adds the users that `initial`
- * would have blocked.
+ * Validates the plan that was recomputed after finishing interrupted replacements, against the `initial` plan from before.
+ * Returns it with the users that `initial` would have blocked during its replacements.
  *
  * @param isReviewed whether the new plan may have only the changes and risks of `initial`, as with `--expect`
  * @throws NothingChanged, which is reported as a partial change (3), if the new plan has unreviewed changes or risks,
@@ -71,7 +71,10 @@ export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewe
   return {...plan, changes}
 }
 
-/** Adds the recoveries of `initial`, and the changes that they have made, to the plan that followed and its outcomes. */
+/**
+ * Merges the initial plan's recoveries of interrupted runs into the plan that followed them, for the report. The changes
+ * that the recoveries made are marked as done.
+ */
 export function withRecoveries(plan: Plan, {changes, recoveries, unchanged}: Plan, outcomes: Outcomes): Plan {
   const laterKeys = new Set(plan.changes.map(({kind, item}) => itemKeyOf(kind, item)))
   const recovered = changes.filter(({kind, item}) => !laterKeys.has(itemKeyOf(kind, item)))

@@ -33,7 +33,7 @@ export async function applyReplacements(execution: Execution, changes: Change[])
 /**
  * Replaces the queues and exchanges of one virtual host, and records the outcomes.
  *
- * @param checkedAt when `checkRisks` began, by `clock.now`
+ * @param checkedAt when `checkRisks` began, as returned by `clock.now()`
  */
 async function replaceInVhost(execution: Execution, changes: Change[], checkedAt: number) {
   const {client, io, outcomes, signal, allowsLoss} = execution

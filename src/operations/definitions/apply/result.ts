@@ -80,7 +80,7 @@ function findUnexpectedSettings({queue, rules}: QueueState, expected: readonly E
 const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
   password === undefined ? client : client.withCredentials({username: String(name), password: String(password)})
 
-/** Redacts secrets from the errors of changes, as `redactReason` does. */
+/** Replaces passwords and other secrets in the recorded error messages of failed changes with `****`. */
 export function redactErrors({io, changes, outcomes}: Execution, secrets: ReadonlySet<string>): void {
   const redactor = io.requestRedactor
   const redactableSecrets = [...secrets].filter(({length}) => length > 3)

@@ -22,7 +22,7 @@ import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
 import {predictState} from '../plan/prediction.js'
 import {findPlanRisks, needsState, observeDeletedQueues} from '../plan/risks.js'
 
-/** One run of a plan. */
+/** The context for applying a plan: the client, the changes, their outcomes and the permitted message loss. */
 export interface Execution {
   client: HttpClient
   io: Io
@@ -34,7 +34,7 @@ export interface Execution {
   isAdministrator: boolean
   /** Whether the command line allows a queue or an exchange to lose messages. */
   allowsLoss: (object: RiskObject) => boolean
-  /** Whether `allowsLoss` is true for every object. */
+  /** Whether the command line allows every queue and exchange to lose messages. */
   allowsAnyLoss: boolean
   /** Stops the run: after an abort, no further change begins. */
   signal: AbortSignal
@@ -90,8 +90,9 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 }
 
 /**
- * Loads the virtual hosts again immediately before changes, and finds the risks of the rest of the plan. A risk that the
- * command line does not allow fails the change of its object, or else all of `changes` in its virtual host.
+ * Reloads the virtual hosts immediately before `changes` are applied, and checks the rest of the plan for message loss. If
+ * the command line does not allow a loss, the change to the affected object fails; without such a change, all `changes` in
+ * that virtual host fail.
  */
 export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
@@ -116,9 +117,10 @@ const checkLinkRisks: Check = async (execution, changes) => {
 }
 
 /**
- * Does the work of `checkRisks` for the changes that are due in one virtual host.
+ * Reloads one virtual host, and fails the changes about to be applied (`due`) if they risk a message loss that is not
+ * allowed.
  *
- * @param since as for `measureChangeRisks`
+ * @param since when the check began, as returned by `clock.now()`
  */
 async function checkVhostRisks(
   execution: Execution,
@@ -144,7 +146,7 @@ async function checkVhostRisks(
   }
 }
 
-/** Whether a risk stops any of the changes that are due. */
+/** Whether a risk of message loss must stop any of the changes that are about to be applied (`due`). */
 function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]): boolean {
   if (risk.cause !== 'deletion') return !allowsLoss(risk)
   // A deletion is checked when it is due, and loses messages only if the plan has said so.
@@ -152,7 +154,7 @@ function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]):
   return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
 }
 
-/** Fails the change of each risk's object, or all changes if that object has none. */
+/** Marks the change to each queue or exchange at risk as failed. If no change targets that object, all `changes` fail. */
 function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks: readonly Risk[]): void {
   for (const risk of risks) {
     const owners = changes.filter((change) => isRiskOf(change, risk))
@@ -164,12 +166,15 @@ function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks:
 const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
 /**
- * A write was not sent, because the run was interrupted or a repeated check has failed a change. The catcher records no
- * outcome for this error.
+ * Thrown instead of sending a write, if the run was interrupted or the change has failed a repeated safety check. Code that
+ * catches it records no outcome for the change.
  */
 export class ChangeWithheld extends Error {}
 
-/** The changes that `checkObjects` and `checkRisks` have passed, and when the first check began, by `clock.now`. */
+/**
+ * The changes that have passed the checks for concurrent modification (`objects`) and message loss (`risks`). `checkedAt`
+ * is when the first check began, as returned by `clock.now()`.
+ */
 export interface CheckedChanges {
   objects: readonly Change[]
   risks: readonly Change[]
@@ -177,9 +182,9 @@ export interface CheckedChanges {
 }
 
 /**
- * Returns a function that provides the client for the requests of some changes. If they are delayed, that client repeats
- * their checks first. It throws AlreadyApplied if the changes have become needless, and ChangeWithheld if they must not be
- * sent.
+ * Returns a function that creates the HTTP client for applying given changes. If a write is delayed, that client first
+ * repeats the safety checks. It throws AlreadyApplied if the changes have become needless, and ChangeWithheld if they must
+ * not be sent.
  */
 export function guardChanges(execution: Execution, checked: CheckedChanges): (...changes: Change[]) => HttpClient {
   const repeatedChecks = new RepeatedChecks(execution, checked)
@@ -192,12 +197,12 @@ export function guardChanges(execution: Execution, checked: CheckedChanges): (..
   }
 }
 
-/** Provides the guards that repeat `checkObjects` and `checkRisks` before a write that has been delayed. */
+/** Provides request guards, which repeat the checks for concurrent modification and message loss before a delayed write. */
 class RepeatedChecks {
   readonly #execution: Execution
   readonly #checkedAt: number
   readonly #overwritingChanges: ReadonlySet<Change>
-  /** The guard that repeats `checkRisks`, for each change that can have risks. A virtual host shares one guard. */
+  /** The guard that repeats the check for message loss, for each change that needs it. A virtual host shares one guard. */
   readonly #riskGuards = new Map<Change, Guard>()
 
   constructor(execution: Execution, {objects, risks, checkedAt}: CheckedChanges) {
@@ -212,7 +217,7 @@ class RepeatedChecks {
     }
   }
 
-  /** Lists the guards for the requests of one change, or for one import of several changes. */
+  /** Lists the checks to repeat before a delayed write of one change, or a delayed import of several changes. */
   listGuards(changes: readonly Change[]): Guard[] {
     const riskGuards = [...new Set(changes.flatMap((change) => this.#riskGuards.get(change) ?? []))]
     const overwriting = changes.filter((change) => this.#overwritingChanges.has(change))
@@ -222,7 +227,10 @@ class RepeatedChecks {
     return [...riskGuards, untilWritten(this.#createGuard(overwriting, checkObjects))]
   }
 
-  /** Creates one guard for both checks, because two slow guards would keep outdating each other. */
+  /**
+   * Creates one guard that repeats both `checkObjects` and `checkRisks`. With two slow guards, each would delay the write
+   * enough to trigger the other again.
+   */
   #createCombinedGuard(changes: readonly Change[], overwriting: readonly Change[]): Guard {
     const risky = changes.filter((change) => this.#riskGuards.has(change))
     return this.#createGuard(changes, async (execution) => {
@@ -239,7 +247,7 @@ class RepeatedChecks {
 /**
  * Throws AlreadyApplied if the changes are done, and ChangeWithheld if their request must not be sent.
  *
- * @param hasWritten whether this is a later request of a change, which must then be finished
+ * @param hasWritten whether an earlier request of the change was sent, in which case AlreadyApplied is not thrown
  */
 function assertPending({outcomes, signal}: Execution, changes: readonly Change[], hasWritten: boolean): void {
   if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()

@@ -29,7 +29,7 @@ import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, 
 const minImportSize = 200
 const maxImportSize = 5000
 
-/** Imports are sized to take about this long, so that progress is visible and the run can be stopped between them. */
+/** The intended duration of one definitions import, short enough to show progress and to stop the run between imports. */
 const targetImportDurationMs = 2000
 
 /** Whether a change only switches the default queue type of a virtual host in which queues are replaced. */
@@ -42,14 +42,14 @@ export const isDefaultTypeSwitch = (
   differences.every(({path}) => path === 'default_queue_type') &&
   allChanges.some((other) => replacesQueue(other) && other.item.vhost === item.name)
 
-/** Returns the client for the requests of some changes: see `guardChanges`. */
+/** Returns an HTTP client for applying the given changes, which repeats their safety checks if a write is delayed. */
 type GetClient = (...changes: Change[]) => HttpClient
 
 /**
- * Checks changes that may be applied concurrently against the broker again, applies them and records their outcomes. Each
- * way of applying them takes the changes that the previous ways have left pending.
+ * Applies a group of independent changes, after checking them against the broker again, and records their outcomes. Several
+ * methods are tried in turn, such as a bulk import and single requests; each takes the changes that are still pending.
  *
- * @param checkedAt when the first check of these changes began, by `clock.now`
+ * @param checkedAt when the first check of these changes began, as returned by `clock.now()`
  * @param changesToRevalidate the changes whose objects must still be as the plan found them
  */
 export async function applyStage(
@@ -88,7 +88,10 @@ export async function applyStage(
  */
 const hasRisksCheckedWithStage = ({kind}: Change) => kind !== vhost && !isPolicyKind(kind)
 
-/** Calls `waitForOtherCreators` for the virtual hosts in which the changes give the current user permissions. */
+/**
+ * Waits for other runs that may be creating the virtual hosts in which the changes give the current user permissions. Such
+ * a run could otherwise remove those permissions again.
+ */
 function waitBeforeOwnGrants({client, username}: Execution, changes: readonly Change[]): Promise<void> {
   const grantedVhosts = changes
     .filter(({kind, action, item}) => kind === permission && action === 'create' && item.user === username)
@@ -201,7 +204,10 @@ async function importChanges(execution: Execution, changes: readonly Change[]): 
   }
 }
 
-/** Completes the creations that the broker made before it rejected an import. If they are unknown, all changes fail. */
+/**
+ * Records the outcome of a failed definitions import: objects that the broker created before the error are marked as done.
+ * If they cannot be determined, all changes fail.
+ */
 async function recordFailedImport(
   {client, outcomes}: Execution,
   changes: readonly Change[],

@@ -33,7 +33,7 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
   }
 }
 
-/** Fetches the objects that the broker deletes together with an object, other than the bindings in `Effects`. */
+/** Fetches the contents of a virtual host, or the permissions of a user or an exchange, which the broker deletes with it. */
 async function fetchDependents(client: HttpClient, kind: Kind, live: JsonObject): Promise<DefinitionItem[]> {
   if (kind === vhost) return fetchVhostContents(client, String(live.name))
   if (kind === user) return fetchUserPermissions(client, String(live.name))
@@ -69,9 +69,9 @@ export const toExport = (version: string, items: readonly DefinitionItem[]): Jso
 })
 
 /**
- * Groups items into the top-level lists of a definitions file.
+ * Groups objects into the top-level lists of a definitions file.
  *
- * @param listedKinds the kinds that get a list even if it is empty
+ * @param listedKinds the object types that get a list even if it is empty
  */
 export function groupByCategory<T>(
   items: readonly (readonly [Category, T])[],

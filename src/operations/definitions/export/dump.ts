@@ -18,17 +18,20 @@ export interface DumpResult {
   definitions: Template
   /** The queues, exchanges and shovels that were omitted because they delete themselves. */
   omitted: DefinitionItem[]
-  /** The kinds that the user cannot read. They have no list, so the definitions do not manage them. */
+  /**
+   * The object types, such as users, that the current user cannot read. The dump has no list for them, so `--prune` skips
+   * them.
+   */
   unreadable: Kind[]
-  /** The variables that stand for secrets. */
+  /** The names of the environment variables that the dump refers to in place of secrets. */
   variables: string[]
   /** Whether some of the `variables` are passwords of users, the only secrets that a file can omit. */
   hasUserPasswords: boolean
 }
 
 /**
- * Reads the broker's definitions as a starting point for a definitions file: without built-in objects and default
- * values, and with references in place of secrets. Every type that was read has a list, even an empty one.
+ * Reads the broker's definitions as a starting point for a definitions file: without built-in objects and default values,
+ * and with `${env:NAME}` references in place of secrets. Every type that was read has a list, even an empty one.
  *
  * @param onlyVhost the only virtual host to dump; its items then omit `vhost`
  * @throws VhostNotFound (65), and the errors of `listReadableKinds`
@@ -94,7 +97,7 @@ function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
 }
 
 /**
- * Converts an item to the form in which a user would write it.
+ * Converts a broker object to the form in which a user would write it, with `${env:NAME}` references in place of secrets.
  *
  * @param liveVhost the item's virtual host, if it is part of the dump
  */
@@ -128,8 +131,9 @@ function withoutDefaults(kind: Kind, item: Template): Template {
 }
 
 /**
- * Creates references to environment variables, one per secret. Tenants choose the names of objects, so a variable has a
- * fixed prefix, and depends only on the position of its secret: no other object can get it, not even in a later dump.
+ * Creates the `${env:NAME}` references that replace secrets in a dump. Each name has a fixed prefix, and depends only on
+ * the object and field of its secret. A tenant therefore cannot name an object so that it gets another object's secret, not
+ * even in a later dump.
  */
 class ReferenceFactory {
   readonly variables: string[] = []
@@ -139,7 +143,11 @@ class ReferenceFactory {
     return new InterpolatedString(this.#create(`${username}_password`, isUnambiguous ? undefined : username))
   }
 
-  /** Replaces the secrets in a definition, such as passwords in URIs, with references. @param key from `itemKeyOf` */
+  /**
+   * Replaces the secrets in a definition, such as passwords in URIs, with `${env:NAME}` references.
+   *
+   * @param key the unique key of the object, as returned by `itemKeyOf`
+   */
   replaceSecrets(definition: JsonObject, key: string) {
     const delimiter = randomUUID()
     return mapScalars(definition, (value, path) => {
@@ -171,7 +179,8 @@ class ReferenceFactory {
   /**
    * Registers the variable for a secret, and returns its `${env:NAME}` reference.
    *
-   * @param position is appended as a hash of 64 bits, unless the purpose alone identifies the secret
+   * @param position where the secret occurs, which is appended to the name as a 64-bit hash; `undefined` if `purpose` is
+   *   unique
    */
   #create(purpose: string, position: string | undefined): string {
     const suffix = position === undefined ? '' : `_${createHash('sha256').update(position).digest('hex').slice(0, 16)}`

@@ -4,18 +4,18 @@ import {Float} from '../../../lib/float.js'
 import {isObject, type Json, type JsonObject, type JsonObjectWith, type JsonWith, stringify} from '../../../lib/json.js'
 import {escapeControlCharacters} from '../../../output/terminal.js'
 
-/** A string that contains references and is serialized verbatim. In all other strings, `${` is escaped. */
+/** A string that contains `${env:NAME}` references and is serialised verbatim. In all other strings, `${` is escaped. */
 export class InterpolatedString {
   constructor(readonly text: string) {}
 }
 
-/** Definitions, or one of their items, with references in place of secrets. */
+/** Definitions, or one object in them, with `${env:NAME}` references in place of secrets. */
 export type Template = JsonObjectWith<InterpolatedString>
 
 /** The longest item, in characters, that YAML output puts on one line. A longer item gets one line per field. */
 const maxInlineItemLength = 140
 
-/** Serializes definitions as JSON, or as YAML with one line per short item. */
+/** Serialises definitions as JSON, or as YAML with one line per short item. */
 export async function serializeDefinitions(definitions: Template, isJson: boolean): Promise<string> {
   // A file with `rabbitmq_version` is an export, which is loaded without interpolation.
   const escapeText = 'rabbitmq_version' in definitions ? (text: string) => text : escapeReferences
@@ -32,7 +32,7 @@ export async function serializeDefinitions(definitions: Template, isJson: boolea
   return parts.join('')
 }
 
-/** The number of items that are converted at a time, because their YAML nodes take about 2 kB each. */
+/** The number of objects that are converted to YAML at a time. It limits memory, since each takes about 2 kB. */
 const chunkSize = 1000
 
 function toYaml(value: Json): string {

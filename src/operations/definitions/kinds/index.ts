@@ -28,8 +28,8 @@ export {
 }
 
 /**
- * All kinds, in creation order. Exchanges precede the topic permissions that refer to them, and policies precede the
- * queues they apply to. Queues precede shovels, which would declare missing queues as classic queues.
+ * All object types that `apply` manages, in creation order. Exchanges precede the topic permissions that refer to them, and
+ * policies precede the queues they apply to. Queues precede shovels, which would declare missing queues as classic queues.
  */
 export const kinds: readonly Kind[] = [
   vhost,
@@ -46,11 +46,14 @@ export const kinds: readonly Kind[] = [
   vhostLimits,
 ]
 
-/** Returns the kind of an item that a file lists under a category. */
+/**
+ * Returns the type of an object in a top-level list of a definitions file. For example, an entry of `parameters` may be an
+ * operator policy.
+ */
 export const kindOf = (category: Category, item: JsonObject): Kind =>
   kinds.find((kind) => kind.category === category && (kind.includes?.(item) ?? true)) as Kind
 
-/** Sorts by the creation order of kinds, then by key, so that equal plans and dumps print identically. */
+/** Sorts objects by the creation order of their types, then by identity, so that equal plans and dumps print identically. */
 export const sortByKindAndName = <T extends DefinitionItem>(entries: readonly T[]): T[] =>
   entries
     .map((entry) => ({entry, order: kinds.indexOf(entry.kind), key: itemKeyOf(entry.kind, entry.item)}))

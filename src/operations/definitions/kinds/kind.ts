@@ -28,17 +28,17 @@ export type Category = (typeof categories)[number]
  * requests that change it. Items are JSON objects in the normal form that `normalize` returns.
  */
 export interface Kind {
-  /** The name in a plan, such as `queue`. */
+  /** The singular name of the object type, as shown in a plan, such as `queue`. */
   name: string
-  /** The name for `--only`, such as `queues`. */
+  /** The plural name of the object type, which `--only` accepts, such as `queues`. */
   plural: string
   category: Category
   /** The fields that identify an object. The first is `vhost` if the object belongs to a virtual host. */
   identity: readonly string[]
   access: AccessLevel
-  /** The JSON Schema of an item in a file. Kinds of the same category share one schema. */
+  /** The JSON Schema of one object in a definitions file. Types that share a list, such as `parameters`, share a schema. */
   schema: JsonObject
-  /** Whether an item of the category is of this kind. Default: all items are. */
+  /** Whether an entry in the file is of this type, where several types share a list such as `parameters`. Default: always. */
   includes?: (item: JsonObject) => boolean
   /** The display name of an object in a plan. Default: its name. */
   title?: (item: JsonObject) => string
@@ -53,7 +53,7 @@ export interface Kind {
   /** Fields of which an object has at most one. An override file that sets one removes the others. */
   mutuallyExclusiveFields?: readonly string[]
   /**
-   * Converts an item to normal form, in which items from files and from the broker can be compared. Fields that the
+   * Converts an object to a normal form, in which objects from files and from the broker can be compared. Fields that the
    * result omits are left unchanged on the broker.
    */
   normalize: (item: JsonObject) => JsonObject
@@ -64,7 +64,7 @@ export interface Kind {
   align?: (desired: JsonObject, live: JsonObject) => JsonObject
   /** Lists the objects in the given virtual hosts, in normal form. Cluster-wide kinds ignore `vhosts`. */
   list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
-  /** Like `list`, with fewer requests, if an administrator asks for all virtual hosts of the cluster. */
+  /** Lists the objects of all virtual hosts with fewer requests than `list`. It is used only for administrators. */
   listAll?: Kind['list']
   /** Fetches one object by its identity fields; `undefined` if it does not exist. */
   find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
@@ -82,7 +82,7 @@ export interface Kind {
    * @param version the RabbitMQ version, such as `4.0.5`
    */
   findBlocker?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
-  /** The features that creating or updating an item needs. Default: those of `listItemFeatures`. */
+  /** Lists the version-dependent RabbitMQ features needed to create or update an object. Default: `listItemFeatures`. */
   listFeatures?: (item: JsonObject, live: JsonObject | undefined) => FeatureName[]
   /** Converts an item to RabbitMQ's definitions format. Default: the normal form. */
   toDefinition?: (item: JsonObject) => JsonObject
@@ -94,15 +94,15 @@ export interface Kind {
   remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>
 }
 
-/** An object and its kind. */
+/** The definition of a broker object (`item`), with its type (`kind`), such as queue or policy. */
 export interface DefinitionItem {
   kind: Kind
   item: JsonObject
-  /** The item for display, with references in place of their values. Absent if the item is not from a file. */
+  /** The definition for display, with `${env:…}` and `${file:…}` in place of secrets. Absent if it is not from a file. */
   redactedItem?: JsonObject | undefined
 }
 
-/** Returns the JSON Schema of an item that has no fields other than `properties`. */
+/** Returns the JSON Schema of an object in a definitions file that allows no fields other than `properties`. */
 export const itemSchema = (required: readonly string[], properties: JsonObject): JsonObject => ({
   type: 'object',
   required,
@@ -110,7 +110,7 @@ export const itemSchema = (required: readonly string[], properties: JsonObject):
   properties,
 })
 
-/** A kind whose objects can be fetched individually. */
+/** An object type, such as queue, whose objects can be fetched individually. */
 export type FindableKind = Kind & Required<Pick<Kind, 'find'>>
 
 /** Calls `list` for each virtual host, at most eight at a time, and concatenates the results. */
@@ -122,9 +122,9 @@ export async function listAcrossVhosts<T>(
 }
 
 /**
- * Fetches the live objects that have the identity of some items, one by one if there are few.
+ * Fetches the broker's current versions of the given objects, one by one if there are few.
  *
- * @returns in normal form; may include other objects of their virtual hosts
+ * @returns the normalised objects, possibly with other objects of their virtual hosts
  */
 export async function fetchItems(client: HttpClient, kind: Kind, items: readonly JsonObject[]): Promise<JsonObject[]> {
   if (items.length === 0) return []
@@ -137,7 +137,7 @@ export async function fetchItems(client: HttpClient, kind: Kind, items: readonly
 /** Whether objects of a kind belong to a virtual host. */
 export const isInVhost = ({identity}: Kind): boolean => identity[0] === 'vhost'
 
-/** Converts an item from normal form to RabbitMQ's definitions format. */
+/** Converts an object from the normalised form used for comparisons to RabbitMQ's definitions format. */
 export const toDefinition = (kind: Kind, item: JsonObject): JsonObject => kind.toDefinition?.(item) ?? item
 
 /** Returns a key that is unique to the object, built from its kind and its identity fields. */
@@ -147,7 +147,10 @@ export const itemKeyOf = (kind: Kind, item: JsonObject): string =>
     return `${key}\0${typeof value === 'string' ? value : toCanonicalJson(value)}`
   }, kind.plural)
 
-/** Returns the name that `--only` and `owns` match: the destination for a binding, the user for a permission. */
+/**
+ * Returns the name that `--only` and `rmqctl.owns` match for an object: the destination for a binding, the user for a
+ * permission.
+ */
 export const nameOf = (item: JsonObject): string => String(item.destination ?? item.name ?? item.user ?? item.vhost)
 
 /** Whether a field can be omitted from a file because its value is the default or empty. */

@@ -30,7 +30,7 @@ export const parameterSchema = {
   ],
 }
 
-/** Components that are handled by a separate kind. */
+/** The runtime parameter components that `apply` treats as object types of their own, and not as parameters. */
 const excludedComponents = new Set(['operator_policy', 'vhost-limits', 'policy'])
 
 /** Runtime parameters: shovels, federation upstreams and the components of other plugins. */
@@ -66,8 +66,8 @@ const toLiveItems = (liveParameters: readonly JsonObject[]) =>
   liveParameters.filter((item) => parameter.includes?.(item)).map((item) => parameter.normalize(item))
 
 /**
- * Like `parameter.list`, but reads the export of one virtual host, the only response with just its parameters. The
- * export takes longer the more queues the virtual host has.
+ * Fetches the runtime parameters of one virtual host from its definitions export, the only response limited to that host.
+ * The export takes longer the more queues the virtual host has.
  *
  * @returns `undefined` if there is no such export for this user
  */

@@ -15,7 +15,7 @@ const normalize = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definitio
 /** The name prefix of temporary policies, which exist only while other policies are being changed. */
 export const temporaryPolicyPrefix = 'rmqctl-stand-in-'
 
-/** Creates the part of a `Kind` that policies and operator policies share. */
+/** Creates the functions to list, validate, set and delete either policies or operator policies. */
 function createPolicyOperations(kind: policies.PolicyKind) {
   const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>
     policies.set(client, kind, String(vhost), String(name), policy as Policy)
@@ -55,7 +55,10 @@ export const policy: Kind = {
   normalize,
 }
 
-/** The `Kind` for operator policies. Definitions files list them as parameters of the component `operator_policy`. */
+/**
+ * Defines how `apply` validates, reads and changes operator policies. Definitions files list them as parameters of the
+ * component `operator_policy`.
+ */
 export const operatorPolicy: Kind = {
   ...createPolicyOperations('operator-policies'),
   name: 'operator policy',

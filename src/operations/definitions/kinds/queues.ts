@@ -16,8 +16,8 @@ export const isPluginQueue = (name: string): boolean =>
   /^(?:mqtt-subscription-|mqtt-will-|stomp-subscription-|sharding: |federation: )/.test(name)
 
 /**
- * The `Kind` for queues. Queues are immutable, except through policies. An item without a type matches a queue of any
- * type.
+ * Defines how `apply` validates, reads, creates and deletes queues. Queues are immutable, except through policies. A
+ * definition without a type matches a queue of any type.
  */
 export const queue: FindableKind = {
   name: 'queue',
@@ -67,7 +67,10 @@ export const queue: FindableKind = {
       exclusive: exclusive === true ? true : undefined,
     })
   },
-  /** RabbitMQ's import reads the type from the arguments and ignores `type`. */
+  /**
+   * Converts a queue to the definitions format. The type is also set as `x-queue-type`, because RabbitMQ's import ignores
+   * `type`.
+   */
   toDefinition: ({exclusive: _, type, arguments: args, ...item}) => ({
     ...item,
     ...(type !== undefined && {type}),
@@ -117,13 +120,13 @@ export const queue: FindableKind = {
 }
 
 /**
- * Converts a queue from the API to normal form. It keeps the reported type, because 3.6 stores the argument
- * `x-queue-type` but ignores it.
+ * Converts a queue from the API to the form in which it is compared with a file. It keeps the reported type, because 3.6
+ * stores the argument `x-queue-type` but ignores it.
  */
 export const toLiveItem = (liveQueue: QueueDefinition, vhost: string): JsonObject => ({
   ...queue.normalize({...liveQueue, vhost}),
   type: liveQueue.type,
 })
 
-/** Returns the fields of a queue item that determine its behaviour. The item must have a type. */
+/** Casts a normalised queue, which must have a `type`, to a `QueueDefinition`. */
 export const toQueueDefinition = (item: JsonObject): QueueDefinition => item as QueueDefinition

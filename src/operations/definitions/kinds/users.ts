@@ -11,7 +11,10 @@ import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.
 import {itemSchema, type Kind} from './kind.js'
 import {toMap} from './values.js'
 
-/** The `Kind` for users. Fields that a file omits, such as the password, are left unchanged. */
+/**
+ * Defines how `apply` validates, reads and changes users. Fields that a file omits, such as the password, are left
+ * unchanged.
+ */
 export const user: Kind = {
   name: 'user',
   plural: 'users',

@@ -13,8 +13,8 @@ export function fromPairs(value: Json): Json {
 }
 
 /**
- * Converts a value to a map, or to `{}` if it is not one. Some RabbitMQ versions serialize a map as a list of pairs,
- * and an empty map as an empty list.
+ * Converts a value to a map, or to `{}` if it is not one. Some RabbitMQ versions serialise a map as a list of pairs, and an
+ * empty map as an empty list.
  */
 export function toMap(value: Json | undefined): JsonObject {
   const map = fromPairs(value ?? {})

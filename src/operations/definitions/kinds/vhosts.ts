@@ -16,8 +16,8 @@ const metadataSchemas = {
 }
 
 /**
- * The `Kind` for virtual hosts. Fields that a file omits are left unchanged. Exports have the metadata fields at the
- * top level up to RabbitMQ 4.0, and in `metadata` in later versions.
+ * Defines how `apply` validates, reads and changes virtual hosts. Fields that a file omits are left unchanged. Exports have
+ * the metadata fields at the top level up to RabbitMQ 4.0, and in `metadata` in later versions.
  */
 export const vhost: Kind = {
   name: 'vhost',
@@ -75,7 +75,7 @@ const toLiveItem = (liveVhost: vhosts.Vhost): JsonObject => ({
   ...vhost.normalize(liveVhost),
 })
 
-/** Fetches the named virtual hosts in normal form. Names that do not exist are omitted. */
+/** Fetches the named virtual hosts, normalised for comparison with a file. Names that do not exist are omitted. */
 export const fetchVhostItems = async (client: HttpClient, names: readonly string[]): Promise<JsonObject[]> =>
   (await listNamedVhosts(client, names, vhostFields)).map(toLiveItem)
 

@@ -11,9 +11,12 @@ import type {ReferenceGuard} from './interpolation.js'
 import {valueAt} from './secrets.js'
 
 export interface AccessOptions {
-  /** The values of `--allow-env`: names, which may contain `*`. Default: all variables except those of rmqctl. */
+  /**
+   * The environment variables that definitions may read (`--allow-env`), as names that may contain `*`. Default: all
+   * variables except those of rmqctl.
+   */
   variables?: readonly string[] | undefined
-  /** The values of `--allow-dir`. */
+  /** The additional directories from which definitions may read files (`--allow-dir`). */
   directories?: readonly string[] | undefined
   getOwnCredentials: () => Promise<OwnCredentials>
 }
@@ -22,12 +25,12 @@ const outsideReason =
   'is hidden or outside the given directories: pass its directory to --allow-dir, or its own path if its name starts with a dot'
 
 /**
- * The maximum total size of the values that a command's references expand to. A short file can repeat a reference
- * often.
+ * The maximum total size of the values that `${env:…}` and `${file:…}` references expand to in one command. A short file
+ * can repeat a reference often.
  */
 const maxReferencedMegabytes = 10
 
-/** Decides what the definitions of one command may read. */
+/** Decides which files and environment variables the definitions files of one command may read. */
 export class Access {
   /** The real paths of the directories whose definitions may be read. */
   readonly #roots: string[]
@@ -60,7 +63,7 @@ export class Access {
     this.#referenceRoots = [...new Set([...unlinked.filter((path) => path !== dirname(path)), ...allowed])]
   }
 
-  /** Returns why a path must not be read, as a predicate such as `is not a regular file`, or else `undefined`. */
+  /** Returns why a path must not be read, as a phrase such as `is not a regular file`, or else `undefined`. */
   checkPath(path: string, roots = this.#roots): string | undefined {
     const realPath = toRealPath(path)
     if (!roots.some((root) => isVisibleBelow(root, realPath))) return outsideReason
@@ -69,7 +72,7 @@ export class Access {
     return isSpecial ? 'is not a regular file' : undefined
   }
 
-  /** Creates the checks for the references in a document. */
+  /** Creates the checks that decide which `${env:…}` and `${file:…}` references in a document may be resolved. */
   async createGuard(document: JsonObject): Promise<ReferenceGuard> {
     const {variables = ['*'], getOwnCredentials} = this.#options
     const {files, secrets, usernames} = await getOwnCredentials()

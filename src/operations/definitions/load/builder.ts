@@ -13,7 +13,7 @@ import type {LoadOptions} from './options.js'
 import {listChangedFields} from './overrides.js'
 import type {ResolvedDocument} from './resolver.js'
 
-/** Merges resolved documents into one desired state. A document overrides the documents of lower layers. */
+/** Merges definitions documents into one desired state. An `--override` file takes precedence over the files before it. */
 export class DesiredStateBuilder {
   readonly #desired: DesiredState = {
     scopes: [],
@@ -25,7 +25,10 @@ export class DesiredStateBuilder {
     notes: [],
     secrets: new Set(),
   }
-  /** The keys of the scopes that have been added, to avoid duplicates. */
+  /**
+   * The keys of the prunable collections (`scopes`) recorded so far, such as the queues of a virtual host, to avoid
+   * duplicates.
+   */
   readonly #scopeKeys = new Set<string>()
   readonly #options: Omit<LoadOptions, 'access'>
   readonly #log: LoadLog
@@ -37,7 +40,10 @@ export class DesiredStateBuilder {
     this.#settingsReader = new SettingsReader(options, log)
   }
 
-  /** Adds the scopes and items of a document, and logs their problems. */
+  /**
+   * Adds the objects of a document, and the collections in which it allows pruning, to the desired state. Logs any
+   * problems.
+   */
   async add(document: ResolvedDocument): Promise<void> {
     if (document.exportVersion !== undefined) this.#desired.version = document.exportVersion
     for (const {text} of document.references) this.#desired.secrets.add(text)
@@ -82,7 +88,10 @@ export class DesiredStateBuilder {
     return this.#log.addNote(document, path, `${describeField(document.redacted, path)} has no effect${hint}`)
   }
 
-  /** Adds the scopes that a list has regardless of its items: through `covers_vhosts`, or by being empty. */
+  /**
+   * Records where a top-level list, such as `queues`, allows pruning regardless of its entries: in all the file's virtual
+   * hosts with `rmqctl.covers_vhosts`, or in the selected one if the list is empty.
+   */
   async #addListScopes(document: ResolvedDocument, category: Category, settings: DocumentSettings): Promise<void> {
     const items = document.definitions[category] as JsonObject[] | undefined
     if (!items) return
@@ -98,7 +107,10 @@ export class DesiredStateBuilder {
     else await this.#noteIgnored(document, [category], ': an empty list needs rmqctl.vhost or --vhost')
   }
 
-  /** Records that a file lists all objects of a category, per virtual host unless the category is cluster-wide. */
+  /**
+   * Records that a top-level list, such as `queues`, is complete for a virtual host or the cluster, so that it may be
+   * pruned.
+   */
   #addScope(category: Category, vhost: string | undefined, {owns, ownsPattern}: DocumentSettings): void {
     const isClusterWide = clusterWideCategories.includes(category)
     if (isClusterWide && this.#options.onlyVhost !== undefined) return
@@ -151,7 +163,7 @@ export class DesiredStateBuilder {
     await this.#log.addItemNote(desiredItem, `${describeItem(desiredItem)} has no effect: it is built in or temporary`)
   }
 
-  /** Checks that two items of the same layer that describe the same object are identical. */
+  /** Logs a problem if an object is defined twice with different fields, in files of which neither overrides the other. */
   async #checkDuplicate(desiredItem: DesiredItem, existingItem: DesiredItem): Promise<void> {
     if (isSameJson(existingItem.item, desiredItem.item)) return
     const hint =
@@ -163,7 +175,7 @@ export class DesiredStateBuilder {
     await this.#log.addItemProblem(desiredItem, problem)
   }
 
-  /** Stores an item. The highest layer decides whether its object is present or absent. */
+  /** Records that an object must be present or absent. An `--override` file can reverse what an earlier file said. */
   #store(key: string, desiredItem: DesiredItem, presence: Entry['presence']): void {
     this.#desired[presence].set(key, desiredItem)
     const oppositeItems = presence === 'present' ? this.#desired.absent : this.#desired.present
@@ -203,5 +215,5 @@ function listCoveredVhosts({definitions}: ResolvedDocument): string[] | undefine
   return ((definitions.vhosts ?? []) as JsonObject[]).map(({name}) => String(name))
 }
 
-/** Whether the names of a kind's objects must match `rmqctl.owns`. */
+/** Whether objects of this type must have names that match the file's `rmqctl.owns` pattern. */
 const mustBeOwned = ({category}: Kind) => ['queues', 'exchanges', 'bindings'].includes(category)

@@ -9,9 +9,11 @@ export const vhostOf = (kind: Kind, item: JsonObject) =>
   isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
 
 /**
- * Lists the objects that belong or connect to anything but one virtual host, each with its problem as a clause.
+ * Lists the objects that `--vhost` forbids, with the reason: they are outside that virtual host, or their URIs lead outside
+ * it.
  *
- * @param mayBeUnresolved whether an object will not be applied, so that its URIs may still have references
+ * @param mayBeUnresolved whether an object will not be applied, so that its URIs may still have unresolved `${…}`
+ *   references
  */
 export function listOverreaches(
   {present, absent}: DesiredState,

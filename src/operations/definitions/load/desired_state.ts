@@ -4,18 +4,21 @@ import type {Override} from './overrides.js'
 
 /** An object that is listed in a definitions file. */
 export interface DesiredItem extends DefinitionItem {
-  /** Whether a field, such as `value.src-uri`, comes from a reference and must be redacted. */
+  /** Whether a field, such as `value.src-uri`, comes from a `${env:…}` or `${file:…}` reference and must be redacted. */
   isSecret: (field: string) => boolean
   /** Whether the item comes from an export, which may refer to objects that were not exported. */
   isExported: boolean
-  /** Whether the item comes from one of RabbitMQ's exports and has an argument that may stand for null. */
+  /**
+   * Whether the object comes from a RabbitMQ export and has an argument `"undefined"`, which is also how exports write
+   * null.
+   */
   isAmbiguous?: boolean
   /** Resolves the source location, such as `orders.yaml:12`. */
   where: () => Promise<string>
   file: string
-  /** The item before normalization. Override files are merged into it. */
+  /** The object as the file defines it, before normalisation. Override files are merged into it. */
   raw: JsonObject
-  /** Like `raw`, with references in place of their values. */
+  /** The object as the file defines it, for display: with `${env:…}` and `${file:…}` in place of secrets. */
   redactedRaw?: JsonObject
   /** The position of the item's file among the `--override` files, starting at 1; 0 for all base files. */
   layer: number
@@ -33,7 +36,7 @@ interface ManagedScope {
   category: Category
   /** The virtual host of the objects. Absent for users, virtual hosts and global parameters. */
   vhost?: string
-  /** Whether the file owns a name in this scope. Default: all names. */
+  /** Whether a name matches the file's `rmqctl.owns` pattern, so that its object may be pruned. Default: all names. */
   owns?: NamePredicate
 }
 
@@ -43,7 +46,7 @@ export interface DesiredState {
   cluster?: string
   /** The RabbitMQ version that an export comes from, such as `3.10.8`. */
   version?: string
-  /** The scopes in which `--prune` may delete objects. */
+  /** The collections, such as the queues of one virtual host, in which `--prune` may delete unlisted objects. */
   scopes: ManagedScope[]
   /** All virtual hosts to compare, including those in which the files only mark objects as absent. */
   vhosts: Set<string>
@@ -56,6 +59,6 @@ export interface DesiredState {
   builtIn: DesiredItem[]
   /** Warnings, such as an unresolved reference when the files are only being validated. */
   notes: string[]
-  /** The values of resolved references. */
+  /** The values that `${env:…}` and `${file:…}` references resolved to, which must be redacted. */
   secrets: Set<string>
 }

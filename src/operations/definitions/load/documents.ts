@@ -12,7 +12,7 @@ import type {Access} from './access.js'
 
 /** One document of a file. A YAML file may contain several. */
 export interface DefinitionsDocument {
-  /** The file name, or `standard input`. */
+  /** The name of the file that contains the document, or `standard input`. */
   file: string
   value: JsonObject
   /** Finds the line on which a value starts; `undefined` for JSON that is very long or on a single line. */

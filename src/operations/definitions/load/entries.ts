@@ -13,7 +13,7 @@ import type {ResolvedDocument} from './resolver.js'
 import {createSecretPredicate, valueAt} from './secrets.js'
 import {findTypos} from './typos.js'
 
-/** One item of a document, before it is merged with the items of other documents. */
+/** One object in a definitions document, before it is merged with those of other documents. */
 export interface Entry {
   /** Whether the document asks for the object, or lists it under `rmqctl.absent`. */
   presence: 'present' | 'absent'
@@ -22,7 +22,7 @@ export interface Entry {
   patch: JsonObject
 }
 
-/** Lists the items of one category of a document: first the present ones, then the absent ones. */
+/** Lists the objects in one top-level list of a document, such as `queues`, followed by those under `rmqctl.absent`. */
 export function listEntries(document: ResolvedDocument, category: Category, settings: DocumentSettings): Entry[] {
   const {definitions, references, isExport} = document
   const referencesByItem = groupBy(references, ({path}) => path.slice(0, 2).join('\0'))
@@ -83,7 +83,10 @@ export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, p
   }
 }
 
-/** Whether an item has the name of a temporary object of rmqctl. A file may mark a leftover policy as absent. */
+/**
+ * Whether an object has a name that rmqctl reserves for its own objects. As an exception, a file may mark a temporary
+ * policy of an interrupted `apply` as absent.
+ */
 export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence']): boolean =>
   isInternalItem(item) || (presence === 'present' && kind.isLeftover?.(item) === true)
 

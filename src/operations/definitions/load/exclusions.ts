@@ -5,15 +5,15 @@ import type {DocumentPath} from '../kinds/values.js'
 import type {ItemFilter} from '../plan/item_filter.js'
 import {valueAt} from './secrets.js'
 
-/** Whether a path leads to a field that `findExcludedKind` reads. */
+/** Whether a document path leads to a field by which `--only` selects an object, such as `queues[0].name`. */
 export const isNameField = (path: DocumentPath): boolean =>
   path.length === 3 && ['name', 'component', 'destination', 'user'].includes(String(path[2]))
 
 /**
- * Returns the kind of the object at a path, if a filter excludes it and no plan needs the field. The identity of such an
- * object is still needed: an excluded binding keeps its queue from being pruned.
+ * Returns the type of the object that contains the field at `path`, if `--only` excludes the object and the field can
+ * therefore stay unresolved. Identifying fields are always needed: an excluded binding keeps its queue from being pruned.
  *
- * @param document not yet validated, with the references in its name fields resolved
+ * @param document the unvalidated definitions, with the `${…}` references in its name fields resolved
  */
 export function findExcludedKind(filter: ItemFilter, document: Json, path: DocumentPath): Kind | undefined {
   const category = categories.find((each) => each === path[0])

@@ -21,16 +21,16 @@ interface FileSettings {
 export interface DocumentSettings {
   /** The virtual host that `--vhost` or the file names, if any. */
   namedVhost: string | undefined
-  /** The virtual host of the items that have none. */
+  /** The virtual host for objects that do not specify one. */
   vhost: string
-  /** Like `vhost`, with references in place of their values. */
+  /** The default virtual host for display: the `${env:…}` reference instead of its value, if that is secret. */
   redactedVhost: string
   /** The pattern in `rmqctl.owns.name`, from which `owns` is compiled. */
   ownsPattern: string | undefined
   owns: NamePredicate | undefined
 }
 
-/** The categories whose objects belong to no virtual host. */
+/** The top-level lists of a definitions file whose objects belong to no virtual host. */
 export const clusterWideCategories: readonly Category[] = ['users', 'vhosts', 'global_parameters']
 
 /** Returns the `rmqctl` section of a valid document, without inherited settings. */
@@ -39,13 +39,16 @@ export const getOwnSettings = (definitions: JsonObject): FileSettings =>
 
 /** Works out the settings of each document in turn, since a document inherits settings from earlier ones. */
 export class SettingsReader {
-  /** The last `rmqctl.cluster` of the documents so far. */
+  /** The expected cluster name, from the last document read that sets `rmqctl.cluster`. */
   cluster: string | undefined
   /** The settings of the previous document, which also apply to the following documents of its file. */
   #previous: {file: string; settings: FileSettings} = {file: '', settings: {}}
-  /** The settings shared by all base files that have items without a virtual host. Override files inherit them. */
+  /**
+   * The `vhost` and `owns` settings on which all base files agree, counting only files with objects that omit their virtual
+   * host. Override files inherit them.
+   */
   #commonSettings: FileSettings | undefined
-  /** Each value of `rmqctl.vhost` as it is written. */
+  /** Maps each resolved value of `rmqctl.vhost` to its display form, which may be a `${env:…}` reference. */
   readonly #redactedVhosts = new Map<string | undefined, string | undefined>()
   readonly #matchBudget = new MatchBudget()
   readonly #options: Omit<LoadOptions, 'access'>

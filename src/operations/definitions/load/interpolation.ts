@@ -29,13 +29,17 @@ export interface InterpolationResult {
 
 /**
  * Restricts what `${env:…}` and `${file:…}` references may read. Each check returns why a reference is forbidden, as a
- * predicate such as `is not a regular file`, or `undefined`.
+ * phrase such as `is not a regular file`, or `undefined`.
  */
 export interface ReferenceGuard {
   checkVariable(name: string): string | undefined
   checkFile(file: string): string | undefined
   checkValue(value: string, path: DocumentPath, variable?: string): string | undefined
-  /** Counts the size of a value that `file` references. @throws ToolError (65) if the total is too large */
+  /**
+   * Adds the size of a referenced value to the running total; `file` is the definitions file to name in the error.
+   *
+   * @throws ToolError (65) if the total is too large
+   */
   addBytes(count: number, file: string): void
 }
 

@@ -22,7 +22,7 @@ export const quote = (text: string) => JSON.stringify(text)
 export const describeItem = ({kind, item, redactedItem = item}: DefinitionItem) =>
   `${kind.name} ${quote(kind.title?.(redactedItem) ?? String(redactedItem.name))}`
 
-/** Like `describeItem`, with the virtual host unless it is `/`: `queue "billing.invoices" in vhost "orders"`. */
+/** Formats an object's type and name, and its virtual host unless that is `/`: `queue "invoices" in vhost "orders"`. */
 export const describeItemWithVhost = ({kind, item}: DefinitionItem) =>
   `${describeItem({kind, item})}${isInVhost(kind) && item.vhost !== '/' ? ` in vhost ${quote(String(item.vhost))}` : ''}`
 

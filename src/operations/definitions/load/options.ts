@@ -3,11 +3,14 @@ import type {ItemFilter} from '../plan/item_filter.js'
 import type {AccessOptions} from './access.js'
 
 export interface LoadOptions {
-  /** For standard input, `${env:NAME}`, and the redactor that learns the secrets. */
+  /** Provides standard input, the variables for `${env:NAME}`, and the redactors with which secrets are registered. */
   context: Pick<Context, 'io' | 'env'>
   /** The value of `--vhost`, which takes precedence over the virtual host of a file. */
   vhost?: string | undefined
-  /** The only virtual host that the objects may belong to or connect to. Default: any. `loadDesiredState` uses `vhost`. */
+  /**
+   * The only virtual host that the objects may belong to or connect to. Default: any. `loadDesiredState` sets it to the
+   * value of `--vhost`.
+   */
   onlyVhost?: string | undefined
   /** The virtual host to use if neither the flag nor the file names one. */
   defaultVhost: string
@@ -15,7 +18,7 @@ export interface LoadOptions {
   overrides?: readonly string[] | undefined
   /** Whether the files are only validated. Unresolved references are then warnings instead of errors. */
   isValidationOnly?: boolean
-  /** The objects that will be compared. The others may keep unresolved references. Default: all. */
+  /** Selects the objects to compare (`--only`). The others may keep unresolved `${…}` references. Default: all. */
   filter?: ItemFilter
   access: AccessOptions
 }

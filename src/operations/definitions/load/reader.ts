@@ -19,7 +19,8 @@ export async function loadDesiredState(paths: readonly string[], options: LoadOp
 }
 
 /**
- * Like `loadDesiredState`, for definitions that are already in memory.
+ * Validates definitions that are already in memory, and converts them to a desired state, as `loadDesiredState` does for
+ * files.
  *
  * @param name the name to show in messages instead of a file name
  * @throws ToolError (65) if the definitions are invalid

@@ -21,17 +21,17 @@ import {
   selectSecretReferences,
 } from './secrets.js'
 
-/** A document that has passed the schema. Its `value` is still as it was written. */
+/** A definitions document whose `${…}` references are resolved and that matches the schema. `value` keeps the original. */
 export interface ResolvedDocument extends DefinitionsDocument {
-  /** The contents, with values in place of references. */
+  /** The contents of the document, with `${env:…}` and `${file:…}` references replaced by their values. */
   definitions: JsonObject
-  /** The contents for display, in which references to secrets are unresolved. */
+  /** The contents of the document for display, with `${env:…}` and `${file:…}` in place of secrets. */
   redacted: JsonObject
   references: readonly ResolvedReference[]
   /** The RabbitMQ version that exported the document; `undefined` if it is not an export. */
   exportVersion: string | undefined
   isExport: boolean
-  /** The position of its file among the `--override` files, starting at 1; 0 for all base files. */
+  /** The position of the document's file among the `--override` files, starting at 1; 0 for all base files. */
   layer: number
 }
 
@@ -39,7 +39,10 @@ type Unresolved = InterpolationResult['unresolved']
 
 const credentialKinds = new Set<Kind | undefined>([user, parameter, globalParameter])
 
-/** Resolves the references in documents, validates the results and registers their secrets for redaction. */
+/**
+ * Resolves the `${env:…}` and `${file:…}` references in definitions documents, validates the results and registers their
+ * secrets for redaction.
+ */
 export class DocumentResolver {
   readonly #options: Omit<LoadOptions, 'access'>
   readonly #filter: ItemFilter
@@ -55,7 +58,7 @@ export class DocumentResolver {
     this.#log = log
   }
 
-  /** Resolves one document and logs its problems. Returns `undefined` if they make its items unusable. */
+  /** Resolves the references in one document, validates it and logs its problems. Returns `undefined` if it is unusable. */
   async resolve(source: DefinitionsDocument, layer: number): Promise<ResolvedDocument | undefined> {
     const version = source.value.rabbitmq_version ?? source.value.rabbit_version
     const isExport = version !== undefined
@@ -118,7 +121,10 @@ export class DocumentResolver {
     }
   }
 
-  /** Reports references in the secrets of an export. An export is not interpolated, so they would become the passwords. */
+  /**
+   * Logs a problem for each `${env:…}` or `${file:…}` in a secret field of an export. Exports are not interpolated, so the
+   * literal text would become the password.
+   */
   async #rejectReferences(document: DefinitionsDocument): Promise<void> {
     for (const {path, text} of findSecrets(document.value))
       if (/\$\{(?:env|file):/.test(text))

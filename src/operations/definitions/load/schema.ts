@@ -30,7 +30,7 @@ const listSchema = (category: string) => ({
   items: kinds.find((kind) => kind.category === category)?.schema ?? {},
 })
 
-/** Returns the schema of an item that requires only its identity fields. */
+/** Returns the schema for an entry under `rmqctl.absent`, which requires only the fields that identify the object. */
 function identitySchema(category: string) {
   const categoryKinds = kinds.filter((kind) => kind.category === category)
   const {schema} = categoryKinds.at(-1) as Kind
@@ -39,7 +39,7 @@ function identitySchema(category: string) {
   return {...schema, required: (schema.required as string[]).filter(isIdentityField)}
 }
 
-/** The rmqctl settings in a file. RabbitMQ's import ignores them. */
+/** The schema of the `rmqctl` section of a definitions file. RabbitMQ's import ignores that section. */
 const settingsSchema = {
   type: 'object',
   additionalProperties: false,

@@ -10,8 +10,8 @@ import {type DocumentPath, mapScalars} from '../kinds/values.js'
 import type {ResolvedReference} from './interpolation.js'
 
 /**
- * Returns a predicate that tells whether a field of the normalized item came from a reference. The item is normalized
- * again with sentinels in place of those values, to see where they end up.
+ * Returns a predicate that tells whether a field of a normalised object came from a `${env:…}` or `${file:…}` reference.
+ * The object is normalised again with markers in place of those values, to see where they end up.
  *
  * @param references the references in the item, with their paths in the document
  */
@@ -38,7 +38,7 @@ export function createSecretPredicate(
 const keywords = new Set([...queueTypes, ...exchangeTypes, ...userTags])
 
 /**
- * Selects the references whose values must not be shown.
+ * Selects the `${env:…}` and `${file:…}` references whose values must not be shown.
  *
  * @param fileNames the file names, which are public: `staging` is not a secret if a file is named `staging.yaml`
  */
@@ -72,7 +72,7 @@ function isQuotedInMessages(path: DocumentPath): boolean {
 /** Whether a path may lead into a `[key, value]` pair. Files can write a map as a list of such pairs. */
 const isInPair = (path: DocumentPath) => path.slice(-2).every((segment) => typeof segment === 'number')
 
-/** Returns why a reference could not be redacted in its position, as a clause, or else `undefined`. */
+/** Returns a problem if a `${…}` reference puts a secret where it cannot be redacted, such as in a key or an object's name. */
 export function describeMisplacedReference({path, reference}: ResolvedReference): string | undefined {
   if (isInPair(path) && path.at(-1) === 0) return `${reference} cannot be used as a key`
   const mayBeSecret = reference.startsWith('${file:') || secretVariablePattern.test(reference)
@@ -87,9 +87,9 @@ export function describeMisplacedReference({path, reference}: ResolvedReference)
 const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_key|_[\da-f]{16})\}$/i
 
 /**
- * Tells the redactors the values of references and of fields that hold secrets. In rmqctl's own messages, only
- * variables that are used in names are redacted: the author of the files could make any other value equal to a part of
- * a message, in order to hide that part.
+ * Registers the values of `${…}` references and of secret fields for redaction. In rmqctl's own messages, only variables
+ * that are used in names are redacted: the author of the files could make any other value equal to a part of a message, in
+ * order to hide that part.
  */
 export function registerSecrets(io: Io, document: JsonObject, references: readonly ResolvedReference[]): void {
   for (const {path, text, reference} of references) {
@@ -104,8 +104,9 @@ export function registerSecrets(io: Io, document: JsonObject, references: readon
 }
 
 /**
- * Finishes the redaction of a reason that `redactor.text` has processed. The broker quotes values that it rejects,
- * sometimes in a notation in which they cannot be replaced; such a reason is withheld entirely.
+ * Redacts the credentials that remain in a broker's error reason after `redactor.text` has replaced the known secrets. The
+ * broker quotes values that it rejects, sometimes in a notation in which they cannot be replaced; such a reason is withheld
+ * entirely.
  */
 export const redactReason = (redactor: Redactor, reason: string): string =>
   redactor.isQuotedIn(reason)
@@ -141,7 +142,7 @@ function findFieldName(document: JsonObject, path: DocumentPath): string {
   return field === 'value' ? String((valueAt(document, path.slice(0, 2)) as JsonObject).name) : field
 }
 
-/** A marker for referenced values, which survives normalization and never occurs in a real value. */
+/** A placeholder for the value of a `${…}` reference, which survives normalisation and never occurs in a real value. */
 const sentinel = '\ufffe'
 
 /** Returns the value at a path. Every parent along the path must exist. */

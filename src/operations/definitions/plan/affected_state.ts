@@ -16,9 +16,9 @@ import {predictState} from './prediction.js'
 import {loadPlanState, removesObject} from './risks.js'
 
 /**
- * Like `loadPlanState`, but first finds out what the old and new patterns of policies match, without querying any queue:
- * `GET /api/queues/{vhost}` and `GET /api/exchanges/{vhost}`. If only policies change, and they concern a few among many
- * queues, the counts of the other queues stay unknown.
+ * Loads as much of a virtual host as is needed to check changes for message loss. It first finds out what the old and new
+ * patterns of policies match, without querying any queue: `GET /api/queues/{vhost}` and `GET /api/exchanges/{vhost}`. If
+ * only policies change, and they concern a few among many queues, the counts of the other queues stay unknown.
  *
  * @returns `undefined` if the changes cannot make the virtual host lose messages
  */
@@ -58,7 +58,7 @@ export function selectMatching(policies: readonly JsonObject[], objects: readonl
 /**
  * Loads a virtual host with message counts only for the `matching` queues and the queues on their dead-letter routes.
  *
- * @returns `undefined` as `fetchCounts` does
+ * @returns `undefined` if a full listing is needed, because there are too many such queues or one has no count
  */
 async function loadWithFewCounts(
   client: HttpClient,
@@ -93,8 +93,8 @@ async function fetchCounts(client: HttpClient, vhost: string, names: readonly st
 }
 
 /**
- * Lists the further queues that matter for the named ones in any of the states: the queues whose dead letters may reach
- * them, and the dead-letter targets of both groups.
+ * Lists the other queues that dead-lettering links to the named ones in any of the states: those whose dead letters may
+ * reach them, and the dead-letter targets of both groups.
  */
 function listRelatedQueues(states: readonly VhostState[], names: readonly string[]): string[] {
   const routes = states.flatMap(groupByDeadLetterRoute)
@@ -104,7 +104,10 @@ function listRelatedQueues(states: readonly VhostState[], names: readonly string
   return followRoutes(routes, withUpstream, maxCount).slice(names.length)
 }
 
-/** Returns the named queues, followed by all that their routes lead to. It gives up beyond `maxCount` queues. */
+/**
+ * Returns the named queues, followed by all queues that their dead-letter routes lead to. It gives up beyond `maxCount`
+ * queues.
+ */
 function followRoutes(routes: readonly SharedRoute[], names: readonly string[], maxCount: number): string[] {
   const reached = new Set(names)
   for (const name of reached) {

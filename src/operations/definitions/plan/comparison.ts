@@ -42,11 +42,11 @@ import {
 import {planRecoveries} from './unfinished_runs.js'
 
 interface ComparisonOptions extends PruneOptions, AnalysisOptions {
-  /** Default: all objects. */
+  /** Selects the objects to compare (`--only`). Default: all. */
   filter?: ItemFilter
   /** Whether to exclude a change from the plan. */
   isExcluded?: (change: Change) => boolean
-  /** The queues and exchanges that the command line names. Default: those of the desired state. */
+  /** The queues and exchanges whose interrupted replacements the plan should finish. Default: those of the desired state. */
   selection?: RunSelection
   findMigratedQueue?: (queue: ResourceRef) => MigratedQueue | undefined
 }
@@ -63,7 +63,7 @@ export interface MigratedQueue {
 export interface Comparison {
   cluster: string
   plan: Plan
-  /** The values of resolved references, which must not appear in any message. */
+  /** The values of `${env:…}` and `${file:…}` references, which must not appear in any message. */
   secrets: ReadonlySet<string>
   /** Warnings about the files and the broker. */
   notes: string[]
@@ -127,9 +127,10 @@ export async function compareWithBroker(
 }
 
 /**
- * Adds the `vhostBehaviour` of migrated queues once per virtual host: to its own change, or else to its first queue.
+ * Attaches the effects of another default queue type on the new cluster to one change per virtual host: that of the virtual
+ * host itself, or else that of its first queue.
  *
- * @param migrated has an entry for each change
+ * @param migrated the migrated queue, if any, for the change at the same index
  */
 function withVhostBehaviour(changes: readonly Change[], migrated: readonly (MigratedQueue | undefined)[]): Change[] {
   const pending = new Map<string, BehaviourChange[]>()
@@ -145,7 +146,10 @@ function withVhostBehaviour(changes: readonly Change[], migrated: readonly (Migr
   })
 }
 
-/** Removes referenced values from risks and behaviour. The limit in a live policy may also have come from a reference. */
+/**
+ * Removes the values of `${env:…}` and `${file:…}` references from the risks and behaviour changes of a plan. The limit in
+ * a live policy may also have come from a reference.
+ */
 function withoutSecrets(plan: Plan, secrets: ReadonlySet<string>): Plan {
   const encodedSecrets = [...secrets].flatMap((secret) => [...listEncodings(secret)])
   const isSecret = (value: unknown) =>
@@ -230,8 +234,8 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
 }
 
 /**
- * Finds the shovels that are deleted while a queue is replaced. After an interruption, only a definitions file can
- * restore one, so any other shovel is a blocker.
+ * Finds the shovels that must be deleted while a queue is replaced. A shovel that the files do not list blocks the
+ * replacement, because nothing could restore it after an interruption.
  *
  * @param listedItems the objects that the files list, even if they need no change
  * @returns the changes with their shovels, the risks of stopping them, and notes about AMQP 1.0 clients and about

@@ -37,11 +37,11 @@ export interface ConversionOptions {
   ignoresClients: boolean
 }
 
-/** The desired state as definitions, and notes for the user as sentences without a final period. */
+/** A planned conversion to quorum queues: the definitions to apply, and notes for the user without full stops. */
 export interface QuorumConversion {
   definitions: JsonObject
   notes: string[]
-  /** What has been read, by virtual host, so that the plan need not read it again. */
+  /** The state and clients of each virtual host that was read, so that the plan need not read them again. */
   loaded: Map<string, LoadedVhost>
 }
 
@@ -101,7 +101,10 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
 
 interface VhostInfo extends ClientFacts {
   state: VhostState
-  /** The journals of interrupted runs that include a selected queue. They must be verified or confirmed before use. */
+  /**
+   * The stored progress (journals) of interrupted replacements that include a selected queue. A journal may be forged, so
+   * it must be verified or confirmed before use.
+   */
   unfinished: readonly Journal[]
 }
 

@@ -19,7 +19,7 @@ function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: L
   return desired.present.has(key) || (!desired.absent.has(key) && live?.find(kind, item) !== undefined)
 }
 
-/** Returns the first dependency of an item that does not exist, or `undefined`. */
+/** Returns the first missing object that another depends on, such as the queue of a binding, or `undefined`. */
 export const findMissingDependency = ({kind, item}: DesiredItem, desired: DesiredState, live: LiveState) =>
   listDependencies(kind, item).find((dependency) => !willExist(dependency, desired, live))
 
@@ -52,9 +52,9 @@ export async function createMissingDependencyError(
 }
 
 /**
- * Returns a warning for each object that is referenced but not listed, although the files have a list for its category.
- * Such an object must already exist on the broker: a queue with a wrong dead letter exchange silently drops
- * dead-lettered messages.
+ * Returns a warning for each object that is referenced but not listed, although the files list objects of that type. Such
+ * an object must already exist on the broker: a queue with a wrong dead letter exchange silently drops dead-lettered
+ * messages.
  */
 export function describeMissingDependencies(desired: DesiredState): Promise<string[]> {
   const isExpected = ({kind, item}: DefinitionItem) =>

@@ -53,7 +53,7 @@ import {findPlanRisks, needsState, observeDeletedQueues} from './risks.js'
 import {withDefaultTypeBlockers} from './untyped_queues.js'
 
 interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
-  /** Effects that lose no messages, as sentences without a full stop. */
+  /** Notes for the user about side effects that lose no messages, as sentences without a full stop. */
   notes?: string[]
 }
 
@@ -71,7 +71,7 @@ export interface LoadedVhost {
 }
 
 export interface AnalysisOptions {
-  /** All virtual hosts of the desired state, if the command has just read them. */
+  /** The state and clients of every virtual host in the plan, by name, if the command has just read them. */
   loaded?: ReadonlyMap<string, LoadedVhost>
   /**
    * Whether the command line accepts every risk. The analysis then waits for no message count or size, and keeps the
@@ -80,7 +80,10 @@ export interface AnalysisOptions {
   acceptsAllRisks?: boolean
 }
 
-/** Reads each affected virtual host once, and returns the changes with their effects and blockers, and the risks. */
+/**
+ * Reads each affected virtual host once, and finds the side effects of the changes, the reasons why any cannot be applied,
+ * and the risks of message loss.
+ */
 export async function analyseChanges(
   client: HttpClient,
   changes: readonly Change[],
@@ -161,7 +164,7 @@ function toBlockingEffects({users, receivers}: QueueUsers, callerName: string): 
   return blockedUsers.length > 0 || receivers.length > 0 ? {blockedUsers} : {}
 }
 
-/** Fetches the `contents` of a virtual host that a change deletes. Other changes have none. */
+/** Fetches the keys of all objects in the virtual host that a change deletes. Returns `{}` for any other change. */
 async function fetchContentEffects(client: HttpClient, change: Change): Promise<Effects> {
   if (change.kind !== vhost || change.action !== 'delete') return {}
   const contents = await fetchVhostContents(client, vhostNameOf(change))
@@ -197,9 +200,9 @@ function withDeletedContents(change: Change, state: VhostState): Change {
 }
 
 /**
- * Chooses the exchanges through which the messages of replaced queues return.
+ * Chooses the exchange, such as `orders.rmqctl`, through which the messages of each replaced queue are moved back.
  *
- * @throws ToolError (65) if other exchanges have taken all names for a queue's lasting exchange
+ * @throws ToolError (65) if other exchanges have taken all the possible names
  */
 async function analyseReturns(client: HttpClient, state: VhostState, changes: readonly Change[]) {
   const names = changes.filter(movesMessages).map(({item}) => String(item.name))
@@ -246,8 +249,8 @@ function describeExcess(before: VhostState, changes: readonly Change[]): string[
 }
 
 /**
- * Removes the outage from each quorum queue that only looks unavailable because a killed run has half deleted it. The
- * recovery checks such a queue, and discards no messages.
+ * Treats a quorum queue as available if it only looks down because an interrupted replacement has half deleted it. Resuming
+ * that replacement checks the queue, and discards no messages.
  */
 async function ignorePendingDeletions(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(isAvailable)) return state
@@ -334,7 +337,7 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
   return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
 }
 
-/** Returns the `detail` of a risk if clients that cannot be blocked may use an object while it is replaced. */
+/** Describes the risk of message loss from clients that cannot be blocked while a queue or an exchange is replaced, if any. */
 async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, {users, receivers}: QueueUsers) {
   if (kind === exchange) return describePublishers(client, toResourceRef(item))
   const caller = await session.whoami(client)

@@ -8,7 +8,7 @@ export class ItemFilter {
   readonly #selectors: readonly {selectedKinds: readonly Kind[]; pattern: RegExp}[]
 
   /**
-   * @param selectors such as `policies`, `queues,exchanges` or `queues/^billing\.`
+   * @param selectors the values of `--only`, such as `policies`, `queues,exchanges` or `queues/^billing\.`
    * @throws ToolError (64) for an unknown kind or an invalid regular expression
    */
   constructor(selectors: readonly string[] = []) {

@@ -20,9 +20,9 @@ import {predictState} from './prediction.js'
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /**
- * Finds the risks of the federation upstreams and shovels among the pending changes of a plan.
+ * Finds the risks of message loss from the federation upstreams and shovels among the pending changes of a plan.
  *
- * @param isAccepted selects the risks that are not worth a wait for the count of a source queue
+ * @param isAccepted whether the user accepts a risk, so that there is no need to wait for the count of a source queue
  */
 export async function fetchLinkRisks(
   client: HttpClient,

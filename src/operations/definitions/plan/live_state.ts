@@ -32,18 +32,18 @@ export class LiveState {
    */
   find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(itemKeyOf(kind, item))
 
-  /** Lists the fetched objects, in the order of their kinds. */
+  /** Lists the fetched objects, grouped by type in creation order. */
   list = (): DefinitionItem[] =>
     kinds.flatMap((kind) => Array.from(this.#objects.get(kind)?.values() ?? [], (item) => ({kind, item})))
 }
 
 /** The part of a broker to read. */
 interface Scope {
-  /** The virtual hosts whose objects are read; by default, all. Their own records are read whatever `kinds` says. */
+  /** The virtual hosts whose objects are read; by default, all. The virtual hosts themselves are always read. */
   vhosts?: readonly string[] | undefined
-  /** The kinds of which all objects are needed. */
+  /** The object types, such as queues, to list in full. */
   kinds: readonly Kind[]
-  /** Further objects, with at least their identity fields. */
+  /** Individual objects to read in addition, each with at least the fields that identify it. */
   items?: readonly DefinitionItem[]
   /** The states of all `vhosts`, if the caller has just loaded them. Their queues and policies are not read again. */
   states?: readonly VhostState[] | undefined
@@ -55,7 +55,7 @@ interface Scope {
  */
 const maxExportedQueues = 1000
 
-/** Fetches the objects in a scope. Nonexistent virtual hosts and rmqctl's internal objects are skipped. */
+/** Fetches the selected objects from the broker. Nonexistent virtual hosts and rmqctl's internal objects are skipped. */
 export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<LiveState> {
   const {items = [], states} = scope
   const listedKinds = new Set(scope.kinds)
@@ -98,7 +98,10 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
   )
 }
 
-/** Omits the lasting exchanges that lead only to their queues, and their bindings, unless they are among `named`. */
+/**
+ * Omits the `QUEUE.rmqctl` exchanges through which rmqctl delivers to single queues, and their bindings, unless they are
+ * among `named`.
+ */
 function withoutLastingExchanges(objects: Map<Kind, Map<string, JsonObject>>, named: readonly DefinitionItem[]) {
   const namedKeys = new Set(named.filter(({kind}) => kind === exchange).map(({item}) => itemKeyOf(exchange, item)))
   const groupByVhost = (kind: Kind) => groupBy([...(objects.get(kind)?.values() ?? [])], (item) => item.vhost)
@@ -149,7 +152,7 @@ export const fetchVhostContents = async (client: HttpClient, name: string): Prom
 export const isInternalItem = (item: JsonObject) =>
   [item.name, item.source, item.destination, item.user].some((name) => typeof name === 'string' && isRmqctlObject(name))
 
-/** Identifies a queue or an exchange. */
+/** Returns the virtual host and name of a queue or an exchange. */
 export const toResourceRef = (item: JsonObject): ResourceRef => ({vhost: String(item.vhost), name: String(item.name)})
 
 const indexVisible = (kind: Kind, items: readonly JsonObject[]) =>

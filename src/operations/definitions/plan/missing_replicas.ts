@@ -25,7 +25,7 @@ interface MissingReplicas<T> {
   queue: T
   /** Whether all nodes are known to be in service, so that no returning node can bring the queue back. */
   isBroken: boolean
-  /** Names the queue and gives advice, without a full stop. */
+  /** A message that names the queue and gives advice, without a full stop. */
   description: string
 }
 

@@ -3,7 +3,7 @@ import type {JsonObject} from '../../../lib/json.js'
 import type {PendingCount, ResourceRef} from '../../state/counts.js'
 import type {Change} from './plan.js'
 
-/** What has become of a change. */
+/** The result of applying one change of a plan, with the error if it failed. */
 export type Outcome = Readonly<{result: 'done' | 'failed' | 'skipped'; error?: string}>
 
 /** The progress and the results of applying the changes of a plan, which itself never changes. */
@@ -33,7 +33,10 @@ export class Outcomes {
     this.#outcomes.set(change, {result: 'failed', error})
   }
 
-  /** Like `fail`. Rethrows any error other than a ToolError, because that is a bug. */
+  /**
+   * Marks a change as failed, with the message of an error. Rethrows any error other than a ToolError, because that is a
+   * bug.
+   */
   failWith(change: Change, error: unknown): void {
     if (!(error instanceof ToolError)) throw error
     // The broker's reason is more specific than the request, which may have included other objects.

@@ -27,7 +27,7 @@ import type {LiveState} from './live_state.js'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
 
-/** The flags that a change can require before it is applied. */
+/** The command-line options, without dashes, that a change can require before it is applied. */
 export const requiredFlags = ['replace', 'disconnect', 'allow-data-loss', 'ignore-clients'] as const
 
 export type RequiredFlag = (typeof requiredFlags)[number]
@@ -36,10 +36,10 @@ export type RequiredFlag = (typeof requiredFlags)[number]
 export type Change = Readonly<{
   action: ChangeAction
   kind: Kind
-  /** The desired item, or the live item for a deletion. */
+  /** The desired definition of the object, or its current one for a deletion. */
   item: JsonObject
   redactedItem?: DefinitionItem['redactedItem']
-  /** The item as it is on the broker. */
+  /** The current definition of the object on the broker, if it exists. */
   live?: JsonObject
   differences: readonly Difference[]
   isSecret: DesiredItem['isSecret']
@@ -50,10 +50,10 @@ export type Change = Readonly<{
 
 /** What a change does besides changing its object. Empty until the plan has been analysed. */
 export type Effects = Readonly<{
-  /** The messages in the affected queue or virtual host. */
+  /** The number of messages in the affected queue or virtual host. */
   messages?: Count
   consumers?: Count
-  /** Set if the queue, or a queue in the virtual host, is unavailable: see `describeOutage`. */
+  /** Why the queue, or a queue in the virtual host, is unavailable, such as that its node is down. Absent if none is. */
   outage?: string | undefined
   /** The keys of all objects in a virtual host that is being deleted. */
   contents?: ReadonlySet<string>
@@ -66,11 +66,11 @@ export type Effects = Readonly<{
   blockedUsers?: string[]
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
-  /** Whether the queue is bound to its lasting exchange, which `bindings` omits. */
+  /** Whether the queue is bound to the `QUEUE.rmqctl` exchange that rmqctl delivers through. `bindings` omits that binding. */
   hasLastingExchange?: boolean
-  /** The exchange through which the messages of a replaced queue return. */
+  /** The exchange, such as `orders.rmqctl`, through which messages are moved back to a replaced queue. */
   returnExchange?: string
-  /** Whether the plan has a risk for the object, or for one in the deleted virtual host. */
+  /** Whether the plan may lose messages of this object, or of one in the deleted virtual host. */
   hasRisk?: boolean
   /** How a replaced or migrated queue, or a virtual host with a new default type, will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
@@ -80,13 +80,13 @@ export type Effects = Readonly<{
   bindings?: JsonObject[]
 }>
 
-/** Returns a change with further effects. */
+/** Returns a copy of a change with the given side effects merged into its `effects`. */
 export const withEffects = (change: Change, effects: Effects): Change => ({
   ...change,
   effects: {...change.effects, ...effects},
 })
 
-/** Lists the flags that a change requires. */
+/** Lists the command-line options, such as `replace`, that a change requires before it is applied. */
 export function listNeeds({action, effects}: Change): RequiredFlag[] {
   const isNeeded = {
     replace: action === 'replace',
@@ -130,12 +130,12 @@ export const keepsMessages = ({action, live, effects}: Change): boolean =>
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 /**
- * The part of a plan that ends an interrupted run, before any other change. The plan decides what the run's objects
- * become: an object without a change only gets its messages and bindings back.
+ * The part of a plan that finishes an interrupted replacement of queues or exchanges, before any other change. The plan
+ * decides what the run's objects become: an object without a change only gets its messages and bindings back.
  */
 export interface Recovery {
   run: UnfinishedRun
-  /** The changes of the plan that create or replace the run's objects. */
+  /** The changes of the plan that create or replace the queues and exchanges of the interrupted run. */
   changes: Map<ItemRef, Change>
   /** The users whose clients are blocked while the recovery applies its `changes`. */
   blockedUsers: string[]
@@ -149,11 +149,11 @@ export interface Recovery {
 }
 
 export type Plan = Readonly<{
-  /** The interrupted runs that are ended first. */
+  /** The interrupted replacements to finish before any other change. */
   recoveries: Recovery[]
   /** The temporary and migration queues of rmqctl in the compared virtual hosts. */
   internalQueues: readonly ResourceRef[]
-  /** The listed quorum queues that need no change. */
+  /** The quorum queues in the files that need no change. */
   unchangedQuorumQueues: readonly DefinitionItem[]
   changes: readonly Change[]
   /** The risks that need `--allow-data-loss`. */
@@ -168,7 +168,7 @@ export type Plan = Readonly<{
   isPrunable: boolean
   /** Unmanaged objects that `--prune-vhosts` or `--prune-users` would delete if the broker did not protect them. */
   protectedItems: DefinitionItem[]
-  /** The number of listed objects that RabbitMQ creates itself. */
+  /** The number of objects in the files that RabbitMQ creates itself. */
   builtIn: number
   /** The number of bindings in an export whose queue or exchange does not exist. */
   dangling: number
@@ -190,7 +190,7 @@ interface PlanOptions extends PruneOptions {
   username: string
   /** The versions of the running nodes, such as `4.0.5`. */
   versions: readonly string[]
-  /** Whether the live state has all objects in the scopes of the files. */
+  /** Whether the broker's objects were listed in full, rather than only those that the files name. */
   isComplete: boolean
   /** Whether an object is selected by `--only`. */
   isSelected: (kind: Kind, item: JsonObject) => boolean
@@ -282,7 +282,7 @@ function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
   return listDifferences(Object.fromEntries(fields), Object.fromEntries(emptyMaps))
 }
 
-/** Finds the live objects that are in the scopes of the files but that no file mentions. */
+/** Finds the objects on the broker that no file mentions, among the types and virtual hosts that the files manage. */
 function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveState, options: PlanOptions) {
   const scopeKeys = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
   const unmanaged = live.list().filter(({kind, item}) => {

@@ -24,7 +24,7 @@ export interface PolicyUpdate {
 }
 
 /**
- * Plans an update as `apply` would plan the whole policy, with the data that queues would lose.
+ * Plans a partial update of a policy as `apply` would plan the resulting policy, including the risks of message loss.
  *
  * @throws ToolError (65) for an invalid value, a missing policy, or a definition that would be empty
  * @throws NothingChanged (2) if the policy changes meanwhile
@@ -75,10 +75,7 @@ async function getPolicy(client: HttpClient, kind: Kind, {vhost, name}: PolicyUp
   throw new ToolError(`there is no ${kind.name} '${name}' in vhost '${vhost}': ${advice}`, 'dataError')
 }
 
-/**
- * Builds a desired state with one item, which is not interpolated. Its scope names no virtual host, so nothing is
- * pruned.
- */
+/** Builds a desired state that consists of one policy. No `${…}` reference is resolved, and nothing is pruned. */
 function toSingleItemState(kind: Kind, item: JsonObject, notes: string[]): DesiredState {
   const file = 'the command line'
   const origin = {file, where: async () => file, layer: 0, isExported: false, isSecret: () => false}

@@ -18,11 +18,11 @@ function tagToRead(kind: Kind): AccessLevel {
 }
 
 /**
- * Lists the kinds to read from a broker. An administrator reads all kinds. Other users read the kinds that the filter
- * selects or, without a filter, the kinds that a policymaker can see.
+ * Lists the object types to read from a broker. An administrator reads all. Other users read those that the filter selects
+ * or, without a filter, those that a policymaker can see.
  *
- * @param onlyVhost `undefined` for all virtual hosts
- * @throws ToolError (77) if the user cannot list all objects of those kinds
+ * @param onlyVhost the virtual host to read, or `undefined` for all virtual hosts
+ * @throws ToolError (77) if the user cannot list all objects of those types
  */
 export async function listReadableKinds(client: HttpClient, onlyVhost?: string, filter = new ItemFilter()) {
   const user = await session.whoami(client)

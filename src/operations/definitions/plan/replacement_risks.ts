@@ -13,7 +13,10 @@ import {toResourceRef} from './live_state.js'
 import {type Change, keepsMessages, movesMessages, replacesQueue} from './plan.js'
 import {predictState} from './prediction.js'
 
-/** Finds what may be lost while objects are missing, clients are blocked, and messages wait in temporary queues. */
+/**
+ * Finds the risks of message loss during the replacement of queues and exchanges: while they are missing, clients are
+ * blocked, and messages wait in temporary queues.
+ */
 export function findReplacementRisks(before: VhostState, after: VhostState, changes: readonly Change[]): Risk[] {
   const replacements = changes.filter(({action}) => action === 'replace')
   if (replacements.length === 0) return []
@@ -91,7 +94,7 @@ export function findReplacementRisks(before: VhostState, after: VhostState, chan
   })
 }
 
-/** Creates a hazard of the procedure that replaces an object. */
+/** Creates a risk of losing messages while a queue or an exchange is being replaced, described by `detail`. */
 export const duringReplacement = (detail: string): Hazard => ({cause: 'replacement', when: 'now', detail})
 
 /** Identifies the queue or exchange of a change. */

@@ -15,10 +15,11 @@ import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import {type Change, movesMessages, type Plan, type Recovery} from './plan.js'
 
 /**
- * Checks that the broker and the user can carry out the changes of a plan. The features that single objects need are
- * blockers in the plan instead.
+ * Checks that the broker and the user can carry out the changes of a plan. Whether the RabbitMQ version supports each
+ * object is checked during planning instead.
  *
- * @throws NothingChanged (69, 77) as `preflight` does, (2) if the plan would lock out the last administrator
+ * @throws NothingChanged (69, 77) if the broker or the user does not meet a requirement, (2) if the plan would lock out the
+ *   last administrator
  */
 export async function preflightPlan(client: HttpClient, plan: Plan): Promise<void> {
   const {name} = await session.whoami(client)
@@ -38,7 +39,7 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
 /**
  * Returns the error with which `apply` would refuse a plan whatever its options, and its reason as redacted sentences.
  *
- * @param redactor knows the referenced values in the names that a reason may quote
+ * @param redactor removes the values of `${…}` references from the object names in the reason
  */
 export async function predictFailure(
   client: HttpClient,

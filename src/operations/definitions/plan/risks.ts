@@ -28,7 +28,10 @@ export const removesObject = ({kind, action}: Step): boolean =>
 /** Whether a change can make its virtual host lose messages. */
 export const needsState = (change: Step): boolean => isPolicyKind(change.kind) || removesObject(change)
 
-/** Loads what `findPlanRisks` needs for the changes of a virtual host. */
+/**
+ * Loads a virtual host to check changes for message loss: its policies and queues, and all exchanges and bindings if the
+ * changes can affect routing.
+ */
 export async function loadPlanState(
   client: HttpClient,
   name: string,
@@ -40,7 +43,10 @@ export async function loadPlanState(
   return withoutTemporaryPolicies(await loadVhost(client, name, {queues: 'all', exchanges: routes, listedQueues}))
 }
 
-/** Begins or continues to observe the quorum queues that changes delete, so that all virtual hosts share one wait. */
+/**
+ * Starts or continues to watch the quorum queues that are to be deleted for activity, in order to prove them empty. They
+ * are watched together, so that all virtual hosts share one wait.
+ */
 export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[]): Promise<IdlePeriod[]> {
   const deletions = changes.filter(({action, effects}) => action === 'delete' && !effects.hasRisk)
   const deleted = await mapConcurrently(deletions, async ({kind, item}) => {
@@ -53,7 +59,8 @@ export async function observeDeletedQueues(client: HttpClient, changes: readonly
 }
 
 /**
- * Finds the risks that need `--allow-data-loss`. The plan and its revalidation both call it.
+ * Finds the ways in which the changes to a virtual host may lose messages, and so need `--allow-data-loss`. It is called
+ * when planning, and again before applying.
  *
  * @param changes all pending changes of the virtual host, since one may restore what another breaks
  */
@@ -79,12 +86,12 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
 /** The states through which the changes of a plan take one virtual host. */
 interface Forecast {
   before: VhostState
-  /** The intermediate states: see `listStages`. */
+  /** The predicted states of the virtual host while the plan is partly applied. */
   stages: VhostState[]
   after: VhostState
   /** The final state if replaced queues kept their types. It reveals the side effects of a conversion. */
   withOldTypes: VhostState
-  /** The `item` of every change. */
+  /** The definitions of all objects that the plan changes. */
   plannedItems: ReadonlySet<unknown>
   /** The names of the queues that are replaced by classic queues, and have no clients to block. */
   unusedClassicReplacements: ReadonlySet<unknown>
@@ -104,7 +111,10 @@ function createForecast(before: VhostState, changes: readonly Change[]): Forecas
   }
 }
 
-/** Finds the risks of all exchanges that are not exempt. Intermediate states count only for an exchange that stays. */
+/**
+ * Finds the risks of message loss at exchanges that need `--allow-data-loss`. The states of a partly applied plan are
+ * checked only for exchanges that are not deleted.
+ */
 function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
   const risks = (before.facts.topology?.exchanges ?? []).flatMap(({name}) => {
     const states = after.routing.findExchange(name) ? [after, ...stages] : [after]
@@ -119,7 +129,7 @@ interface QueueRisk {
   isUpdate: boolean
 }
 
-/** Finds the risks of a queue in the final and the intermediate states, including exempt risks. */
+/** Finds the ways in which a queue may lose messages during and after a plan, even those that need no `--allow-data-loss`. */
 function findQueueRisks({before, stages, after}: Forecast, live: QueueRecord): QueueRisk[] {
   const {name} = live
   const successor = after.findQueue(name)
@@ -155,7 +165,7 @@ const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueReco
     ),
   )
 
-/** Whether a risk sends messages to an existing queue that has no room for them. */
+/** Whether the dead-lettered or rerouted messages of a risk go to an existing queue that is already full. */
 const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): boolean =>
   displaced.some((name) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before))
 
@@ -166,15 +176,15 @@ const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): 
 const isUnreachableLimit = ({before, unusedClassicReplacements}: Forecast, {cause, name}: Risk): boolean =>
   cause === 'delivery-limit' && unusedClassicReplacements.has(name) && before.consumers(name) === 0
 
-/** Gives each queue that other risks may overflow a risk of its own, which the user must accept separately. */
+/** Creates a risk for each queue that dead-lettered or rerouted messages may overflow. The user must accept it separately. */
 const findDisplacementRisks = (before: VhostState, risks: readonly Risk[]): Risk[] =>
   [...new Set(risks.flatMap((risk) => risk.displaced ?? []))]
     .filter((name) => before.findQueue(name))
     .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
 
 /**
- * Selects the queues whose risks need analysing. It omits empty queues that can only lose a dead-letter route on which
- * no message waits: that risk is exempt, and slow to work out for a chain of delay queues.
+ * Selects the queues whose risks need analysing. It omits empty queues that can only lose a dead-letter route on which no
+ * message waits: that risk needs no `--allow-data-loss`, and is slow to work out for a chain of delay queues.
  */
 function selectExposedQueues(before: VhostState, after: VhostState, changes: readonly Change[]): QueueRecord[] {
   const mayAddRoutes =
@@ -207,8 +217,8 @@ const withOldType = (change: Change): Step =>
   replacesQueue(change) ? {...change, item: omitFields(change.item, ['type'])} : change
 
 /**
- * Selects the new queues and bindings behind the dead-letter and alternate exchanges that existing objects get. They are
- * created before the policies, because the broker would drop messages until they exist.
+ * Selects the creations of queues and bindings that will receive from the dead-letter or alternate exchanges which the plan
+ * sets on existing objects. They are created before the policies, because the broker would drop messages until they exist.
  */
 export const selectNewRoutes = (changes: readonly Change[]): Change[] =>
   groupValues(changes, vhostNameOf).flatMap((group) => {

@@ -20,7 +20,7 @@ import {duringReplacement} from './replacement_risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => itemKeyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 
-/** Selects the queues and exchanges among some definitions. */
+/** Returns a filter that selects interrupted replacements by the queues and exchanges in the given definitions. */
 export function toSelection(items: readonly DefinitionItem[]): RunSelection {
   const resources = items.filter(({kind}) => kind === queue || kind === exchange)
   const keys = new Set(resources.map(({kind, item}) => itemKeyOf(kind, item)))
@@ -31,9 +31,9 @@ export function toSelection(items: readonly DefinitionItem[]): RunSelection {
 }
 
 /**
- * Plans the recovery of the unfinished runs that a plan concerns, and changes nothing.
+ * Plans how to finish the interrupted replacements that involve the objects or users of a plan. It changes nothing.
  *
- * @returns the recoveries, and notes about the journals that the plan leaves alone
+ * @returns the recoveries, and notes about the interrupted replacements that the plan leaves alone
  */
 export async function planRecoveries(
   client: HttpClient,
@@ -92,8 +92,8 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
 }
 
 /**
- * Whether a recovery may lose the messages in the temporary queue of an object, which the plan's change does not count. A
- * journal that allowed loss makes `--allow-data-loss` necessary again, but cannot grant it.
+ * Whether finishing an interrupted replacement may lose the messages in its temporary queue. If the interrupted run allowed
+ * loss, `--allow-data-loss` must be given again.
  */
 function mayLoseTemporaryMessages(
   {item, isReplaced, hasTemporaryObject}: UnfinishedRun['objects'][number],
@@ -125,7 +125,10 @@ export function concernsRun(
   return listedItems.some((entry) => refersToItem(journal, entry)) || changes.some((change) => affects(journal, change))
 }
 
-/** Whether an object is a queue or an exchange that a journal replaces, or refers to one, as a binding does. */
+/**
+ * Whether an object is a queue or an exchange of an interrupted replacement (`journal`), or refers to one, as a binding
+ * does.
+ */
 function refersToItem(journal: Journal, {kind, item}: DefinitionItem): boolean {
   const isReplaced = (type: unknown, name: unknown) =>
     item.vhost === journal.vhost && journal.items.some((replaced) => replaced.kind === type && replaced.name === name)

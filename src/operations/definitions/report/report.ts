@@ -22,7 +22,7 @@ import {
 import {describeChange, redactDifference} from './details.js'
 import {describeSharedCause, redactRisks} from './risks.js'
 
-/** Determines the color of an entry. */
+/** The action or failure that determines the colour of a line in a printed plan. */
 type PlanTone = ChangeAction | 'failed'
 
 /** The display form of one object in a plan. Its strings contain no control characters. */
@@ -51,7 +51,7 @@ const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~',
 export interface PlanReport {
   cluster: string
   plan: Plan
-  /** The flags that are still required to apply the plan, with any values, but without the dashes. */
+  /** The options still required to apply the plan, without their dashes, such as `replace` or `allow-data-loss-for=orders`. */
   missingFlags: readonly string[]
   /** Why the plan cannot be applied, as redacted sentences. */
   failure?: string | undefined
@@ -131,7 +131,7 @@ export interface PlanLine {
   tone: PlanTone
 }
 
-/** The indent of details that have their own lines. */
+/** The indent, in columns, of the details of a change when they are printed below its title. */
 export const detailIndent = 4
 
 /**

@@ -1,7 +1,7 @@
 import {describeLastingExchanges} from '../../messages/lasting_exchange.js'
 import type {PlanReport} from './report.js'
 
-/** Says how the messages of replaced queues return to them, in sentences without a full stop. */
+/** Returns notes, without full stops, that name the exchanges through which messages are moved back to replaced queues. */
 export function describeReturns({plan, outcomes}: PlanReport): string[] {
   // A replacement that was rolled back has moved its messages too.
   const changes = plan.changes.filter((each) => !outcomes || outcomes.isDone(each) || outcomes.shares.get(each))

@@ -6,16 +6,19 @@ import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {isRiskOf, type Plan} from '../plan/plan.js'
 import {formatDifference} from './details.js'
 
-/** A part of a plan below its changes. Its strings contain no control characters. */
+/**
+ * A section that is printed below the changes of a plan, such as "Risk of message loss". Its strings contain no control
+ * characters.
+ */
 export interface PlanSection {
   title: string
   /** Whether the section lists risks that need an option, such as `--allow-data-loss`. */
   isHarmful: boolean
-  /** Each cause once, with a line for each of its objects. */
+  /** The distinct causes in the section, each with one line per affected object. */
   causes: {cause: string; lines: string[]}[]
 }
 
-/** Returns the risks of a plan, with references in place of the names that came from them. */
+/** Returns the risks of a plan for display: a name that came from a `${env:…}` reference is replaced by that reference. */
 export function redactRisks({changes, risks}: Plan): Risk[] {
   const redacted = changes.filter(({redactedItem}) => redactedItem)
   return risks.map((risk) => ({
@@ -25,7 +28,7 @@ export function redactRisks({changes, risks}: Plan): Risk[] {
   }))
 }
 
-/** Describes the cause of a risk in words that all objects with that cause share. */
+/** Describes the cause of a risk without naming its queue or exchange, so that a report can group objects by cause. */
 export function describeSharedCause({kind, cause, detail, fields}: Risk): string {
   const settings = fields.length > 0 ? ` (${fields.map(formatDifference).join(', ')})` : ''
   return `${detail === undefined ? riskCauses[cause] : `the ${kind} ${detail}`}${settings}`

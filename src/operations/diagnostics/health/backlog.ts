@@ -40,12 +40,12 @@ function isGrowingSteadily(queue: QueueSnapshot): boolean {
   return lengths.length > 1 && lengths.slice(1).every((older, index) => older < Number(lengths[index]))
 }
 
-/** Consumers that need longer than this to clear the backlog are too slow. */
+/** The longest acceptable time to consume the backlog of a growing queue. Beyond it, the queue is reported. */
 const maxBacklogSeconds = 300
 
 /**
- * The lowest rate, in messages per second, that a minute of samples can tell from 0. It stands in for lower rates,
- * because a few messages may be waiting for one long job.
+ * The lowest rate, in messages per second, that a minute of samples can tell from 0. Lower consume rates are rounded up to
+ * it, because a few messages may be waiting for one long job.
  */
 const minMeasurableRate = 1 / 60
 
@@ -134,7 +134,10 @@ export const noConsumerRule = healthRule('no-consumer', 'backlog', (cluster) => 
     })
 })
 
-/** Judges a queue that has messages and no consumer. Returns `undefined` for a delay queue. */
+/**
+ * Returns the severity and an explanation for a queue that has messages and no consumer, or `undefined` if it is a delay
+ * queue, where that is expected.
+ */
 function judgeBacklog(
   cluster: ClusterView,
   queue: QueueSnapshot,
@@ -168,7 +171,7 @@ function hasLostItsConsumers(queue: QueueSnapshot): boolean {
   return getsWork && hasHadConsumer(queue) && isConstant(stats?.deliver_get_details)
 }
 
-/** Whether a queue is part of a chain that composes a long delay from ever shorter ones. */
+/** Whether a queue is one level in a chain of delay queues, each of which dead-letters to another with a shorter TTL. */
 function isDelayLevel(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const onlyDelays = (each: QueueSnapshot) =>
     cluster.retention(each).isDelayQueue &&

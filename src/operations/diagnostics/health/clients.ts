@@ -65,9 +65,9 @@ export const mayBeCelery = (connection: Connection | undefined) => connection?.c
 const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
 
 /**
- * Reports consumers that hold messages without acknowledging them. A hung consumer looks like one with a long job, or
- * like a Celery worker with countdown tasks. So the finding is an error only if the consumer has never acknowledged a
- * message, and keeps others waiting because it is at a prefetch limit of several.
+ * Reports consumers that hold messages without acknowledging them. A hung consumer looks like one with a long job, or like
+ * a Celery worker with countdown tasks. So the finding is an error only if the consumer has never acknowledged a message,
+ * and keeps others waiting because it is at a prefetch limit above 1.
  */
 export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) => {
   const judge = (group: ConsumerGroup) => findStuckConsumer(cluster, group) ?? []
@@ -184,7 +184,7 @@ export const uncheckedConsumersRule = healthRule('unchecked-consumers', 'unknown
   }))
 })
 
-/** This many connections from one host, or channels on one connection, are unlikely to be intended. */
+/** The number of connections from one application and host, or of channels on one connection, that is reported as a leak. */
 const leakThreshold = 200
 
 const toFilter = ({name, host}: ClientApplication) => (name === '' ? `peer_host=${host}` : `user_provided_name=${name}`)

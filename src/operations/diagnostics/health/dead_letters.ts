@@ -24,8 +24,8 @@ interface DeadEnd {
   /** The problem, as a clause that follows the name of `object`, such as `does not exist`. */
   problem: string
   /**
-   * Which dead letters are unroutable: all, or only some routing keys, which may not be in use. With `-without-cc`, the
-   * use of a `CC` header may avoid the problem.
+   * Which dead letters are unroutable: `all`, or only those with `some` routing keys, which may not be in use. The variants
+   * that end in `-without-cc` mean that the route may work if publishers put extra routing keys in a `CC` header.
    */
   affects: 'all' | 'all-without-cc' | 'some' | 'some-without-cc'
 }
@@ -60,8 +60,8 @@ const exceptions: Partial<Record<DeadEnd['affects'], string>> = {
 }
 
 /**
- * Rates a broken dead-letter route, which is an error only while dead letters take it. `outcome` says what happens to
- * them, such as `are lost`. Returns `undefined` if there is nothing to report.
+ * Returns the severity of a broken dead-letter route: an error only while messages are being dead-lettered to it. `outcome`
+ * says what happens to them, such as `are lost`. Returns `undefined` if there is nothing to report.
  */
 function judgeDeadEnd(
   cluster: ClusterView,

@@ -17,8 +17,9 @@ const dropRate = ({message_stats: stats}: ChannelSnapshot) => toRate(stats?.drop
 const minDropRatio = 0.8
 
 /**
- * Reports only channels whose messages are all unroutable, because clients routinely publish events without subscribers
- * and replies to clients that have disconnected. MQTT is excluded, since topics without subscribers are normal there.
+ * Reports unroutable messages that are being dropped. Only channels whose messages are all unroutable count, because
+ * clients routinely publish events without subscribers and replies to clients that have disconnected. MQTT is excluded,
+ * since topics without subscribers are normal there.
  *
  * The finding is an error for a direct exchange, whose messages have an addressee. Any other exchange may just have no
  * subscriber.
@@ -69,13 +70,19 @@ const sumPublishRates = (exchanges: readonly ExchangeSnapshot[]) =>
 const routesNothing = (exchange: ExchangeSnapshot) =>
   publishRate(exchange) > 0 && Number(exchange.message_stats?.publish_out_details?.avg_rate ?? 0) === 0
 
-/** Whether one rate may account for another. Channels and exchanges are not sampled simultaneously. */
+/**
+ * Whether `otherRate` is at most twice `rate`, so that both may describe the same messages. The margin is needed because
+ * channels and exchanges are not sampled simultaneously.
+ */
 const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
 
 /** Whether an exchange carries Celery's heartbeats, events or remote control commands, which need no listener. */
 const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || name.endsWith('.pidbox')
 
-/** Omits the channels of Celery, unless they drop more than its broadcasts account for. */
+/**
+ * Omits Celery's channels if its events and remote control commands, which need no listener, explain their unroutable
+ * messages.
+ */
 function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], exchanges: ExchangeSnapshot[]) {
   const isCelery = (channel: ChannelSnapshot) => mayBeCelery(cluster.findConnection(channel.connection_details?.name))
   const broadcastRate = sumPublishRates(exchanges.filter(isCeleryBroadcast))

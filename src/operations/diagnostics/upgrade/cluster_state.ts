@@ -25,8 +25,8 @@ import {gainsCapability} from './rule.js'
 export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
 
 /**
- * Fetches the state of a running cluster that the upgrade rules need, and checks it. A large cluster is checked in parts;
- * see `mapSnapshots`. What the user is not allowed to see is reported in `skippedChecks`.
+ * Fetches the state of a running cluster that the upgrade rules need, and checks it. A large cluster is checked in parts,
+ * one for each virtual host. What the user is not allowed to see is reported in `skippedChecks`.
  *
  * @param to the target version
  * @param onlyVhost defaults to all virtual hosts

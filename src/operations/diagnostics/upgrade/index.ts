@@ -88,7 +88,10 @@ export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
   return runApplicable(upgrade.path?.length === 0 ? nodeRules : upgradeRules, upgrade)
 }
 
-/** The rules about applications, which also hold if they move to a new cluster instead. */
+/**
+ * The upgrade rules about client applications. They also apply when applications migrate to a new cluster of a later
+ * version.
+ */
 const applicationRules: readonly UpgradeRule[] = [
   permissions.passiveDeclaresRule,
   clients.frameMaxRule,
@@ -122,7 +125,7 @@ export async function findApplicationChanges(
 /**
  * Runs the upgrade rules on a running cluster.
  *
- * @param extraRules run after the others
+ * @param extraRules additional rules, which run after the built-in ones
  */
 export async function checkUpgrade(
   client: HttpClient,

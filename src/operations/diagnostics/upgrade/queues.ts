@@ -165,7 +165,7 @@ const listRejectedArgumentNames = ({type, arguments: args}: Queue, {permittedFea
     (name) => name !== 'x-queue-master-locator' || !permittedFeatures?.has('queue_master_locator'),
   )
 
-/** Returns whether applications have to recreate a queue repeatedly. */
+/** Whether a queue is transient, exclusive, auto-delete or expiring, so that applications have to recreate it repeatedly. */
 const isShortLived = ({durable, exclusive, auto_delete, arguments: queueArguments}: Queue) =>
   !durable || exclusive || auto_delete || 'x-expires' in queueArguments
 

@@ -5,7 +5,10 @@ import type {UpgradeRule} from './rule.js'
 
 const source = 'https://www.rabbitmq.com/docs/rolling-upgrade'
 
-/** The findings of `doctor` under which no node should be stopped. They apply whatever the target version is. */
+/**
+ * The `doctor` rules that detect when it is unsafe to stop a node, such as during an alarm or a network partition. They
+ * apply whatever the target version is.
+ */
 export const readinessRules: readonly UpgradeRule[] = [nodeDownRule, maintenanceRule, partitionRule, alarmRule].map(
   ({name, find}) => ({name, source, find: ({cluster}) => find(cluster)}),
 )

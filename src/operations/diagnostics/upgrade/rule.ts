@@ -25,7 +25,7 @@ export interface UpgradeContext {
   settings?: {node: string; environment: Term} | undefined
   /** The permissions of all internal users. */
   grants?: readonly Grant[] | undefined
-  /** The bindings whose keys may have too many wildcards; by default, those of the snapshot. */
+  /** The bindings to check for more than two `#` wildcards, which 4.3.5 rejects. Default: those of the snapshot. */
   wildcardBindings?: readonly {vhost: string; source: string; routing_key: string}[]
   vhosts?: readonly {name: string; metadata?: unknown}[] | undefined
   /** Sentences that describe what could not be checked. */
@@ -47,7 +47,10 @@ export const crossesVersion = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, 
 /** Converts a series such as `4.2` to a version that stands for its newest patch release. A full version is unchanged. */
 export const toNewestPatch = (version: string): string => (version === seriesOf(version) ? `${version}.999` : version)
 
-/** Like `crossesVersion`, for a change that came with patch releases of several series. */
+/**
+ * Whether the target version of an upgrade has a capability that the current version lacks. A target such as `4.2` stands
+ * for its newest patch release.
+ */
 export const gainsCapability = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, capability: Capability): boolean =>
   !supports(from, capability) && supports(toNewestPatch(to), capability)
 

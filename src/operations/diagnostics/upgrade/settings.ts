@@ -13,7 +13,7 @@ interface RejectedSetting {
    * omits it.
    */
   paths: readonly string[]
-  /** A value that does not show the problem: the default of the old version, or the only value that remains valid. */
+  /** A value of the setting that is not reported: the default of the old version, or the only value that remains valid. */
   harmlessValue?: string | number | boolean
   replacement?: string
 }
@@ -151,8 +151,9 @@ export const rejectedSettingsRule: UpgradeRule = {
 }
 
 /**
- * Reports the rejected settings that may be set although the API does not show them: the API shows one node, omits
- * disabled plugins, whose settings are validated all the same, and does not tell a default from an explicit value.
+ * Lists the settings that would keep an upgraded node from starting, and that the user must check by hand. The API cannot
+ * rule them out: it shows one node, omits disabled plugins, whose settings are validated all the same, and does not tell a
+ * default from an explicit value.
  */
 export const uncheckedSettingsRule: UpgradeRule = {
   name: 'unchecked-settings',

@@ -50,8 +50,8 @@ export function findUpgradePath(from: string, to: string): string[] | undefined 
 }
 
 /**
- * Returns the first version on the upgrade path to the newest known series, that series if the version is too old to
- * have a known path, or `undefined` if the version is of that series or newer.
+ * Returns the next version to install on the way to the newest known series. Without a known upgrade path, it returns that
+ * series; if `from` has already reached it, `undefined`.
  */
 export function findNextVersion(from: string): string | undefined {
   const newest = String(knownSeries.at(-1))
