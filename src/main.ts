@@ -40,7 +40,7 @@ interface MainOptions {
   shutdown?: Shutdown
 }
 
-/** Loads oclif's configuration for the build. */
+/** Loads oclif's configuration for the compiled commands in `dist`. */
 export const loadBuildConfig = (): Promise<Config> => loadConfig({root: dirname(import.meta.dirname)})
 
 /** Runs the command line of this process, then exits. */

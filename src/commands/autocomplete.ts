@@ -29,7 +29,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override flags = timeout
   static override effect = 'read' as const
 
-  /** The topic, if the arguments name one, and the prefix. */
+  /** The prefix to complete, and the topic, such as `diagnostics`, whose commands are searched. */
   get #query(): {topic: string; prefix: string} {
     const {tool, topic} = this.invocation
     const args = this.args.prefix

@@ -21,8 +21,8 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   #blocker: string | undefined
 
   /**
-   * Waits for the API, unless a local tool can take over: a script on the broker's host may enable the management plugin
-   * only after this command.
+   * Whether to wait for the API. The command does not if a local CLI tool can take over, because a script on the broker's
+   * host may enable the management plugin only after this command.
    */
   protected override get waitsForApi() {
     return !this.hidesLocalTool
@@ -31,7 +31,9 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   /** Accepts `--timeout 0`, with which the command checks once. */
   protected override assertTimeLeft() {}
 
-  /** The broker may not respond yet, so `perform` checks the node instead. */
+  /**
+   * Prefers the URL of the node in -n, but leaves checking the node to `perform`, because the broker may not respond yet.
+   */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)
   }

@@ -57,7 +57,10 @@ export default class Batch extends ApiCommand<typeof Batch> {
     return `${codes.length} of ${pluralize(this.#jobs.length, 'command')} done${failed > 0 ? `, ${failed} failed` : ''}`
   }
 
-  /** A line may depend on the changes of earlier ones, so a dry run only validates them, in `prepare`. */
+  /**
+   * Does nothing. A dry run only validates the lines, in `prepare`, because a line may depend on the changes of earlier
+   * ones.
+   */
   protected override async preview() {}
 
   protected override async work() {

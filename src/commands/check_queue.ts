@@ -25,8 +25,8 @@ const fail = (summary: string): CheckResult => ({
 })
 
 /**
- * Whether a queue may be the one that blocks the listing. Before 3.13.1, no request queries a single classic queue, so
- * none can be ruled out.
+ * Whether a queue may be the unresponsive one that keeps the broker from listing current counts. Before 3.13.1, no request
+ * queries a single classic queue, so none can be ruled out.
  */
 const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
 

@@ -122,7 +122,9 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     return {cluster: file, upgrade, findings: runUpgradeRules({...state, ...upgrade})}
   }
 
-  /** How to check the whole upgrade path, if only its first version was checked. */
+  /**
+   * Returns a line that suggests checking the upgrade to the newest version, if by default only the next step was checked.
+   */
   #formatFullPathAdvice(from: string): string[] {
     const newest = String(knownSeries.at(-1))
     const isFullPath = this.args.version !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
@@ -146,7 +148,7 @@ async function readFile(context: Context, file: string, access: AccessOptions): 
   }
 }
 
-/** Formats the heading of the report, such as `prod · RabbitMQ 4.0.5 → 4.3 · by way of 4.2`. */
+/** Formats the heading of the report, such as `prod · RabbitMQ 4.0.5 → 4.3 · via 4.2`. */
 function formatHeading(cluster: string, {from, to, path}: Upgrade): string {
   const between = path?.slice(0, -1) ?? []
   const versions = path?.length === 0 ? from : `${from} → ${to}`

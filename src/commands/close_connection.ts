@@ -19,7 +19,9 @@ const pidPattern = /^<.*>$/s
 /** Matches a name that has both ends of the connection, or a process id. */
 const fullNamePattern = /->|^</
 
-/** What a shell leaves of `10.0.0.5:50123->10.0.0.1:5672` without quotes. */
+/**
+ * Matches the dash that ends an unquoted `10.0.0.5:50123->10.0.0.1:5672` after the shell has taken `>` for a redirection.
+ */
 const truncationPattern = /(?<=:\d+)-$/
 
 export default class CloseConnection extends RemovalCommand<typeof CloseConnection, connections.Connection> {
@@ -42,7 +44,10 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     }),
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
-  /** The command has no --if-exists, because a connection that is not found may be too new for the statistics. */
+  /**
+   * The flags --match, --where and --yes. There is no --if-exists, because a connection that is not found may be too new for
+   * the statistics.
+   */
   static override flags = bulkFlags
   static override errorTexts: ErrorTexts = {
     ConnectionNotFound: (name) => ({

@@ -14,7 +14,10 @@ import type {HttpClient} from '../client/http/client.js'
 import {HttpError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
 
-/** Each condition in the banner, as a --where filter, as the error before 3.12.5, and as a reason to skip a queue. */
+/**
+ * The texts for --if-empty and --if-unused: the phrase in the banner, the equivalent --where filter, rabbitmqctl's error
+ * before 3.12.5, and the reason for skipping a queue.
+ */
 const conditionTexts = {
   'if-empty': {
     banner: 'if queue is empty',
@@ -31,11 +34,12 @@ const conditionTexts = {
 }
 
 /**
- * With a name, `perform` counts the ready messages, and `queues.remove` checks the conditions and sends
- * `DELETE /api/queues/VHOST/NAME`. With --if-exists, `ApiCommand.run` turns the error for a missing queue into success.
+ * Deletes one queue, or all that match. With a name, `perform` counts the ready messages, and `queues.remove` checks the
+ * conditions and sends `DELETE /api/queues/VHOST/NAME`. With --if-exists, `ApiCommand.run` turns the error for a missing
+ * queue into success.
  *
- * With --match or --where, `BulkRemoval` lists the queues of `targets`. With --yes, it calls `#removeSelected` for each
- * one that still matches.
+ * With --match or --where, `BulkRemoval` lists the queues of `targets`. With --yes, it calls `#removeSelected` for each one
+ * that still matches.
  */
 export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queues.Queue> {
   static override summary = 'Delete a queue'
@@ -134,7 +138,10 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     return error
   }
 
-  /** In a selection, --if-empty also counts unacknowledged messages, and both flags work for every queue type. */
+  /**
+   * Converts --if-empty and --if-unused to --where conditions for a bulk deletion. There, --if-empty also counts
+   * unacknowledged messages, and both flags work for every queue type.
+   */
   protected override impliedConditions() {
     return this.#conditions.map((condition) => conditionTexts[condition].filter)
   }

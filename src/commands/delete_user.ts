@@ -47,7 +47,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
     return `Deleting user "${this.args.username}" ...`
   }
 
-  /** From 3.13 on, deleting an unknown user is not an error. */
+  /** Deletes the user. As in rabbitmqctl, an unknown user is not an error from 3.13 on. */
   protected override async perform() {
     await this.node.prefetch()
     try {

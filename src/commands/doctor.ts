@@ -41,7 +41,7 @@ import {fromJson} from '../output/columns.js'
 import {formatDescriptionList, getWrapWidth} from '../output/description_list.js'
 import type {Output} from '../output/io.js'
 
-/** A check of an endpoint or, without one, of the configuration file. */
+/** The result of one check of an API endpoint or, if `endpoint` is empty, of the configuration file. */
 interface Check extends ConnectivityResult {
   endpoint: string
 }
@@ -180,7 +180,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
 }
 
-/** @throws ToolError (69) for a failed check or a finding that is an error; (77) if all failed checks were denied access */
+/**
+ * Fails the command if `doctor` has found an error.
+ *
+ * @throws ToolError (69) for a failed check or a finding that is an error; (77) if all failed checks were denied access
+ */
 function assertHealthy(failures: readonly Check[], findings: readonly Finding[]): void {
   const errorCount = findings.filter(isError).length
   if (failures.length > 0) {

@@ -70,6 +70,6 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
 const experimentalMessage =
   '`--experimental` flag is not allowed when enabling all feature flags.\nUse --experimental with a specific feature flag if you want to enable an experimental feature.'
 
-/** "if to enable" is a typo in rabbitmqctl. */
+/** rabbitmqctl's error for `enable_feature_flag all --opt-in`, including its typo "if to enable". */
 const optInMessage =
   '`--opt-in` (aliased as `--experimental`) flag is not allowed when enabling all feature flags.\nUse --opt-in with a specific feature flag name if to enable an opt-in flag'

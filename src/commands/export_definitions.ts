@@ -33,7 +33,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   static override limits = {idleMs: 0}
   static override effect = 'read' as const
 
-  /** rabbitmqctl accepts --vhost, but processes the whole cluster. */
+  /** Always true: --vhost limits the export to one virtual host, whereas rabbitmqctl ignores the flag. */
   protected override get extendsVhostFlag() {
     return true
   }

@@ -22,7 +22,7 @@ import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
 
-/** How to fetch up to `count` messages. */
+/** How many messages to fetch, and how to requeue them without exceeding the queue's delivery limit. */
 interface Reading {
   plan: PeekPlan
   peek: Peek

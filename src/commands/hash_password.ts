@@ -5,7 +5,7 @@ import {passwordArg} from '../cli/flags/password.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
 
-/** The names that rabbitmqctl 4.3.6 accepts. */
+/** The names of the hashing algorithms that rabbitmqctl 4.3.6 accepts. */
 const algorithms = new Set(['sha256', 'sha-256', 'sha512', 'sha-512', 'md5'])
 
 export default class HashPassword extends BaseCommand<typeof HashPassword> {

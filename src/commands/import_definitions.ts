@@ -48,7 +48,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     return this.args.file_path === undefined
   }
 
-  /** rabbitmqctl accepts --vhost, but processes the whole cluster. */
+  /** Always true: --vhost limits the import to one virtual host, whereas rabbitmqctl ignores the flag. */
   protected override get extendsVhostFlag() {
     return true
   }
@@ -69,7 +69,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     return `Importing definitions in JSON from ${path === undefined ? 'standard input' : `a file at "${path}"`} ...`
   }
 
-  /** The broker does not report its progress. */
+  /** Returns the progress line. It has only the number of definitions, because the broker does not report its progress. */
   protected override progress() {
     return this.#size > 0 ? `Importing ${pluralize(this.#size, 'definition')}` : ''
   }
@@ -121,7 +121,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     throw new ToolError(`The file has no definitions for virtual host '${name}'.`, 'dataError')
   }
 
-  /** The message of rabbitmqctl, although over HTTP the import has already finished. */
+  /** Returns rabbitmqctl's message that the import has started, although over HTTP it has already finished. */
   async #formatSuccessMessage() {
     const advice = (await nodeSupports(this.client, 'cliImportAdvice')) ? ' Watch target node logs for completion.' : ''
     return `Successfully started definition import. This process is asynchronous and can take some time.${advice}`

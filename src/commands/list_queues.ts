@@ -63,7 +63,10 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return queues.withLeaders(this.client, withRates, requiredFields)
   }
 
-  /** Where rabbitmqctl leaves the count of an unavailable queue empty, a terminal shows why. */
+  /**
+   * Builds the row of a queue. On a terminal, an unavailable queue shows its state in the counts that rabbitmqctl leaves
+   * empty.
+   */
   protected override row(names: readonly string[], queue: queues.Queue): Row {
     let row = super.row(names, queue)
     // No other column is a map.

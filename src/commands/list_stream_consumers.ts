@@ -43,7 +43,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
     return streams.listConsumers(this.client, vhost, requiredFields)
   }
 
-  /** rabbitmqctl streams one list per connection. */
+  /** Groups the consumers by connection, because rabbitmqctl prints one sublist for each. */
   protected override groupOf(item: Consumer) {
     return item.connection_details.name
   }

@@ -50,7 +50,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
     return streams.listPublishers(this.client, vhost, requiredFields)
   }
 
-  /** rabbitmqctl streams one list per connection. */
+  /** Groups the publishers by connection, because rabbitmqctl prints one sublist for each. */
   protected override groupOf(item: Publisher) {
     return item.connection_details.name
   }

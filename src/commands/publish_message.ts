@@ -54,7 +54,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     return this.#publications?.describeProgress(this.#total) ?? ''
   }
 
-  /** `perform` registers its own shutdown hook. */
+  /** Does nothing, because `perform` reports an interruption with its own shutdown hook. */
   protected override reportInterruption() {}
 
   /**
@@ -117,7 +117,11 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     restorer.stop()
   }
 
-  /** @throws the first error of a publication, as a ToolError (3) if other messages were published */
+  /**
+   * Checks that no publish has failed.
+   *
+   * @throws the first error of a publication, as a ToolError (3) if other messages were published
+   */
   #assertAllPublished(publications: Publications): void {
     const {errors, count, summary} = publications
     if (errors.length === 0) return
@@ -129,7 +133,11 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     })
   }
 
-  /** @throws ToolError (69) if all messages were unroutable, (3) if only some were */
+  /**
+   * Checks that every message has reached a queue.
+   *
+   * @throws ToolError (69) if all messages were unroutable, (3) if only some were
+   */
   #assertAllRouted({count}: Publications): void {
     if (this.#unroutableCount === 0) return
     const subject = count === 1 ? 'the message' : `${this.#unroutableCount} of ${count} messages`

@@ -72,7 +72,10 @@ export default class Report extends StatusCommand<typeof Report> {
     return (await listVhostsIfAllReadable(this.client)) !== undefined
   }
 
-  /** Adds the items of all virtual hosts to a part. If that fails, each virtual host requests its own, and has its own error. */
+  /**
+   * Fetches the rows of one list of the report for all virtual hosts at once. If that fails, returns the part unchanged, so
+   * that each virtual host is listed separately and reports its own error.
+   */
   async #withItems(part: ReportPart, warnings: Set<string>): Promise<ReportPart> {
     if (part.isGlobal) return part
     const output = new DeferredOutput(this.context)
@@ -120,7 +123,7 @@ interface ReportPart {
   columns?: string[]
   /** Whether the part is the same for each virtual host. */
   isGlobal?: boolean
-  /** The items of the part, if a cluster-wide list has them. */
+  /** The rows of the list by virtual host, if they were fetched in advance for the whole cluster. */
   itemsByVhost?: ReadonlyMap<string | undefined, object[]>
 }
 

@@ -145,7 +145,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     return this.printer.formatterName === 'string'
   }
 
-  /** @throws NothingChanged (2), after printing the plan, if the restart is not safe */
+  /** Plans the rolling restart. @throws NothingChanged (2), after printing the plan, if the restart is not safe */
   async #plan(): Promise<RestartPlan> {
     const plan = await planRestart(this.client, this.#options).catch((error) => {
       if (error instanceof LeaseHeldError) throw new NothingChanged(`${error.message}.`)

@@ -10,7 +10,7 @@ import {clock} from '../lib/clock.js'
 import {getScreenSize} from '../output/screen/frame.js'
 import {renderLine} from '../output/screen/lines.js'
 
-/** The size of a frame that is printed without a screen. */
+/** The size of the output, in characters, when `top` prints plain text instead of its full-screen view. */
 const frameSize = {columns: 120, rows: 20 + reservedRows + 1}
 const frameQueueCount = 20
 
@@ -78,7 +78,7 @@ export default class Top extends ApiCommand<typeof Top> {
     }
     const pace = {seconds: getRefreshInterval(snapshot, view)}
     const lines = drawScreen(snapshot, {...view, cursor: -1}, pace, {...frameSize, isAscii: this.io.options.isAscii})
-    // The last line lists the keys.
+    // The last line has the keyboard hints, and is omitted.
     const texts = lines.slice(0, -1).map((line) => renderLine(line, frameSize.columns, false).trimEnd())
     this.io.print(`${texts.join('\n').trimEnd()}\n`)
   }

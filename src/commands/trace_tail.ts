@@ -26,7 +26,7 @@ const pollMs = 250
 /** The time that is reserved for disabling tracing before a token expires. */
 const cleanupMs = 20_000
 
-/** Excludes deliveries to another `trace_tail`. */
+/** Whether a traced event comes from an application, and is not a delivery to another `trace_tail`. */
 const isApplicationEvent = ({event, queues = []}: TraceEvent) =>
   event === 'published' || !queues[0]?.startsWith(tapPrefix)
 
@@ -144,7 +144,11 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     }
   }
 
-  /** @throws ToolError (77) if the token would expire before the command could disable tracing */
+  /**
+   * Checks the remaining lifetime of the access token.
+   *
+   * @throws ToolError (77) if the token would expire before the command could disable tracing
+   */
   async #assertTimeToDisableTracing(tap: TapQueue): Promise<void> {
     if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
       throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
@@ -156,7 +160,11 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     else this.io.logVerbatim(`${await stringify(event)}`)
   }
 
-  /** @throws ToolError (75) if fewer messages than --count have arrived within the timeout, in seconds */
+  /**
+   * Checks that enough messages were traced.
+   *
+   * @throws ToolError (75) if fewer messages than --count have arrived within the timeout, in seconds
+   */
   #assertCountReached(remaining: number, timeout: number): void {
     const {count} = this.flags
     if (count === undefined || remaining <= 0) return

@@ -16,7 +16,7 @@ export default class Version extends ApiCommand<typeof Version> {
     await this.#printVersions({...this.#clientVersion, version}, node)
   }
 
-  /** If the broker cannot be reached, rmqctl still prints its own version. */
+  /** Prints rmqctl's own version with a note, instead of failing, if the broker cannot be reached. */
   override async catch(error: Error) {
     const isUsage = error instanceof UsageError || !(error instanceof ToolError)
     if (isUsage || !this.avoidsVia) return super.catch(error)

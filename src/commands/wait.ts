@@ -42,7 +42,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
     await super.prepare()
   }
 
-  /** The broker may not respond yet, so `work` checks the node instead. */
+  /** Prefers the URL of the node in -n, but leaves checking the node to `work`, because the broker may not respond yet. */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)
   }
@@ -61,7 +61,10 @@ export default class Wait extends ApiCommand<typeof Wait> {
       await this.printer.printRows(this.#messages.map((text) => [['message', text]]))
   }
 
-  /** Returns the PID if the process is local. A process that is absent from the start may run on another machine. */
+  /**
+   * Waits for the node to start, and returns the PID if the process is local. A process that is absent from the start may
+   * run on another machine.
+   */
   async #awaitProcess(pid: number): Promise<number | undefined> {
     const isLocal = isRunning(pid)
     await waitFor(this.io, () => {
@@ -72,8 +75,8 @@ export default class Wait extends ApiCommand<typeof Wait> {
   }
 
   /**
-   * Returns the PID in the file, if the file is readable here. Until the node has started, the PID may be left from an
-   * earlier run.
+   * Waits for the node to start, and returns the PID in the file, if the file is readable here. Until the node has started,
+   * the PID may be left from an earlier run.
    */
   async #awaitFile(path: string): Promise<number | undefined> {
     await waitFor(this.io, () => startup.findBlocker(this.client, this.flags.node))
@@ -85,7 +88,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
     return isRunning(pid) ? pid : undefined
   }
 
-  /** Like rabbitmqctl, prints the steps despite --silent. */
+  /** Reports a step of the wait. As in rabbitmqctl, --quiet suppresses it, but --silent does not. */
   #report(message: string): void {
     if (this.flags.quiet) return
     if (this.printer.formatterName === 'string') this.io.logVerbatim(message)

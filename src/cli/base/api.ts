@@ -108,7 +108,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
       throw new UsageError("--force needs the node's CLI tool, which has no --if-exists: omit one of them")
   }
 
-  /** Adds --via and --if-exists to the steps of `BaseCommand`. */
+  /**
+   * Runs the command through the API or the node's CLI tool (--via). With --if-exists, a missing object counts as success.
+   */
   override async run(): Promise<void> {
     const route = await this.route().catch((error) => {
       // An error in the command line is reported before one in the settings.
@@ -181,15 +183,19 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return undefined
   }
 
-  /** @throws NothingChanged if the broker does not meet `requirements` */
+  /**
+   * Checks the command's `requirements`, if any, before the first change.
+   *
+   * @throws NothingChanged if the broker does not meet `requirements`
+   */
   protected override async preflight(): Promise<void> {
     if (this.requirements) await preflight(this.client, this.requirements)
   }
 
   /**
-   * Performs the dry run. An extension does its work until the client refuses the first write. A command that RabbitMQ's
-   * CLI tools have only checks its input, since their dry run needs no broker. Commands that print a plan override this
-   * method.
+   * Performs the dry run. A command that only rmqctl has does its work until the client refuses the first write. A command
+   * that RabbitMQ's CLI tools have only checks its input, since their dry run needs no broker. Commands that print a plan
+   * override this method.
    */
   protected override async preview(): Promise<void> {
     const {effect, isExtension} = this.statics

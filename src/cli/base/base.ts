@@ -96,7 +96,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return this.scope.inherited?.args ?? toConnectionArgs(this.invocation.options)
   }
 
-  /** The flags that a line of a batch takes from the batch, so that everything it resolves is about the same broker. */
+  /** The connection flags of the enclosing `batch` command, if any, so that each of its lines uses the same broker. */
   protected get inheritedFlags(): ConnectionFlags {
     return this.scope.inherited?.flags ?? {}
   }
@@ -171,7 +171,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Checks what oclif's settings, such as `required`, `options` and `exclusive`, cannot express. @throws UsageError */
   protected validate(): void {}
 
-  /** Fetches what the banner and the work need. */
+  /** Fetches the data that the command needs before it prints its banner. By default, it does nothing. */
   protected async prepare(): Promise<void> {}
 
   /** The line that announces the operation. It may depend on the broker's version. */
@@ -197,7 +197,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   protected abstract work(): Promise<void>
 
-  /** Does the work, which `ApiCommand` repeats for --watch. */
+  /** Calls `work` once. `ApiCommand` overrides this method to repeat it for --watch. */
   protected workOrWatch(): Promise<void> {
     return this.work()
   }

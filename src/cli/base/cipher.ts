@@ -96,7 +96,11 @@ export abstract class CipherCommand extends BaseCommand<typeof CipherCommand> {
 
   protected abstract readonly operation: CipherOperation
 
-  /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
+  /**
+   * Checks the arguments and flags.
+   *
+   * @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations
+   */
   protected override validate() {
     const {messages} = this.operation
     if (messages.missingValue !== undefined && this.args.value === undefined)

@@ -45,10 +45,13 @@ interface Listing {
   vhost?: string
 }
 
-/** Beyond this number, items are printed while others are still being read, if the order and the format allow it. */
+/**
+ * The most items of a list to hold before printing them while the rest is still being read, if the order and the format
+ * allow it.
+ */
 const maxHeldItems = 10_000
 
-/** With a timeout, how long the reader of a pipe may delay the next part of a list. */
+/** How long a list with --timeout waits for a slow reader of its output, such as a pager, before it continues. */
 const maxDrainMs = 200
 
 /** A command that prints a table. Its class names the columns and fetches the items. */
@@ -135,7 +138,9 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...super.sizeAdvice]
   }
 
-  /** The node's CLI tool accepts --vhost in a list that spans all virtual hosts, but does not filter by it. */
+  /**
+   * Whether --vhost filters a list that spans all virtual hosts. The node's CLI tool accepts the flag there, but ignores it.
+   */
   protected override get extendsVhostFlag(): boolean {
     return this.query.vhostFilter !== undefined && !this.invocation.tool.isCompatibilityMode
   }
@@ -215,11 +220,11 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   /**
-   * Fetches the items.
+   * Fetches the objects to list, one for each row.
    *
    * @param fields the response fields that the columns and the sort order read
-   * @param vhost for a list with --vhost. If it is `undefined`, the items are those of all virtual hosts, from cluster-wide
-   *   requests, and each has a `vhost` field.
+   * @param vhost the virtual host to list, if the command has --vhost. If it is `undefined`, the items are those of all
+   *   virtual hosts, from cluster-wide requests, and each has a `vhost` field.
    */
   protected abstract items(fields: string[], vhost: string | undefined): Promise<R[]>
 
@@ -233,7 +238,9 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return toRow(this.query.columns, names, item)
   }
 
-  /** Names the group of an item, if rabbitmqctl streams one list per group. */
+  /**
+   * Returns the group of a row, such as a consumer's queue, for the lists that rabbitmqctl prints as one sublist per group.
+   */
   protected groupOf?(item: R): string
 
   #printItems(names: readonly string[], items: readonly R[], part: ListPart = {}): Promise<void> {

@@ -53,7 +53,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   declare protected flags: ApiFlags<T> & InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   protected old!: OldCluster
-  /** The links of the selected virtual hosts when the command started. */
+  /** The migration's shovels (links) in the selected virtual hosts, as they were when the command started. */
   protected stored!: StoredLinks
   protected readonly planRunner = new PlanRunner(this, {
     compare: (options) => this.compare(options),
@@ -117,7 +117,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     await super.finally()
   }
 
-  /** Runs a check that reads both clusters, and returns a guard that repeats it after a delay on either. */
+  /**
+   * Runs a check that reads both clusters. Returns a guard for a later write, which repeats the check if a request to either
+   * cluster has been delayed since.
+   */
   protected runCheck(check: () => Promise<unknown>) {
     const sumSince = (ms: number) => this.client.delays.sumSince(ms) + this.old.client.delays.sumSince(ms)
     return runCheck({delays: {sumSince}}, check)
@@ -130,10 +133,11 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   /**
-   * Compares all virtual hosts, unless --vhost names one. Objects that exist on the new cluster may have another owner
-   * and are left unchanged, except that a user whom an interrupted run has copied gets its missing limits.
+   * Compares the definitions of the old cluster with the new one, in all virtual hosts, unless --vhost names one. Objects
+   * that exist on the new cluster may have another owner and are left unchanged, except that a user whom an interrupted run
+   * has copied gets its missing limits.
    *
-   * @returns also `closingNotes`, those of the notes that still matter when the migration ends
+   * @returns the comparison and `closingNotes`, the notes that still matter when the migration ends
    */
   protected async compare(options: AnalysisOptions = {}) {
     const {'queue-type': type} = this.flags

@@ -39,7 +39,11 @@ export abstract class PluginsCommand<T extends typeof Command> extends ApiComman
     return this.connection.settings.kubernetes ? 'via' : route
   }
 
-  /** @throws ToolError (69) that asks for --via, unless there is nothing to change */
+  /**
+   * Reads the node's plugins through the API, to see whether they are already as requested.
+   *
+   * @throws ToolError (69) that asks for --via, unless there is nothing to change
+   */
   protected override async prepare(): Promise<void> {
     const {viaReason} = PluginsCommand
     // The API does not list the plugins that --all would enable, and disabling all is always a change.

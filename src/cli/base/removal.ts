@@ -16,7 +16,8 @@ import {ApiCommand, type ApiFlags} from './api.js'
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
  * --where select. Without --yes it only lists them. Its `flags` include `bulkFlags`.
  *
- * A selection replaces the first argument, even though that is `required` (`getArgDefinitions`), and the banner.
+ * With --match or --where, the first argument is omitted although it is `required` (see `getArgDefinitions`), and the usual
+ * banner is not printed.
  */
 export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'write'

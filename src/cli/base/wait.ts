@@ -9,7 +9,7 @@ import {ApiCommand} from './api.js'
 const pollMs = 500
 
 /**
- * Polls until no blocker is left. A long wait shows the current blocker.
+ * Polls until there is no more reason to wait. A long wait shows the current reason as its progress.
  *
  * @param findBlocker returns a sentence, or `undefined` when the wait is over
  */

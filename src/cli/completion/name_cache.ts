@@ -7,7 +7,7 @@ import {findOwnershipProblem} from '../../lib/file_owners.js'
 import {readTextFile} from '../../output/input.js'
 
 const ttlMs = 30_000
-/** No other request is sent for this long after a failure, or while one is in the background. */
+/** How long completion sends no further request after one has failed, or has been handed to a background process. */
 export const failureBackoffMs = 10_000
 const maxFileAgeMs = 24 * 3600 * 1000
 
@@ -22,19 +22,19 @@ interface CacheEntry {
   responses: Record<string, CachedResponse>
   /** When a request last failed or was left to the background, in milliseconds since the epoch. */
   failedAt: number
-  /** Whether the broker takes too long for the user to wait. */
+  /** Whether the broker responds too slowly for tab completion, so that names are fetched in the background. */
   isSlow?: boolean
 }
 
 /** The number of responses cached for each kind of object. */
 const maxResponses = 50
 
-/** Where the names come from. */
+/** A request for the names of broker objects that begin with a prefix, and the key under which they are cached. */
 export interface NameSource {
   /** Everything that the responses depend on, except the prefix. Only its hash is stored. */
   cacheKey: string
   prefix: string
-  /** @throws ToolError (75) if it takes too long */
+  /** Fetches the names from the broker. @throws ToolError (75) if it takes too long */
   request(): Promise<readonly string[]>
 }
 

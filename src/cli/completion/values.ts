@@ -59,7 +59,10 @@ const kindByName: Record<string, NameKind> = {
   'to-vhost': 'vhosts',
 }
 
-/** The arguments and flags that take a path, besides those whose names end with `file`. The command may precede a name. */
+/**
+ * The arguments and flags that take a path, besides those whose names end with `file`. An entry of the form `COMMAND NAME`
+ * applies to one command only.
+ */
 const pathNames = new Set([
   'allow-dir',
   'cacert',
@@ -95,7 +98,7 @@ const nameKindByCommand: Record<string, NameKind> = {
   update_policy: 'policies',
 }
 
-/** Exceptions to `kindByName`, by command and name. */
+/** The kind of broker object to complete for an argument or flag of one command. It overrides `kindByName`. */
 const kindOverrides: Record<string, NameKind> = {'move_messages source': 'queues', 'list_user_limits user': 'users'}
 
 /** Commands whose argument is a new name, which cannot be completed. */
@@ -103,7 +106,7 @@ const creatingCommands = new Set(['add_user', 'add_vhost', 'declare_exchange', '
 
 const queueTypes = ['classic', 'quorum', 'stream']
 
-/** Fixed values, by argument or flag name, optionally preceded by the command. */
+/** The fixed completions of an argument or flag, keyed by its name or, for one command only, by `COMMAND NAME`. */
 const staticValues: Record<string, readonly string[]> = {
   'apply-to': ['all', 'classic_queues', 'exchanges', 'queues', 'quorum_queues', 'streams'],
   component_name: ['federation-upstream', 'federation-upstream-set', 'shovel'],
@@ -175,7 +178,7 @@ function findObjectKind({id, name, isArgument}: ValueQuery): NameKind | undefine
   return kindOverrides[`${id} ${name}`] ?? kindByName[name]
 }
 
-/** Completes a key, or its value if the key has a fixed set of them. */
+/** Completes the key of a policy definition, or its value if the key has a fixed set of them. */
 function completePolicyPair(keys: readonly string[], prefix: string): Completions {
   const key = keys.find((each) => prefix.startsWith(`${each}=`))
   if (key === undefined) return toKeyCompletions(keys)

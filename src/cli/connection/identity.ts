@@ -60,7 +60,10 @@ export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise
     })
   })
 
-/** The arguments of `config add` without which the URL would be unreachable, or another broker. */
+/**
+ * Lists the tunnel, proxy and TLS settings in use as `key=value` arguments, so that a suggested `config add` reaches the
+ * same broker.
+ */
 const listRouteSettings = (layers: readonly SettingsLayer[]): string[] =>
   (['kubernetes', 'kube_context', 'kube_service', 'ssh', 'proxy', 'cacert', 'tls_server_name'] as const).flatMap(
     (key) => {

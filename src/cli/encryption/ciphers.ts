@@ -56,7 +56,11 @@ export const isHash = (name: string) => hashes.includes(name)
 export const listUsableCiphers = () => ciphers.filter((name) => getCiphers().includes(toOpensslName(name)))
 export const listUsableHashes = () => hashes.filter((name) => getHashes().includes(toOpensslName(name)))
 
-/** @throws ToolError (69) if this build of Node.js lacks the cipher or the hash */
+/**
+ * Checks that an encryption method is available.
+ *
+ * @throws ToolError (69) if this build of Node.js lacks the cipher or the hash
+ */
 export function assertUsable({cipher, hash}: EncryptionMethod): void {
   const hasCipher = listUsableCiphers().includes(cipher)
   if (hasCipher && listUsableHashes().includes(hash)) return
@@ -83,7 +87,7 @@ export async function encrypt(plaintext: Buffer, passphrase: string, method: Enc
 }
 
 /**
- * Reverses `encrypt`.
+ * Decrypts a Base64 value in RabbitMQ's format: the salt, the initialisation vector and the padded ciphertext.
  *
  * @throws Error if the input is invalid or the passphrase is wrong; a wrong passphrase may also yield garbage instead
  */

@@ -19,7 +19,7 @@ import type {ConnectedCommand} from '../connection/connected_command.js'
 import type {CommandInvocation} from '../parser/invocation.js'
 import type {ErrorTexts} from './error_texts.js'
 
-/** What a command contributes to its error messages. */
+/** The failed command, with the error texts and the advice that are specific to it. */
 interface ErrorContext {
   command: ConnectedCommand & {node: CommandNode; invocation: CommandInvocation}
   errorTexts: ErrorTexts

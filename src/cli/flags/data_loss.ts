@@ -4,7 +4,7 @@ import {formatList} from '../../lib/text.js'
 import type {Risk, RiskObject} from '../../model/risks/risk.js'
 import {repeatable} from '../parser/flags.js'
 
-/** The flags that accept the risks of a plan. */
+/** The flags with which the user allows a plan to lose messages, of all queues and exchanges or only of the named ones. */
 export const dataLossFlags = {
   'allow-data-loss': Flags.boolean({exclusive: ['allow-data-loss-for'], summary: 'Allow changes that lose messages'}),
   'allow-data-loss-for': repeatable({
@@ -27,7 +27,8 @@ const toQualifiedName = ({kind, vhost, name}: RiskObject) => `${kind}:${encodeUR
 export const hasName = (object: RiskObject, name: string) => object.name === name || toQualifiedName(object) === name
 
 /**
- * Returns a test for the objects that may lose messages. A name accepts only an object that has one of `risks`.
+ * Returns a predicate for whether the user has allowed a queue or exchange to lose messages. The names in
+ * --allow-data-loss-for are matched only against the objects in `risks`.
  *
  * @throws NothingChanged (2) if a name in --allow-data-loss-for matches several objects
  */

@@ -30,7 +30,10 @@ export async function readJsonText(io: Io, path: string): Promise<string> {
   return text
 }
 
-/** Like `readJsonText`, on one line, for `@FILE`. --via passes it as an argument, in which cmd allows no newline. */
+/**
+ * Reads the JSON of an `@FILE` argument and joins its lines, because --via passes it as an argument, in which Windows' cmd
+ * allows no newline.
+ */
 export const readJsonFile = async (io: Io, path: string): Promise<string> =>
   (await readJsonText(io, path)).trim().replaceAll(/[\r\n]\s*/g, ' ')
 

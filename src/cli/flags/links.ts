@@ -47,7 +47,7 @@ export const declareLinkFlags = {
 
 export const declareLinkExits = {differs: 'Messages may be lost, so it needs --allow-data-loss'}
 
-/** The flags that set keys of the link's runtime parameter. Each is named after its key. */
+/** The flags that set keys of a shovel's runtime parameter. Each is named after its key. */
 export const shovelSettings = {
   'src-uri': repeatable(uriHelp('AMQP URI of the source (default: this virtual host)')),
   'src-queue': textFlag('queue', 'Queue to consume from', oneSource),
@@ -70,7 +70,7 @@ export const shovelSettings = {
   ...sharedSettings,
 }
 
-/** The flags that set keys of the link's runtime parameter. Each is named after its key. */
+/** The flags that set keys of a federation upstream's runtime parameter. Each is named after its key. */
 export const upstreamSettings = {
   uri: Flags.string({required: true, multiple: true, multipleNonGreedy: true, ...uriHelp('AMQP URI of the upstream')}),
   exchange: textFlag('exchange', 'Upstream exchange (default: the name of the federated exchange)'),
@@ -101,7 +101,11 @@ type ShovelFlags = InferredFlags<typeof shovelSettings> & {vhost: string}
 
 const sides = ['src', 'dest'] as const
 
-/** @throws UsageError (64) if the source or the destination is empty, or is the default exchange */
+/**
+ * Checks the flags of `declare_shovel`.
+ *
+ * @throws UsageError (64) if the source or the destination is empty, or is the default exchange
+ */
 export function validateShovel(flags: ShovelFlags): void {
   for (const side of sides) {
     const [queue, exchange, address] = [`${side}-queue`, `${side}-exchange`, `${side}-address`] as const
@@ -119,7 +123,10 @@ export function toLinkValue(env: NodeJS.ProcessEnv, settings: object, flags: Rec
   return Object.fromEntries(keys.map((key) => [key, read(key) as Json]))
 }
 
-/** Like `toLinkValue`, with the URIs and protocols that the flags of a shovel imply. */
+/**
+ * Builds the value of a shovel's runtime parameter from its flags. The URIs default to the local virtual host, and an end
+ * with an address uses AMQP 1.0.
+ */
 export const toShovelValue = (env: NodeJS.ProcessEnv, flags: ShovelFlags): JsonObject =>
   omitUndefined({
     'src-uri': toLocalUri(flags.vhost),

@@ -38,7 +38,11 @@ type UpdateFlags = InferredFlags<typeof policyUpdateFlags> & {vhost: string}
 const toFields = (flags: UpdateFlags) =>
   omitUndefined({pattern: flags.pattern, priority: flags.priority, 'apply-to': flags['apply-to']})
 
-/** @throws UsageError (64) if the command line changes nothing, has a malformed pair, or names a key twice */
+/**
+ * Checks the arguments and flags of a policy update.
+ *
+ * @throws UsageError (64) if the command line changes nothing, has a malformed pair, or names a key twice
+ */
 export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flags: UpdateFlags): void {
   if (pairs.some((pair) => !/^[^={]+=/.test(pair)))
     throw new UsageError('write each key as key=value, such as max-length=1000')

@@ -104,8 +104,9 @@ async function promptForSettings(context: Context, keys: readonly string[], prof
 }
 
 /**
- * Returns the further changes that keep a profile from following `kubectl config use-context` or `KUBECONFIG` to another
- * cluster. Only a change of its context replaces a pin. `checkProfile` warns if kubectl cannot supply one.
+ * Returns the `kube_context` and `kube_cluster` settings that tie a profile to its current Kubernetes cluster, whatever
+ * `kubectl config use-context` or `KUBECONFIG` selects later. A saved cluster is replaced only if the profile's context
+ * changes. `checkProfile` warns if kubectl cannot identify the cluster.
  */
 async function pinKubernetesCluster(
   context: Context,
@@ -196,7 +197,7 @@ function parseProfileChanges(
   return changes
 }
 
-/** @throws UsageError (64) if the key is unknown */
+/** Checks that a key names a profile setting, and returns it. @throws UsageError (64) if the key is unknown */
 function parseSettingKey(key: string): SettingKey {
   if (isSettingKey(key)) return key
   const closestKey = findClosestMatch(key, settingKeys)

@@ -15,7 +15,11 @@ const requiredJwkFields: Record<string, string[]> = {oct: ['k'], RSA: ['n', 'e']
 
 type SigningKeyFlags = {[F in keyof typeof signingKeyFlags]?: string | undefined}
 
-/** @throws UsageError unless exactly one valid key is given */
+/**
+ * Checks the OAuth 2 signing key in --json, --pem or --pem-file.
+ *
+ * @throws UsageError unless exactly one valid key is given
+ */
 export function assertSigningKey({json, pem, 'pem-file': file}: SigningKeyFlags): void {
   const keys = [json, pem, file].filter((key) => key !== undefined)
   if (keys.length === 0) throw UsageError.badArgument('No key specified')

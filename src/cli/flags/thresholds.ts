@@ -6,7 +6,7 @@ const createBadArgumentError = () => new UsageError('Bad argument.', 'dataError'
 /** Whether Erlang would parse the text as a number, such as `1`, `0.5` or `1.0e-3`. */
 const isErlangNumber = (text: string) => /^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text)
 
-/** Accepts `1000`, `2GB` or `mem_relative` with a fraction. @throws UsageError */
+/** Checks the arguments of `set_disk_free_limit`: `1000`, `2GB` or `mem_relative` with a fraction. @throws UsageError */
 export function assertDiskLimit(limit: string, fraction: string | undefined): void {
   if (limit === 'mem_relative') {
     if (fraction === undefined) throw UsageError.notEnoughArguments()
@@ -19,7 +19,12 @@ export function assertDiskLimit(limit: string, fraction: string | undefined): vo
     throw createBadArgumentError()
 }
 
-/** Accepts a fraction between 0 and 1, or `absolute` with a size such as `2GB`. @throws UsageError */
+/**
+ * Checks the arguments of `set_vm_memory_high_watermark`: a fraction between 0 and 1, or `absolute` with a size such as
+ * `2GB`.
+ *
+ * @throws UsageError
+ */
 export function assertWatermark(fraction: string, value: string | undefined): void {
   if (fraction === 'absolute') {
     if (value === undefined) throw UsageError.notEnoughArguments()

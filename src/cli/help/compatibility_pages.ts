@@ -80,7 +80,8 @@ function formatFlagTable(flagDefinitions: FlagDefinitions): string {
 }
 
 /**
- * RabbitMQ's CLI tools print these sections first, then the others by name, then those of plugins, then `lastSections`.
+ * The help sections that RabbitMQ's CLI tools print first. The others follow by name, then those of plugins, then
+ * `lastSections`.
  */
 const firstSections = [
   'Help',

@@ -15,8 +15,8 @@ import type {DocPage} from '../parser/doc_pages.js'
 const pipeWidth = 80
 const maxWidth = 120
 /**
- * If no cell of a wide table is longer than this, as with `yes` and `3.13.7`, the cells of a row are printed on shared
- * lines.
+ * The longest cell that counts as short, such as `yes` or `3.13.7`. If a table is too wide and has only short cells, those
+ * of a row are joined instead of getting a line each.
  */
 const maxMatrixCellLength = 12
 

@@ -129,7 +129,9 @@ export async function formatPage(invocation: HelpTopic, name: string, stream: Ou
   return new DocFormatter(page.file, pages, stream).format() + formatSeeAlso(pages, name)
 }
 
-/** Formats one of `helpPages`. By default, it lists all commands of the topic. */
+/**
+ * Formats `rmqctl help commands` (the default), `rmqctl help options`, or the page of a command group such as `topology`.
+ */
 function formatNamedPage(invocation: HelpTopic, stream: Output, name = 'commands'): string {
   if (name === 'options') return formatGlobalFlagsPage(stream)
   const {topic} = invocation

@@ -9,7 +9,7 @@ import type {ManifestEntry, ManifestFlag} from '../parser/manifest_entry.js'
 import type {Tool} from '../parser/tools.js'
 import {flagsWithoutVariable} from '../parser/variables.js'
 
-/** The commands that an index lists. */
+/** The tool and the topic whose commands a help page lists. */
 export type HelpTopic = Pick<Invocation, 'manifest' | 'tool' | 'topic'>
 
 /** Formats help pages for the stream that will display them, without a trailing newline. */
@@ -18,7 +18,7 @@ export interface HelpPages {
   formatOverview(context: Context, invocation: Invocation): Promise<string> | string
   /** The usage line, the commands of the invoked tool or topic, and where to find more help. */
   formatIndex(invocation: HelpTopic, stream: Output): string
-  /** Only the list of commands. */
+  /** Formats the list of commands, without the usage line and the closing advice. */
   formatCommandList(invocation: HelpTopic, stream: Output): string
   formatCommand(tool: Tool, command: Command, stream: Output): string
 }

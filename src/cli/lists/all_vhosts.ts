@@ -60,7 +60,7 @@ export async function* listInAllVhosts<R extends object>(
   )
 }
 
-/** Lists single virtual hosts, and records those to which the broker denies access. */
+/** Lists the items of one virtual host at a time, and records the virtual hosts to which the broker denies access. */
 class VhostReader<R extends object> {
   /** The error of each denied request, by virtual host. */
   readonly refusals = new Map<string, ToolError>()

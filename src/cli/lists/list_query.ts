@@ -7,7 +7,7 @@ import {type Columns, column, getNestedField, parseColumnNames, readCell} from '
 import type {listFlags} from '../parser/flags.js'
 import {parseSelection, type Selection} from '../views/conditions.js'
 
-/** The static members of a `ListCommand`, which documents them. */
+/** The static members of a list command that define its columns and its order. `ListCommand` documents them. */
 interface ListDefinition {
   flags?: FlagInput
   columns: Columns<never>
@@ -68,7 +68,10 @@ export class ListQuery {
     return [...new Set([this.#definition.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
   }
 
-  /** Names the columns that the API lacks, as the end of a sentence. */
+  /**
+   * Names the requested columns that the API lacks, in a phrase that completes "the management API …"; `undefined` if it has
+   * all.
+   */
   describeUnavailable(names: readonly string[]): string | undefined {
     const {columns} = this
     const empty = names
@@ -77,7 +80,10 @@ export class ListQuery {
     return empty.length > 0 ? `has no ${empty.join(', ')}` : undefined
   }
 
-  /** Says in which way the node's CLI tool would print these columns better, as the end of a sentence. */
+  /**
+   * Returns why the node's CLI tool would print these columns better, if it would, in a phrase that completes "the
+   * management API …", such as `has no process IDs`.
+   */
   findLimitation(names: readonly string[]): string | undefined {
     if (names.some((name) => this.columns[name]?.isExtension)) return undefined
     const hasPids = names.some((name) => this.columns[name]?.isPidSubstitute)
@@ -91,7 +97,7 @@ export class ListQuery {
     return selection ? inVhost.filter((item) => selection.includes(item)) : inVhost
   }
 
-  /** Sorts items in the natural order of the list. */
+  /** Sorts items in the list's default order: by its `key` fields and, with --all-vhosts, first by virtual host. */
   sortByKey<R>(items: readonly R[]): R[] {
     const {key, toSortKey} = this.#definition
     // Joined keys would take half as much memory again as the items.
@@ -107,7 +113,7 @@ export class ListQuery {
     return order.map((index) => items[index] as R)
   }
 
-  /** Whether all items are printed in the order of `sortByKey`. */
+  /** Whether the whole list is printed in its default order, that is, without --sort, --reverse and --limit. */
   get isNaturalOrder(): boolean {
     const {sort, reverse, limit} = this.#flags
     return sort === undefined && !reverse && limit === undefined

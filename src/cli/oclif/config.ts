@@ -37,7 +37,7 @@ const oclifVariables = {
   RMQCTL_DISABLE_THEME: 'true',
 }
 
-/** Sets defaults in the environment for a task that loads a `Config`, as `Command.run` does too. */
+/** Runs a task with the environment variables that oclif needs to load a `Config` safely. `Command.run` loads one too. */
 export function withOclifVariables<T>(task: () => Promise<T>): Promise<T> {
   for (const [name, value] of Object.entries(oclifVariables)) process.env[name] ??= value
   return task().finally(removeOclifVariables)

@@ -12,13 +12,16 @@ import {readManifest} from '../parser/manifest.js'
 import {identifyTool} from '../parser/tools.js'
 import {removeOclifVariables, withOclifVariables} from './config.js'
 
-/** What a command receives from `main`, or from the command that runs it. */
+/**
+ * The parsed command line, the context and any connection that a command receives from `main`, or from a command such as
+ * `batch`.
+ */
 export interface Scope {
   invocation: CommandInvocation
   context: Context
   /** The connection of the command that runs this one, such as `batch`. Its settings and sockets are shared. */
   parent?: Connection | undefined
-  /** The connection options of the batch that the command is a line of, parsed and as they were given. */
+  /** For a line of a batch: the connection options of the `batch` command, both parsed and as typed. */
   inherited?: {flags: ConnectionFlags; args: string[]}
   /** The command's own connection, if its settings are already resolved. */
   connection?: Connection

@@ -1,6 +1,9 @@
 import {findClosestMatch} from '../../lib/suggestion.js'
 
-/** Our columns, with their names in the management UI, the HTTP API, `top` and other lists. The first that a list has wins. */
+/**
+ * Other names that users may type for each column, from the management UI, the HTTP API, `top` and other lists. If a name
+ * fits several columns of a list, the first is suggested.
+ */
 const foreignNames: Record<string, string> = {
   messages: 'total count depth length size backlog msgs message_count',
   messages_ready: 'ready',

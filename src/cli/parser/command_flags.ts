@@ -12,7 +12,7 @@ import {type FlagDefinitions, type Options, parseTokens, resolveFlagName, type T
 import {isDryRunByVariable} from './variables.js'
 
 /**
- * Matches the tokens with the flags of the command, and rejects what rabbitmqctl rejects, in its words. With `--help`,
+ * Parses the command's own flags, and rejects an invalid command line with the same message as rabbitmqctl. With `--help`,
  * only the flags are checked. oclif parses the result (`values.ts`).
  *
  * Every command line passes through here, nested ones too, so RMQCTL_DRY_RUN is applied here.
@@ -111,7 +111,11 @@ function expandFlagAliases(tokens: readonly Token[], definitions: FlagDefinition
   return replaced.every((token, index) => token === tokens[index]) ? tokens : replaced
 }
 
-/** @throws UsageError for a second --match, which would replace the first instead of narrowing it as --where does */
+/**
+ * Checks that --match is given at most once.
+ *
+ * @throws UsageError for a second --match, which would replace the first instead of narrowing it as --where does
+ */
 function assertSingleMatch(tokens: readonly Token[], options: Options): void {
   if (options.has('match') && tokens.filter((token) => token.type === 'flag' && token.name === '--match').length > 1)
     throw new UsageError(
@@ -119,7 +123,11 @@ function assertSingleMatch(tokens: readonly Token[], options: Options): void {
     )
 }
 
-/** @throws UsageError for `-n 5`, which is a count in other tools but a node here */
+/**
+ * Checks that -n is not mistaken for --count or --limit.
+ *
+ * @throws UsageError for `-n 5`, which is a count in other tools but a node here
+ */
 function assertNodeIsNotCount(options: Options, definitions: FlagDefinitions): void {
   const number = lastValue(options, 'node') ?? ''
   const intendedFlag = ['count', 'limit'].find((name) => resolveFlagName(`--${name}`, definitions) !== undefined)

@@ -4,7 +4,10 @@ import type {Invocation} from './invocation.js'
 import {type Command, listCommands} from './manifest.js'
 import {getToolName} from './tools.js'
 
-/** The commands of rabbitmqadmin v2, and common guesses, that `toKeywords` cannot relate to ours. The first match wins. */
+/**
+ * The rmqctl command to suggest for rabbitmqadmin v2 commands and common guesses that a comparison of keywords would miss.
+ * The first match wins.
+ */
 const equivalents: ReadonlyArray<[guess: RegExp, commandLine: string]> = [
   [/^auth_attempts/, 'list_node_auth_attempt_stats'],
   [/^(clear|empty)_queue/, 'purge_queue'],
@@ -99,7 +102,10 @@ function findCompletion(prefix: string, names: readonly string[]): string | unde
   return another === undefined && prefix.length > 2 ? match : undefined
 }
 
-/** Relates `queues list`, `list queues` and `show_queues` to list_queues. Arguments may belong to the name. */
+/**
+ * Finds the command that has the same keywords as an unknown one, such as list_queues for `queues list`, `list queues` or
+ * `show_queues`. Up to two arguments are tried as part of the name.
+ */
 function findByKeywords({manifest, tool, topic, name, args}: Guess): string | undefined {
   const commands = ['', ...tool.subtopics].flatMap((each) => [...listCommands(manifest, each).values()])
   for (const argCount of [2, 1, 0]) {
@@ -115,7 +121,10 @@ function findByKeywords({manifest, tool, topic, name, args}: Guess): string | un
   return undefined
 }
 
-/** The words that carry meaning, in the singular and sorted. Reading is the default, so its verbs are left out. */
+/**
+ * Reduces a command name to its sorted keywords in the singular, for comparison. Verbs that only read are omitted, so
+ * `list_queues` becomes `queue`.
+ */
 const toKeywords = (phrase: string) =>
   splitWords(phrase)
     .filter((word) => !fillers.has(word) && !readVerbs.has(word))

@@ -1,4 +1,7 @@
-/** The guides and the reference as pages of `rmqctl help`. They are read from `docs`, which every package contains. */
+/**
+ * This module finds the guides and reference pages that `rmqctl help` shows. They are read from `docs`, which every package
+ * contains.
+ */
 
 import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {basename, join} from 'node:path'
@@ -68,7 +71,10 @@ export function searchDocPages(pages: readonly DocPage[], word: string): DocPage
     .map(({page}) => page)
 }
 
-/** Returns a paragraph to append to `rmqctl help NAME`, which names the pages that NAME hides, or '' if there are none. */
+/**
+ * Returns the "See also" paragraph of `rmqctl help NAME`, which lists other pages of the same name, such as `guides/NAME`;
+ * '' if there are none.
+ */
 export function formatSeeAlso(pages: readonly DocPage[], name: string): string {
   const hiddenPages = pages.filter((page) => page.name === `${page.section}/${name}`)
   const lines = hiddenPages.map((page) => `See also: rmqctl help ${page.name}`)

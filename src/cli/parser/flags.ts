@@ -59,7 +59,8 @@ export const ignoredFlags = {
 }
 
 /**
- * The endpoint and the credentials. These extensions have no short forms, and no name that RabbitMQ's CLI tools use.
+ * The flags that select the broker and the credentials. To avoid clashes with RabbitMQ's CLI tools, they have no short
+ * forms, and no name that those tools use.
  */
 export const connectionFlags = {
   url: repeatable({
@@ -127,7 +128,10 @@ export const connectionFlags = {
   'trace-http': Flags.boolean({summary: 'Print the method, URL, status and time of each request to stderr'}),
 }
 
-/** Confirms a change to many objects or on several clusters, which is otherwise only previewed. */
+/**
+ * The --yes flag, which confirms a change to many objects or on several clusters. Without it, such a change is only
+ * previewed.
+ */
 export const yesFlag = extensionFlags({
   yes: Flags.boolean({summary: 'Confirm a change to all clusters or objects that a pattern selects'}),
 })
@@ -152,7 +156,7 @@ export const tableFlags = {
   'pad-to-header': Flags.boolean({hidden: true}),
 }
 
-/** An integer of any size, as in Erlang. */
+/** Defines a flag that takes an integer of any size, as Erlang does. A large value is parsed as a bigint. */
 export const integer = Flags.custom<number | bigint>({
   async parse(text) {
     if (!/^[-+]?\d+$/.test(text)) throw new Error('expected an integer')
@@ -210,8 +214,8 @@ export const listFlags = inHelpGroup('LIST', {
 })
 
 /**
- * Returns the first option of a command line that RabbitMQ's CLI tools lack, and without which the command would do
- * something else. --yes and the connection options have had their effect before a tool runs.
+ * Returns the first given option that only rmqctl has, such as `match`, and that therefore keeps the command from being
+ * passed to the node's CLI tool. --yes and the connection options do not count, because rmqctl has already applied them.
  */
 export function findOwnFlag(
   {flags = {}, baseFlags = {}}: CommandDefinition,
@@ -222,7 +226,7 @@ export function findOwnFlag(
   return [...names].find((name) => !(name in yesFlag) && isOwn(name))
 }
 
-/** What the parser needs of a command. */
+/** The argument and flag definitions of a command, as the parser reads them. */
 export interface CommandDefinition {
   args: ArgInput
   flags: FlagInput
@@ -247,7 +251,10 @@ export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTab
   }))
 }
 
-/** Like `getFlagDefinitions`, for compatibility mode. */
+/**
+ * Returns the flags that a command accepts when rmqctl acts as one of RabbitMQ's CLI tools: all but those marked with
+ * `extensionFlags`.
+ */
 export function getCompatibleFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
   return Object.fromEntries(
     Object.entries(getFlagDefinitions(Class, isTable)).filter(([, flag]) => !isExtensionFlag(flag)),

@@ -1,6 +1,9 @@
 import type {Command} from './manifest.js'
 
-/** The pages `rmqctl help GROUP`, with the headings of the full list that each covers. `other` has the remaining ones. */
+/**
+ * The pages of `rmqctl help GROUP`, each with a pattern for the headings of the command list that it shows. The page `other`
+ * shows the remaining headings.
+ */
 export const commandGroups: [name: string, summary: string, headings: RegExp][] = [
   ['topology', 'Queues, exchanges and bindings', /^(Queues|Exchanges)/],
   ['messages', 'Messages, shovels and federation', /^(Messages|Shovel|Federation)/],
@@ -34,7 +37,7 @@ const groupOverrides: Record<string, string> = {
 
 type Listed = Pick<Command, 'name' | 'entry'>
 
-/** The heading for the subject of a command. */
+/** Returns the help heading for what a command acts on, such as `Queues`, whether or not the command needs --via. */
 export const sectionOf = ({name, entry}: Listed): string => groupOverrides[name] ?? entry.section
 
 /** The heading under which the help and the manual list a command. */

@@ -7,7 +7,7 @@ import {formatParseReason} from './oclif_errors.js'
 import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.js'
 import {type FlagDefinitions, type InvalidFlag, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
 
-/** Our flags, with their names in rabbitmqadmin v1 and v2, kubectl and curl, and the names that people guess. */
+/** What users may type instead of each rmqctl flag: its names in rabbitmqadmin, kubectl and curl, and common guesses. */
 const foreignSpellings: Record<string, string[]> = {
   url: ['-H', '--host', '--hostname', '-P', '--port', '-U', '--base-uri', '--path-prefix', '--use-tls', '--ssl'],
   kubernetes: ['--k8s', '--namespace'],
@@ -43,7 +43,7 @@ const foreignSpellings: Record<string, string[]> = {
   type: ['--queue-type', '--exchange-type', '--quorum', '--stream'],
 }
 
-/** Our arguments, with the flags that people guess for them besides their own names. */
+/** The flags that users may type by mistake for each positional argument, such as `--from` for `<source>`. */
 const argumentSpellings: Record<string, string[]> = {
   queue: ['--name'],
   queue_name: ['--name', '--queue'],
@@ -60,7 +60,7 @@ const argumentSpellings: Record<string, string[]> = {
   file_path: ['-f', '--file'],
 }
 
-/** Advice for a guessed flag that only one command needs. */
+/** The advice for an unknown flag that users tend to try with a particular command, keyed by `COMMAND FLAG`. */
 const commandAdvice: Record<string, string> = {
   'publish_message --queue': 'use --routing-key with the name of the queue, and no --exchange',
   'declare_binding --queue': '<destination> is an argument',
@@ -93,7 +93,7 @@ function findFlagAdvice(spelling: string, {command}: Invocation, definitions: Fl
 /** Returns the flag that an unknown one may stand for, such as `--url` for `--host`. */
 export function suggestFlag(spelling: string, definitions: FlagDefinitions): string | undefined {
   const names = Object.keys(definitions).filter((name) => !definitions[name]?.hidden)
-  // rabbitmqadmin v2 spells out the ends of a shovel.
+  // rabbitmqadmin v2 has --source-… and --destination-… for the --src-… and --dest-… flags of a shovel.
   const word = spelling
     .slice(2)
     .replace(/^source-/, 'src-')
@@ -104,7 +104,7 @@ export function suggestFlag(spelling: string, definitions: FlagDefinitions): str
   return name && `--${name}`
 }
 
-/** Names the invalid flags of a command line, but nothing that may be a secret. */
+/** Creates the usage error that lists the invalid flags of a command line. It hides anything that may be a secret. */
 export function createInvalidFlagsError(
   invocation: Invocation,
   {invalid, args}: ParsedTokens,
@@ -154,8 +154,8 @@ const isLongFlag = (arg: string) => /^-(-[a-z]+)+$/.test(arg)
 const isLetterGroup = (arg: string) => /^-[^-=]{2}/.test(arg)
 
 /**
- * Checks the flags that precede the command's name, because a group of letters or a flag without its value may have
- * consumed that name.
+ * Rejects invalid flags before the command's name. A group of short flags, or a flag that lacks its value, may have taken
+ * that name as its value.
  *
  * @throws ToolError (64)
  */

@@ -3,13 +3,13 @@ import type {LoadedCommand, Manifest} from './manifest.js'
 import {type Options, type ParsedTokens, parseTokens, type Token, tokenize} from './tokenize.js'
 import type {Tool} from './tools.js'
 
-/** A command line, parsed as far as the global flags allow. */
+/** A command line in which only the global flags have been parsed, because the command is not known yet. */
 export interface CommandLine extends ParsedTokens {
   argv: readonly string[]
   tokens: readonly Token[]
 }
 
-/** Tokenizes argv. All later steps use these tokens. */
+/** Splits argv into the tokens that all later parsing uses, and parses the global flags. */
 export async function parseCommandLine(argv: readonly string[]): Promise<CommandLine> {
   const tokens = tokenize(argv)
   return {argv, tokens, ...(await parseTokens(tokens, globalFlags))}

@@ -1,6 +1,6 @@
 /** The value of an argument that `jsonArg` defines: JSON, `@FILE`, or `@-` for standard input. No JSON begins with `@`. */
 export class JsonSource {
-  /** The JSON. For a file, `BaseCommand.init` sets it. */
+  /** The JSON text. For `@FILE` and `@-`, `BaseCommand.init` sets it after reading the input. */
   text: string
   /** The file, `-` for standard input, or `undefined` if the argument itself is the JSON. */
   readonly path: string | undefined

@@ -59,7 +59,7 @@ function toCommand(loadable: OclifCommand.Loadable, topic: string, name: string)
   return {id: loadable.id, topic, name, loadable, entry}
 }
 
-/** The command that the arguments of a tool begin with. */
+/** The result of looking up the command that a command line begins with. */
 export interface Lookup {
   /** The topic that the first argument names, or else that of the tool. */
   topic: string

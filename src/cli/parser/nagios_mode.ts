@@ -16,7 +16,11 @@ export function isNagiosMode(tokens: readonly Token[]): boolean {
   return formatters.at(-1)?.toLowerCase() === 'nagios'
 }
 
-/** @throws UsageError unless the command line runs a health check, since exit code 0 would mean OK */
+/**
+ * Checks a command line that has `--formatter nagios`.
+ *
+ * @throws UsageError unless the command line runs a health check, since exit code 0 would mean OK
+ */
 export function assertRunsCheck({name, options, tokens}: Invocation, Class: CommandClass): void {
   if (!Class.supportsNagios) throw new UsageError(`--formatter nagios is for health checks and doctor, not for ${name}`)
   if (options.get('dry-run') === true) throw new UsageError('--formatter nagios cannot be combined with --dry-run')

@@ -4,8 +4,8 @@ import {isSecretName, redactSecrets} from '../../lib/redact.js'
 import {toClause} from '../../lib/text.js'
 
 /**
- * The messages of oclif's parser, and one sentence for each. oclif has no codes for them, and quotes values that may be
- * secrets. A value may have several lines, so the patterns that skip one come first.
+ * Patterns for the error messages of oclif's parser, each with the sentence that rmqctl prints instead. oclif has no codes
+ * for them, and quotes values that may be secrets. A value may have several lines, so the patterns that skip one come first.
  */
 const parserMessages: [pattern: RegExp, sentence: string][] = [
   [/^Expected (--[\w-]+)=.* to be one of: ([^\n]*).*/s, '$1 must be one of $2'],

@@ -10,7 +10,10 @@ export const redactCommandName = (name: string, argv: readonly string[]): string
 /** Marks an argument as a secret, or, with `value`, only the text after its equals sign. */
 export const secret = <A extends object>(arg: A, part: 'all' | 'value' = 'all') => ({...arg, secret: part})
 
-/** Finds the first secret among the arguments of a class; oclif's manifest lacks the mark. Without one, the index is -1. */
+/**
+ * Finds the first argument of a command that is marked with `secret`; the index is -1 if there is none. Pass the `args` of
+ * the command's class, because oclif's manifest lacks the mark.
+ */
 export function findSecretArg(args: ArgInput = {}): {index: number; part: unknown} {
   const parts = Object.values(args).map((arg) => 'secret' in arg && arg.secret)
   return {index: parts.findIndex(Boolean), part: parts.find(Boolean)}

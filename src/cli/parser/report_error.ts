@@ -90,8 +90,8 @@ const omitsVhost = ({command, options}: Invocation) =>
   command?.entry.flags.vhost !== undefined && !options.has('vhost') && !options.has('all-vhosts')
 
 /**
- * Prints an error as escaped lines, unless it may be JSON or YAML, or is in the words of rabbitmqctl. The broker echoes
- * values that it rejects, such as a URI with its password.
+ * Prints a `ToolError` with its secrets redacted, since the broker echoes rejected values such as a URI with its password.
+ * Each line is escaped, unless the text may be JSON or YAML, or must match that of rabbitmqctl.
  */
 function printToolError(io: Io, error: ToolError, isExtension: boolean): void {
   const lines = error.lines.map((line) => redactSecrets(line))
@@ -104,7 +104,11 @@ function printToolError(io: Io, error: ToolError, isExtension: boolean): void {
   else io.errorVerbatim(redactSecrets(error.report))
 }
 
-/** Runs a nested command, and reports its error in its own context. @returns the exit code */
+/**
+ * Runs a command within another, such as a line of a batch, and prints any error to the inner command's own streams.
+ *
+ * @returns the exit code
+ */
 export const runNested = (
   {context, invocation}: {context: Context; invocation: Invocation},
   start: () => Promise<void>,

@@ -53,7 +53,9 @@ export interface InvalidFlag {
   reason?: string
 }
 
-/** What a flag token sets, or why it is invalid, and whether the next token is its value. */
+/**
+ * The result of parsing one flag token: its name and value, or why it is invalid, and whether it consumes the next token.
+ */
 type FlagReading = {takesNext: boolean} & ({name: string; value: string | boolean} | {invalid: InvalidFlag})
 
 /**

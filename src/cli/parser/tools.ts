@@ -20,7 +20,7 @@ const extensionTopics: Readonly<Record<string, string>> = {
 export interface Tool {
   /** Whether rmqctl acts as one of RabbitMQ's CLI tools, without its extensions. */
   readonly isCompatibilityMode: boolean
-  /** `rmqctl`, or the name of one of the six tools. */
+  /** `rmqctl`, or the name of the RabbitMQ tool that it acts as, such as `rabbitmq-queues`. */
   readonly name: string
   /** The topic that holds the tool's commands; '' for `rmqctl` and `rabbitmqctl`. */
   readonly topic: string

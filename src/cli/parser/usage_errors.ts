@@ -28,7 +28,7 @@ import {listCommands} from './manifest.js'
 import {type Options, resolveFlagName} from './tokenize.js'
 import {formatUsageLine} from './usage.js'
 
-/** Usage errors outside compatibility mode. rabbitmqctl prints all its commands instead, or gives no advice. */
+/** This module formats rmqctl's own usage errors, with advice. Compatibility mode prints those of rabbitmqctl instead. */
 
 /** Formats the error for a command that is unknown or belongs to another topic, with a suggestion if there is one. */
 export function describeUnknownCommand(
@@ -97,7 +97,7 @@ export function suggestOptionsPage({command, tokens, nameIndexes: [nameIndex = 0
   return hasOption ? "For the global options, run 'rmqctl help options'." : undefined
 }
 
-/** Programs that need arguments to be a template of --via, each with an example of them. */
+/** The programs that cannot be the whole value of --via, each with an example of the arguments that it needs. */
 const viaArguments = new Map([
   ['docker', 'exec -i CONTAINER'],
   ['docker-compose', 'exec -T SERVICE'],
@@ -108,7 +108,10 @@ const viaArguments = new Map([
   ['ssh', '{host} {command}'],
 ])
 
-/** Recognises a template of --via that the shell has split. The advice does not repeat its words, which may be secret. */
+/**
+ * Suggests quotes if the shell has split the value of --via, as in `--via docker exec …`. The advice shows an example
+ * instead of the user's words, which may be secret.
+ */
 function suggestQuotedVia({options, argv}: Invocation): string | undefined {
   const formatExample = (program = '') => viaArguments.has(program) && `${program} ${viaArguments.get(program)}`
   const via = lastValue(options, 'via')

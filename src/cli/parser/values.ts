@@ -6,7 +6,10 @@ import type {Invocation} from './invocation.js'
 import {formatParseReason} from './oclif_errors.js'
 import type {Options} from './tokenize.js'
 
-/** Precedes the values of a flag if oclif would take one of them, such as `-secret`, for another flag. */
+/**
+ * The character that is put before the values of a flag if oclif would take one of them, such as `-secret`, for another
+ * flag.
+ */
 const escapePrefix = '\0'
 
 /**

@@ -44,7 +44,9 @@ export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInv
 /** The commands with which users look for a mistake in their settings. */
 const diagnosticCommands = ['config:show', 'config:check', 'doctor']
 
-/** Matches the variables of completion, of --via, of oclif's launcher and of the tests. */
+/**
+ * Matches the `RMQCTL_…` variables that are no settings, but are used internally by completion, --via, oclif and the tests.
+ */
 const internalVariablePattern = /^RMQCTL_(TAB_|TEST_|VIA_DEPTH$|BINPATH$|REDIRECTED$)/
 
 /**

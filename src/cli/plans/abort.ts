@@ -23,14 +23,14 @@ import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface AbortOptions {
   selection: RunSelection
-  /** The virtual host in which to look for temporary queues that have lost their journal. */
+  /** The virtual host in which to look for temporary queues whose journal, the record of their replacement, was deleted. */
   vhost: string | undefined
   flags: {'dry-run': boolean; 'trust-journal': string[] | undefined}
 }
 
 /**
- * Implements --abort: rolls the selected runs back and prints where their messages are. A dry run only prints the steps.
- * A run that must not be aborted does not hold up the others.
+ * Implements --abort: rolls the selected interrupted replacements (runs) back and prints where their messages are. A dry run
+ * only prints the steps. A run that must not be aborted does not hold up the others.
  *
  * @throws ToolError (2) if a run needs --trust-journal, (3) if an object could not be rolled back, (75) if a run is still
  *   active, (77) without the policymaker tag
@@ -111,7 +111,7 @@ async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, fla
   return {runs, refusals}
 }
 
-/** Names a run, and lists the writes of its rollback on the following lines. */
+/** Prints which interrupted replacement would be aborted, and then one line for each change that its rollback makes. */
 function printSteps(io: Io, heading: string, run: UnfinishedRun): void {
   const {defaultType} = run.journal
   const steps = listRecoverySteps(run)

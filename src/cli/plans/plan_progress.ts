@@ -11,7 +11,7 @@ const minSampleMs = 3000
 
 /** Describes how far a plan has been applied, for the progress line. */
 export class PlanProgress {
-  /** When a replacement was first seen in flight, and how many were done then. */
+  /** The baseline of the time estimate: when a replacement was first seen in progress, and how many were done by then. */
   #start: {time: number; doneCount: number} | undefined
 
   /**

@@ -56,7 +56,7 @@ export const planFlags = {
 /**
  * Returns --abort and --trust-journal, for the commands that replace queues.
  *
- * @param planOnlyFlags their other flags that --abort would ignore
+ * @param planOnlyFlags the command's other flags that cannot be combined with --abort
  */
 export const recoveryFlags = (...planOnlyFlags: string[]) => ({
   ...trustJournalFlag,
@@ -89,7 +89,7 @@ function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | unde
   return outage && `${outage}, so its message count is unknown: if you can, start or restart the node first.`
 }
 
-/** Names the first risk and its remedy, because a pipeline may show the error without the plan. */
+/** Describes a plan's first risk of message loss and its remedy for an error, which a CI log may show without the plan. */
 function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
   if (!risk) return undefined
   const {kind, name, cause, detail = `is at risk, because ${riskCauses[cause]}`, remedy = riskRemedies[cause]} = risk
@@ -112,7 +112,8 @@ function assertNewUndoFile(file: string): void {
 
 /**
  * Plans changes, prints them, and applies them if the flags allow all of them: for `apply`, `convert_queues` and `migrate`.
- * The recovery of the interrupted runs that concern its objects is part of the plan. It reports an interruption itself.
+ * A plan also finishes any interrupted replacement of the same objects. After Ctrl-C, the runner reports what it has
+ * applied.
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
@@ -141,7 +142,11 @@ export class PlanRunner {
     this.#assertFilesFit(comparison, reviewed)
   }
 
-  /** Prints the plan, whichever options it needs. @throws NothingChanged if the broker could not carry it out */
+  /**
+   * Computes and prints the plan, without requiring the flags that applying it would need.
+   *
+   * @throws NothingChanged if the broker could not carry it out
+   */
   async show(): Promise<Comparison> {
     const comparison = await this.plan()
     const failure = await predictFailure(this.#command.client, comparison.plan, this.#command.io.redactor)
@@ -166,8 +171,8 @@ export class PlanRunner {
   }
 
   /**
-   * Computes a plan that is applied at once. --allow-data-loss accepts its risks in advance, unless --expect has to
-   * compare them.
+   * Computes the plan for `apply`. With --allow-data-loss, all its risks count as accepted, unless --expect needs them for
+   * its comparison with the reviewed plan.
    */
   #planToApply(): Promise<Comparison> {
     const flags = this.#steps.getFlags()
@@ -175,7 +180,8 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan to apply, once the unfinished runs that it concerns have released their leases.
+   * Computes the plan to apply. If another run has begun to replace the same objects, waits for that run's lease to end, and
+   * plans again.
    *
    * @throws ToolError (75) if a run stays active
    */
@@ -257,7 +263,8 @@ export class PlanRunner {
   }
 
   /**
-   * Ends the interrupted runs of a plan, and plans again: their messages and bindings are visible only afterwards.
+   * Finishes the interrupted replacements in a plan, and plans again, because only then are the messages and bindings back
+   * in their queues.
    *
    * @throws ToolError (3) if that fails, or if the new plan exceeds what the command line allows
    */
@@ -286,13 +293,17 @@ export class PlanRunner {
     if (problem) throw new NothingChanged(problem)
   }
 
-  /** Reads the file of --expect. @throws ToolError (65) */
+  /** Reads the reviewed plan from the file that --expect names, if any. @throws ToolError (65) */
   async #readReviewedPlan(): Promise<JsonObject | undefined> {
     const {expect} = this.#steps.getFlags()
     return expect === undefined ? undefined : parseReviewedPlan(await readDefinitionsText(this.#command.io, expect))
   }
 
-  /** @throws ToolError (2) if the plan is not that of --expect, (65) if --undo-file cannot be written */
+  /**
+   * Checks the files that --expect and --undo-file name.
+   *
+   * @throws ToolError (2) if the plan is not that of --expect, (65) if --undo-file cannot be written
+   */
   #assertFilesFit(comparison: Comparison, reviewed: JsonObject | undefined): void {
     if (reviewed) assertExpectedPlan(reviewed, comparison)
     const file = this.#steps.getFlags()['undo-file']
@@ -310,7 +321,8 @@ export class PlanRunner {
   }
 
   /**
-   * Prints the plan and refuses it if it is impossible, lacks an option or has an untrusted journal.
+   * Checks that a plan may be applied. Prints and refuses it if it is impossible, needs a flag that was not given, or would
+   * resume a replacement from an untrusted journal.
    *
    * @throws ToolError (2)
    */

@@ -35,7 +35,7 @@ export class AdminFlagError extends AdminUsageError {
   }
 }
 
-/** Returns a handler that reports a file system error. */
+/** Returns a `catch` handler that rethrows a file system error as an `AdminCommandError`. */
 export const throwFileError =
   (file: string, action: 'read' | 'written') =>
   ({code}: NodeJS.ErrnoException): never => {

@@ -22,13 +22,17 @@ function formatFloat(value: number): string {
 /** Serializes JSON on one line, in ASCII, as Python's `json.dumps` does. */
 export const dumps = (value: Json): string => serialize(value, (text) => escapeNonAscii(JSON.stringify(text)))
 
-/** Like `dumps`, but indented, with sorted keys and without escaping non-ASCII characters. */
+/** Serialises JSON as Python's `json.dumps` does with indentation, sorted keys and unescaped non-ASCII characters. */
 export const dumpsPretty = (value: Json): string => serialize(value, JSON.stringify, '\n')
 
 const escapeNonAscii = (text: string) =>
   text.replace(/[^ -~]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
-/** @param newline a newline followed by the current indentation. If empty, the output is on one line. */
+/**
+ * Serialises a JSON value with the separators and the float format of Python.
+ *
+ * @param newline a newline followed by the current indentation. If empty, the output is on one line.
+ */
 function serialize(value: Json, quote: (text: string) => string, newline = ''): string {
   if (typeof value === 'string') return quote(value)
   if (value instanceof Float) return formatFloat(value.value)

@@ -2,7 +2,7 @@ import type {Json} from '../../lib/json.js'
 
 /** The `name=value` arguments that a command takes. */
 export interface CommandSyntax {
-  /** Required arguments. Of a nested list, one is enough. */
+  /** The required arguments. A nested list holds alternatives, of which one is required. */
   mandatory: ReadonlyArray<string | readonly string[]>
   /** Optional arguments, with their defaults. */
   optional?: Readonly<Record<string, Json | undefined>>

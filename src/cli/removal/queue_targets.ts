@@ -93,8 +93,8 @@ export async function removeQuorumQueue(
 }
 
 /**
- * Creates the `RemovalTargets` for queues. If the conditions exclude queues in use, as `messages=0` does, a quorum queue
- * is removed only while it is idle.
+ * Returns the functions with which a bulk deletion or purge lists and removes queues. If the conditions exclude queues in
+ * use, as `messages=0` does, a quorum queue is removed only while it is idle.
  */
 export function createQueueTargets(
   client: HttpClient,
@@ -110,7 +110,7 @@ export function createQueueTargets(
     list: createLister(client, vhost, selection),
     listNamed: (fields, names) => consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
     groupOf: (queue) => (isAvailable(queue) ? queue.type : 'unavailable'),
-    /** Only the owning connection can delete or purge an exclusive queue. */
+    /** Excludes exclusive queues, which only their own connection can delete or purge. */
     isProtected: ({exclusive}) => exclusive === true,
     describeLoss,
     async inspect(items) {

@@ -13,17 +13,31 @@ import {toClause} from '../../lib/text.js'
 export interface RemovalTargets<R> {
   /** Lists all objects in their current state. @param fields the response fields that each item must have */
   list(fields: string[]): Promise<R[]>
-  /** Like `list`, with a request for each of a few objects. @returns `undefined` if only a listing has these fields */
+  /**
+   * Reads the current state of a few named objects, with one request for each.
+   *
+   * @returns `undefined` if only a listing has these fields
+   */
   listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
-  /** Names a group of objects for which `listNamed` either works or does not. Groups are removed in the order of these names. */
+  /**
+   * Returns the group of an object, such as its queue type. Objects are removed group by group, in alphabetical order,
+   * because `listNamed` may work for only some groups.
+   */
   groupOf?(item: R): string
-  /** Removes one object. @param client checks the selection again if the request is delayed @throws RemovalSkipped */
+  /**
+   * Removes one object.
+   *
+   * @param client a client that checks the selection again if the request is delayed
+   * @throws RemovalSkipped
+   */
   remove(item: R, client: HttpClient): Promise<unknown>
   /** Whether the object can be removed only by name. */
   isProtected?(item: R): boolean
   /** Describes what would be lost with these objects, as a sentence. */
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
-  /** Reads what `findBlocker` needs to know about the selected objects. */
+  /**
+   * Fetches further state of the selected objects, such as the Raft state of quorum queues, before `findBlocker` is called.
+   */
   inspect?(items: readonly R[]): Promise<void>
   /** Waits until the inspected objects report their current state. @returns whether they must be listed again */
   settle?(): Promise<boolean>
@@ -31,9 +45,9 @@ export interface RemovalTargets<R> {
   findBlocker?(items: readonly R[]): string | undefined
 }
 
-/** The objects at one point in time. */
+/** The objects that existed, and those that --match and --where selected, at one point in time. */
 export interface SelectionSnapshot<R> {
-  /** When the listing began, by `clock.now`. */
+  /** When the listing began, as returned by `clock.now()`. */
   takenAt: number
   /** Whether only the objects with the requested names were read. */
   isPartial: boolean
@@ -57,7 +71,7 @@ export interface RemovalOutcome {
 /** Thrown by a removal that is declined because a condition no longer holds. */
 export class RemovalSkipped extends Error {}
 
-/** How the selection is read again. */
+/** Lists the objects again during a bulk removal, to check that they still match. */
 interface SnapshotSource<R> {
   /** Takes a new snapshot. @param names the objects that it must cover; by default, all */
   take(names?: readonly string[]): Promise<SelectionSnapshot<R>>
@@ -87,12 +101,12 @@ export async function removeWithRevalidation<R>(
   const outcomes: RemovalOutcome[] = []
   let snapshot = (await targets.settle?.()) ? await source.take() : initial
   let hasBeenSlow = false
-  /** The names of the current round, if its snapshot covers no others. */
+  /** The objects to remove in the current round, if only they are read again; `undefined` if all objects are listed. */
   let scope: string[] | undefined
   const refresh = async () => {
     snapshot = await source.take(scope)
   }
-  // The guard of this client answers for the time that requests have waited for a retry.
+  // This client takes a new snapshot after a retry has delayed a request, so the age below omits such delays.
   const refreshingClient = client.withGuard(repeatAfterDelay(client, refresh, snapshot.takenAt))
   const getAgeMs = () => clock.now() - snapshot.takenAt - client.delays.sumSince(snapshot.takenAt)
   const remove = async (name: string) => {
@@ -120,7 +134,7 @@ export async function removeWithRevalidation<R>(
   return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/** Whether a snapshot that has just arrived is too old for a round. */
+/** Whether a listing took so long that it would be outdated before the shortest round of removals ends. */
 const isSlow = (ageMs: number) => ageMs + minRoundMs > maxSnapshotAgeMs
 
 /**

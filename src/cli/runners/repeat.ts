@@ -10,7 +10,7 @@ import type {LoadedCommand} from '../parser/manifest.js'
 
 const retryIntervalMs = 500
 
-/** Repeatable commands other than checks and lists. */
+/** Commands that `rmqctl await` can poll, besides health checks and lists. */
 const otherRepeatableIds = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_enabled']
 
 /** Whether a command only queries the broker, so that `await` can repeat it. */

@@ -34,7 +34,7 @@ export class TopApp implements ScreenListener {
     this.#session = new ScreenSession(options.context, options.input, options.output, this)
   }
 
-  /** Resolves when the user quits. @throws LoginRefused (77) */
+  /** Shows the screen and refreshes it until the user quits. @throws LoginRefused (77) */
   async run(): Promise<void> {
     const finished = new Promise<void>((resolve, reject) => {
       this.#fail = reject

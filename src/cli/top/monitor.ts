@@ -64,7 +64,10 @@ function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[])
   return {...totals, queue_totals: queueTotals}
 }
 
-/** Estimates how long a refresh has kept the broker busy. Two round trips precede the requests of `addDetails`. */
+/**
+ * Estimates how long a refresh has kept the broker busy, by subtracting the network latency of its round trips: two for the
+ * lists, and then those for the details of the queues.
+ */
 export function subtractLatency(tookMs: number, latencyMs: number, queues: readonly Pick<MonitoredQueue, 'type'>[]) {
   const requestCount = queues.length + queues.filter(({type}) => type === 'classic').length
   return Math.max(0, tookMs - (2 + Math.ceil(requestCount / concurrency)) * latencyMs)
@@ -81,7 +84,7 @@ function sortByCurrentCounts(queues: MonitoredQueue[], {sort, isDescending}: Que
   return queues.toSorted((a, b) => rank(a) - rank(b))
 }
 
-/** Keeps the queue of the details view, even if it is no longer among the top rows. */
+/** Adds the queue that the details view shows to a list, if it is no longer among the top rows. */
 function includeSelectedQueue(queues: MonitoredQueue[], viewState: TopViewState): MonitoredQueue[] {
   const {view, selectedQueue} = viewState
   if (view !== 'details' || !selectedQueue || queues.some((queue) => isSelected(queue, viewState))) return queues

@@ -19,7 +19,7 @@ export interface TopSnapshot {
   hint?: string | undefined
   /** The duration of all requests of the refresh. */
   tookMs: number
-  /** The part of `tookMs` that the latency of the link does not explain. */
+  /** The estimated time that the broker spent on the refresh: `tookMs` without the network latency. */
   busyMs: number
   fetchedAt: Date
 }

@@ -10,7 +10,7 @@ export interface ScreenColumn<T> {
   isRightAligned?: boolean
   /** Whether the column takes the remaining width. */
   expands?: boolean
-  /** The column is hidden on narrower screens. */
+  /** The narrowest screen, in characters, on which the column is shown. */
   minScreenWidth?: number
   /** Whether the column tells rows of the same name apart. While the column is hidden, its text is appended to such names. */
   isQualifier?: boolean

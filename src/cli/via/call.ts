@@ -72,7 +72,11 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   }
 }
 
-/** @throws NodeNameRequired if a local tool without --node may act on another broker than the one at the URL */
+/**
+ * Checks that the default node of the local CLI tool is the intended broker.
+ *
+ * @throws NodeNameRequired if a local tool without --node may act on another broker than the one at the URL
+ */
 async function checkDefaultNode(context: Context, {invocation, flags, isFallback}: ViaCallOptions, source: string) {
   if (invocation.options.get('dry-run') === true) return
   const layers = await readLayers(flags, context)
@@ -105,7 +109,7 @@ export async function createViaRequiredError(
   )
 }
 
-/** Tells how to reach the node's CLI tool, without the last full stop. */
+/** Returns advice on how to set --via, without a final full stop. */
 async function suggestVia(context: Context, flags: ConnectionFlags, tool: string): Promise<string> {
   const mayBeLocal = explainRemoteTarget(await readLayers(flags, context)) === undefined
   const [localTool] = mayBeLocal ? listLocalTools(context.env, tool) : []
@@ -135,9 +139,9 @@ const omittedFlags = new Set([
 ])
 
 /**
- * Precedes a tool that must read stdin. The launcher script of rabbitmqctl (seen from 3.12.13 on) counts the arguments to
- * guess whether a command reads stdin. With any option it passes `-noinput` to Erlang, and the read never returns. A later
- * `-noshell` overrides that.
+ * The words that are put before the command line of a CLI tool that must read stdin. The launcher script of rabbitmqctl
+ * (seen from 3.12.13 on) counts the arguments to guess whether a command reads stdin. With any option it passes `-noinput`
+ * to Erlang, and the read never returns. A later `-noshell` overrides that.
  */
 const stdinPrefix = ['env', 'ERL_ZFLAGS=-noshell']
 
@@ -158,7 +162,10 @@ interface CommandLineOptions {
   readsStdin: boolean
   /** The options by which rmqctl recognises that it has started itself; see `listMarkerFlags`. */
   markers: readonly string[]
-  /** Whether the tool would have received the same arguments if no link to rmqctl hid it. */
+  /**
+   * Whether a script has called the local tool with these very arguments, and only reached rmqctl through a symlink of that
+   * name.
+   */
   isScriptsOwnCall: boolean
 }
 

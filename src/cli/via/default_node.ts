@@ -14,7 +14,7 @@ import {readOutput} from './run.js'
 const queryTimeoutMs = 30_000
 const connectTimeoutMs = 1000
 
-/** The refusal (69) to run a local tool without a node name. */
+/** The error (69) for a local CLI tool that is not run without -n, because its default node may be another broker. */
 export class NodeNameRequired extends ToolError {
   constructor(summary: string) {
     super({summary, detail: 'name the node with -n NAME@HOST.'}, 'unavailable')
@@ -26,13 +26,14 @@ interface DefaultNodeOptions {
   urls: readonly URL[]
   /** The options that the tool needs to reach its node, such as `--longnames`. */
   toolFlags: readonly string[]
-  /** The setting that has the value `local`. */
+  /** The name of the setting that has selected the local tools, such as `--via`, for error messages. */
   source: string
 }
 
 /**
- * Accepts a node that has a management listener on the port of a URL, and one that may get it later: a node that is down,
- * stopped or booting, or that has no management listener while the port is free.
+ * Checks that the default node of the local CLI tools is the broker at the URL. Accepts a node that has a management
+ * listener on the port of a URL, and one that may get it later: a node that is down, stopped or booting, or that has no
+ * management listener while the port is free.
  *
  * @throws NodeNameRequired for any other node, or if the tool does not finish in time
  */

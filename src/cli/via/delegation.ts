@@ -13,7 +13,10 @@ const processTitle = 'rmqctl --via'
  */
 const depthVariable = '_RMQCTL_VIA_DEPTH'
 
-/** Options that have no effect on the real tool. The repetition tells them from those of a user or a wrapper script. */
+/**
+ * Returns the options that mark a command line as started by --via. They have no effect on the real tool, and are repeated
+ * to tell them from those of a user or a wrapper script.
+ */
 const toMarkerFlags = (tool: string) => [`--script-name=${tool}`, `--script-name=${tool}`]
 
 /** Counts the rmqctl processes on this machine that have started this one through `via`. */
@@ -22,7 +25,12 @@ export function countDelegations(env: NodeJS.ProcessEnv): number {
   return Math.max(Number(env[depthVariable]) || 0, delegatingAncestors.length)
 }
 
-/** Marks this process as delegating while a program runs. @param run must start it with the environment that it is given */
+/**
+ * Runs the program of --via with a marker in this process's title and in the environment, so that a nested rmqctl can detect
+ * the loop.
+ *
+ * @param run must start it with the environment that it is given
+ */
 export async function whileDelegating<T>(
   env: NodeJS.ProcessEnv,
   run: (env: NodeJS.ProcessEnv) => Promise<T>,
@@ -38,8 +46,8 @@ export async function whileDelegating<T>(
 }
 
 /**
- * Returns the options that mark the command line of a link, if the link may be part of a loop that `countDelegations` cannot
- * see: one through ssh, or through a sudo that is not among its known ancestors.
+ * Returns the options to add to a --via command line, so that rmqctl notices if it has started itself. They are needed only
+ * where `countDelegations` cannot see such a loop: through ssh, or through a sudo that is not a known ancestor process.
  */
 export function listMarkerFlags(env: NodeJS.ProcessEnv, tool: string, usesSsh: boolean): string[] {
   const ancestors = listAncestorNames()
@@ -48,6 +56,6 @@ export function listMarkerFlags(env: NodeJS.ProcessEnv, tool: string, usesSsh: b
   return mayLoop ? toMarkerFlags(tool) : []
 }
 
-/** Whether the arguments of a link have the marker of `listMarkerFlags`. */
+/** Whether a command line has the options that show that another rmqctl has started it through --via. */
 export const hasMarkerFlags = (tool: string, argv: readonly string[]): boolean =>
   argv.join('\0').includes(toMarkerFlags(tool).join('\0'))

@@ -19,7 +19,10 @@ const denialTexts = {
  * feature, is unreachable, or denies a script the access that rabbitmqctl has.
  */
 export class NodeTool {
-  /** The connection that the tool can replace; `undefined` if there is no fallback. */
+  /**
+   * The API connection from which the node's CLI tool may take over; `undefined` if the command must not fall back to the
+   * tool.
+   */
   fallbackFor: Connection | undefined
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
@@ -83,7 +86,7 @@ export class NodeTool {
    * Hands the whole command to the tool, if --via reaches it. Otherwise the command continues.
    *
    * @param limitation what the management API lacks, such as `cannot force a deletion`
-   * @throws MissingFromApi, for `takeOverAfter`
+   * @throws MissingFromApi, upon which `takeOverAfter` runs the tool
    */
   async prefer(limitation: string): Promise<void> {
     if (!this.#hasVia) return
@@ -91,7 +94,11 @@ export class NodeTool {
     if (await this.#planFallback(reason)) throw new MissingFromApi(reason)
   }
 
-  /** Like `prefer`, with a warning if the command continues. @param outcome such as `; printed empty` */
+  /**
+   * Hands the command to the node's CLI tool if --via reaches it, and otherwise warns of the API's limitation.
+   *
+   * @param outcome the end of the warning, such as `; printed empty`
+   */
   async preferOrWarn(limitation: string, outcome = ''): Promise<void> {
     await this.prefer(limitation)
     this.#command.context.io.warn(`Warning: the management API ${limitation}${outcome}.`)

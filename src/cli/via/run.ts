@@ -54,8 +54,8 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
 }
 
 /**
- * Runs the tool that a link to rmqctl hides, after `via` has started that link. An unknown wrapper script
- * is recognised only when it starts rmqctl again, which then tries the next program in PATH.
+ * Runs RabbitMQ's real CLI tool after --via has started a symlink to rmqctl that comes earlier in PATH. A wrapper script for
+ * rmqctl is recognised only when it starts rmqctl again, which then tries the next program in PATH.
  *
  * @param linkCount how many programs with the name of the tool have turned out to be rmqctl
  * @throws ConfigError (78) if PATH has no further one, and as `runProgram` does

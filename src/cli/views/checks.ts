@@ -11,14 +11,14 @@ export function createSingleNodeResult(node: string): CheckResult {
   return {status: 'OK', summary: `Node ${node} ${reason}`, object: {result: 'ok', message: `Target node ${reason}`}}
 }
 
-/** For JSON: the queues that fail a check of a node. */
+/** Builds the JSON result of a failed health check, with the queues that made it fail. */
 export const toCriticalQueuesObject = (queues: readonly CriticalQueue[], message: string): Record<string, Term> => ({
   result: 'error',
   message,
   queues: queues.map((queue) => termMap(mapValues({...queue}, fromJson))),
 })
 
-/** A failed check of a node, with one line for each queue: its name, then `problem`. */
+/** Creates the result of a failed health check, with one line for each queue: its name, followed by `problem`. */
 export function createQueuesResult(queues: readonly CriticalQueue[], problem: string, message: string): CheckResult {
   const summary = queues.map((queue) => `${queue.readable_name} ${problem}`).join('\n')
   return {status: 'CRITICAL', summary, object: toCriticalQueuesObject(queues, message)}
@@ -34,7 +34,7 @@ export const formatAlarm = ({node, resource}: Alarm) => `${alarmLabels[resource]
 
 export const formatAlarms = (alarms: readonly Alarm[]) => alarms.map(formatAlarm).join('\n')
 
-/** For JSON: the alarms of the node (`local`) and those of the other nodes (`global`). */
+/** Builds the JSON result of an alarm check: the alarms of the node (`local`) and those of the other nodes (`global`). */
 export const toAlarmsObject = (alarms: readonly Alarm[], node: string | undefined): Record<string, Term> => ({
   global: alarms.filter((alarm) => alarm.node !== node).map(formatAlarm),
   local: alarms.filter((alarm) => alarm.node === node).map(formatAlarm),

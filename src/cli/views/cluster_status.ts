@@ -46,7 +46,10 @@ export class ClusterReport {
     ]
   }
 
-  /** The part of `unreported` that may hide a problem. The Erlang versions of the other nodes are missing on every cluster. */
+  /**
+   * The values that the API does not report and that may hide a problem, such as network partitions, as phrases for a
+   * warning.
+   */
   get unreportedHealth(): string[] {
     const withoutStatus = getNames(this.#runningNodes.filter(({maintenance}) => maintenance === unknownStatus))
     const silentNodes = this.#nodesWithoutStatistics

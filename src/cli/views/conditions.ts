@@ -65,7 +65,7 @@ function parseCondition(text: string, columns: Columns<never>): Condition {
   }
 }
 
-/** An unknown value satisfies no condition, not even `consumers!=0`. */
+/** Returns the reason why a cell without a value fails a comparison, even one such as `consumers!=0`. */
 const describeUnknownValue = (column: string) => `${column} is empty, or not known yet`
 
 function createPatternCondition(column: string, pattern: string): Condition {
@@ -128,7 +128,10 @@ function findRangeViolation({column, operator, operand, number = 0, value, text}
   return violation ? `${column} is ${text}, ${violation}` : undefined
 }
 
-/** Parses `12`, `0.5`, `100MB` or a date. */
+/**
+ * Parses the operand of a condition as a number: `12`, `0.5`, a size such as `100MB` (in bytes), or a date (in milliseconds
+ * since the epoch).
+ */
 function parseQuantity(text: string): number | undefined {
   const [, number, unit = ''] = /^(-?\d+(?:\.\d+)?) ?([a-z]+)?$/i.exec(text) ?? []
   if (number === undefined) return parseDateMs(text)

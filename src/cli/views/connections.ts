@@ -15,7 +15,10 @@ import {
 } from '../../output/columns.js'
 import {encodeConnectionName} from './connection_names.js'
 
-/** A token that `close_connection` accepts instead of an Erlang pid. Empty when several connections share a name. */
+/**
+ * The `pid` column of a connection: its encoded name, which `close_connection` accepts instead of an Erlang pid. It is empty
+ * when several connections share a name.
+ */
 const connectionPidColumn: Column<Connection> = pidSubstitute(['name', 'node'], ({name, isShared}) =>
   isShared ? null : encodeConnectionName(name),
 )
@@ -42,7 +45,7 @@ export const protocolColumns = {
   connection: connectionPidColumn,
 }
 
-/** Defines unavailable columns for which the API has no similar value either. */
+/** Defines columns that rabbitmqctl has but the API lacks, and for which there is no similar column to suggest. */
 export const unavailableColumns = <K extends string>(...names: K[]) =>
   unavailable(Object.fromEntries(names.map((name) => [name, 'none'])) as Record<K, string>)
 

@@ -17,8 +17,8 @@ const summaryFields = [
 ]
 
 /**
- * Converts links to rows, each with only its own columns. The human-readable formatters need the same columns in all
- * rows.
+ * Converts shovels or federation links to rows. In a human-readable table, all rows get the same columns. In other formats,
+ * each row has only the fields of its link.
  */
 export function toLinkRows(links: readonly LinkRecord[], format: FormatterName): Row[] {
   const rows = links.map((link) => MapRow.from(sortEntries(link)))

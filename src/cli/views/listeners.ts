@@ -37,7 +37,7 @@ export const sortListeners = (listeners: readonly Listener[]): Listener[] => {
   return listeners.toSorted((a, b) => rank(a) - rank(b))
 }
 
-/** Like `formatListener`, but capitalized, for the listeners of a single node. */
+/** Formats a listener as a capitalised line, for a list of the listeners of one node. */
 export const formatListenerLine = (listener: Listener) => capitalize(formatListener(listener))
 
 /** Converts a listener for JSON and YAML. */

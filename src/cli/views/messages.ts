@@ -56,14 +56,14 @@ export const truncatePayload = (message: ReceivedMessage, bytes: number): Receiv
   ...encodePayload(concatPayloads([message], '').subarray(0, bytes)),
 })
 
-/** A peek that cannot drop a message still warns if a message has fewer requeues than this left before its delivery limit. */
+/** The warning threshold of a peek: it warns if a message has fewer requeues than this left before its delivery limit. */
 const fewRequeues = 6
 
 /**
  * Reports the deliveries that a peek has used up, and saves the messages that it has taken past the delivery limit to a
  * recovery file. Call it before printing them, which may end the process.
  *
- * @param peeked with whole payloads if the plan has a risk
+ * @param peeked the fetched messages, which must have their whole payloads if the queue may drop them
  * @returns the messages that no queue is known to have any more, as JSON Lines, if there are any
  */
 export async function reportPeek(

@@ -14,7 +14,10 @@ export interface NodeReport {
   term: Term
   /** What the API does not report, as clauses. */
   unreported: string[]
-  /** The part of `unreported` that deserves a warning outside compatibility mode. By default, all of it. */
+  /**
+   * The entries of `unreported` that may hide a problem; by default, all. Outside compatibility mode, only they cause a
+   * warning.
+   */
   unreportedHealth?: string[]
 }
 
@@ -50,7 +53,7 @@ function printInteractive(io: Io, sections: readonly Section[]): void {
     io.warn('', `Not reported by the management API: ${missing.join(', ')}. Use --via to query the node directly.`)
 }
 
-/** Returns a line up to its last label, if the value of that label is unknown. */
+/** Returns a line without its last value if that value is unknown, such as `OS` for `OS: unknown`. */
 function findMissingLabel(line: Line): string | undefined {
   if (typeof line === 'string') return undefined
   const last = line.at(-1)

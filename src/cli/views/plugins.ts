@@ -2,7 +2,7 @@ import type {Plugin} from '../../client/api/nodes/plugins.js'
 import {sortEntries} from '../../lib/byte_order.js'
 import {atom, atomMap, atoms, type Term} from '../../lib/erlang/term.js'
 
-/** A limitation of the management API, and a reason to prefer the node's CLI tool (`--via`). */
+/** A reason to list plugins with the node's CLI tool (--via). It completes the sentence "the management API …". */
 export const pluginDelayLimitation = 'takes a few seconds to show that a plugin was enabled or disabled'
 
 export type PluginDetailLevel = 'minimal' | 'normal' | 'verbose'

@@ -26,13 +26,16 @@ export function formatRequeueResult(source: ResourceRef, {result, requeued}: Req
   }
 }
 
-/** Lists, as lines, the queues that the user has to confirm. */
+/** Returns the lines that list the queues to which messages are requeued only if the user confirms them. */
 export const describeUntrusted = (source: string, queues: readonly string[]): string[] => [
   `Headers, which a publisher can forge, name queues that do not dead-letter to '${source}':`,
   ...queues.toSorted().map((name) => `  ${name}`),
 ]
 
-/** Creates the error for messages without a confirmed origin: (2) if only a confirmation was missing to start, else (3). */
+/**
+ * Creates the error for messages that were not requeued, because their original queue is unknown or unconfirmed. The exit
+ * code is 2 if nothing was moved for lack of a confirmation, and otherwise 3.
+ */
 export function createRemainderError(
   client: HttpClient,
   {vhost, name}: ResourceRef,

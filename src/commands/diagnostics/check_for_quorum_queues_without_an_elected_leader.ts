@@ -29,7 +29,10 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
     return `Checking leader replicas of quorum queues matching '${this.args.pattern}' in ${scope} ...`
   }
 
-  /** The result is the same on every node. With -q this check prints no output, like rabbitmq-diagnostics. */
+  /**
+   * Checks that the matching quorum queues have a leader. The result is the same on every node. With -q this check prints no
+   * output, like rabbitmq-diagnostics.
+   */
   protected override async probe(): Promise<CheckResult> {
     const {node, vhost, 'across-all-vhosts': isAcrossAllVhosts} = this.flags
     const {passed, queues} = await health.checkLeaders(

@@ -32,7 +32,10 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   /** Whether to print fewer details, as rabbitmqctl does up to 3.11. */
   #isTerse = false
 
-  /** rabbitmq-diagnostics prints text before its JSON, which only a script for that tool expects. */
+  /**
+   * Whether to avoid the node's CLI tool, which prints text before its JSON. Only a script for rabbitmq-diagnostics expects
+   * that.
+   */
   protected override get avoidsVia() {
     return this.printer.isObjectFormat && !this.invocation.tool.isCompatibilityMode
   }

@@ -12,7 +12,7 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
   static override access = 'the management tag; the monitoring tag for another node or the details of a failure'
   static override args = {port: Args.string({required: true, description: 'Port to check'})}
 
-  /** rabbitmqctl accepts a number with any text after it, and then searches for the whole argument. */
+  /** Checks that the port begins with a positive integer. Like rabbitmqctl, it accepts any text after the number. */
   protected override validate() {
     if (!(Number.parseInt(this.args.port, 10) >= 1)) throw UsageError.badArgument('Argument must be a positive integer')
   }

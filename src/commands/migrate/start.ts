@@ -46,7 +46,7 @@ export default class Start extends MigrationCommand<typeof Start> {
   static override verifyWith = 'migrate status'
   static override effect = 'write' as const
 
-  /** Where the new cluster reaches the old one. */
+  /** The AMQP address at which the shovels of the new cluster reach the old one. */
   #address!: URL
 
   protected override validate() {

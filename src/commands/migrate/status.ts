@@ -17,7 +17,7 @@ import {fromJson} from '../../output/columns.js'
 /** The most queues that a terminal shows, and the most applications on stderr. JSON and YAML have all. */
 const maxRows = 15
 
-/** Selects the printable fields of a link. Its other fields contain the shovel's password. */
+/** Selects the fields of a migrating queue that are safe to print. The others contain the password of its shovel. */
 const toQueueFields = ({vhost, name, active, old, new: newCount}: LinkProgress) => ({
   vhost,
   name,

@@ -89,7 +89,11 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     this.printConclusion(`Switched ${subject} to the ${active} cluster.`)
   }
 
-  /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
+  /**
+   * Checks that the queues can be switched safely.
+   *
+   * @throws ToolError (2) if the other cluster would lose messages of one of these queues
+   */
   #assertNoLoss(links: readonly MigrationLink[], pairs: readonly QueuePair[]) {
     const {rollback, gradual} = this.flags
     const to = rollback ? 'old' : 'new'
@@ -109,7 +113,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /**
-   * Selects the links that the command line names.
+   * Selects the migrating queues that the arguments and --match name.
    *
    * @throws ToolError (65) for a queue that is not connected, or a virtual host without any
    */
@@ -129,7 +133,11 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 }
 
-/** @throws ToolError (2) if a queue must not have active consumers on both clusters */
+/**
+ * Checks that the queues can be switched with --gradual.
+ *
+ * @throws ToolError (2) if a queue must not have active consumers on both clusters
+ */
 function assertConsumersMayOverlap(pairs: readonly QueuePair[]): void {
   const pair = pairs.find(({old, new: target}) => old.hasSoleConsumer || target.hasSoleConsumer)
   if (!pair) return

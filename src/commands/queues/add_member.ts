@@ -27,7 +27,7 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
     await replicas.assertRunningMember(this.client, this.args.node)
   }
 
-  /** Up to 4.2 the banner of rabbitmq-queues says "replica". */
+  /** Returns the banner of rabbitmq-queues, which says "replica" up to 4.2. */
   protected override async banner() {
     const noun = (await replicas.supportsAllRaftTypes(this.client)) ? 'member' : 'replica'
     return `Adding a ${noun} for queue ${this.args.queue} on node ${this.args.node}...`

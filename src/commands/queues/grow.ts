@@ -38,7 +38,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
     await replicas.assertRunningMember(this.client, this.args.node)
   }
 
-  /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
+  /** Returns the banner of rabbitmq-queues, which says "quorum queues" up to 4.2. */
   protected override async banner() {
     const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
     return `Growing ${this.args.strategy} ${queues} on ${this.args.node}...`

@@ -18,7 +18,7 @@ export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   static override flags = vhost
   static override defaultFormatter = 'pretty_table' as const
 
-  /** Up to 4.2 the banner of rabbitmq-queues says "quorum queue". */
+  /** Returns the banner of rabbitmq-queues, which says "quorum queue" up to 4.2. */
   protected override async banner() {
     const noun = (await supportsAllRaftTypes(this.client)) ? 'queue' : 'quorum queue'
     return `Status of ${noun} ${this.args.queue} on node ${this.flags.node} ...`

@@ -26,7 +26,7 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
 
   protected readonly listing = undefined
 
-  /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
+  /** Returns the banner of rabbitmq-queues, which says "quorum queues" up to 4.2. */
   protected override async banner() {
     const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
     return `Shrinking ${queues} on ${this.args.node}...`

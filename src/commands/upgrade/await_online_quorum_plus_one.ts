@@ -11,7 +11,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   static override limitation = 'works only for the serving node'
   static override defaultTimeout = 120
 
-  /** Up to 3.10 the messages of rabbitmq-upgrade mention only quorum queues. */
+  /** Whether the output mentions only quorum queues, as that of rabbitmq-upgrade does up to 3.10. */
   #isQuorumOnly = false
 
   protected override async prepare() {

@@ -22,7 +22,7 @@ export interface Link {
   value: JsonObject
 }
 
-/** What differs between shovels and federation upstreams. */
+/** The names, defaults and checks that are specific to shovels, or to federation upstreams. */
 export interface LinkKind {
   noun: string
   component: string
@@ -82,7 +82,11 @@ export async function declareLink(
   }
 }
 
-/** @throws AlreadyApplied if an equivalent link exists, ToolError if the options do not allow the declaration */
+/**
+ * Checks whether a shovel or an upstream may be declared.
+ *
+ * @throws AlreadyApplied if an equivalent link exists, ToolError if the options do not allow the declaration
+ */
 async function checkDeclaration(
   client: HttpClient,
   kind: LinkKind,

@@ -21,8 +21,8 @@ export interface Delivery {
 }
 
 /**
- * Chooses the lasting exchange of a queue, and changes nothing: `GET /api/exchanges/{vhost}/{name}` and
- * `…/bindings/source`.
+ * Chooses the name of the exchange through which a queue receives moved messages, normally `QUEUE.rmqctl`. Changes nothing:
+ * `GET /api/exchanges/{vhost}/{name}` and `…/bindings/source`.
  *
  * @throws ToolError (65) if every possible name is taken by a different exchange
  */
@@ -40,9 +40,9 @@ export async function chooseLastingExchange(
 }
 
 /**
- * Chooses the lasting exchange of each queue from a loaded topology.
+ * Chooses, from a loaded topology, the exchange through which each queue receives moved messages, normally `QUEUE.rmqctl`.
  *
- * @throws ToolError (65) as `chooseLastingExchange` does
+ * @throws ToolError (65) if every possible name is taken by a different exchange
  */
 export function planDeliveries(topology: ExchangeTopology, queues: readonly string[]): Delivery[] {
   const choose = createLastingChooser(topology)
@@ -59,7 +59,7 @@ const createTakenError = (queue: string) =>
     'dataError',
   )
 
-/** Returns the binding of a queue to its lasting exchange. */
+/** Returns the binding of a queue to the exchange through which it receives moved messages. */
 export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): bindings.BindingIdentity => ({
   vhost,
   source: exchange,
@@ -70,7 +70,8 @@ export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): 
 })
 
 /**
- * Declares and binds the lasting exchange of a queue, and returns its name. Idempotent.
+ * Declares and binds the exchange through which a queue receives moved messages, and returns its name, normally
+ * `QUEUE.rmqctl`. It lasts as long as the queue. Idempotent.
  *
  * @throws ToolError (65) as `chooseLastingExchange` does, (77) if the user may not declare or bind it
  */
@@ -93,7 +94,10 @@ const formatNames = (names: readonly string[]) =>
     5,
   )
 
-/** Names the lasting exchanges of an operation, in at most one sentence without a full stop. */
+/**
+ * Returns a note, without a full stop, that names the exchanges through which moved messages arrive; none if there are no
+ * names.
+ */
 export function describeLastingExchanges(exchangeNames: Iterable<string>): string[] {
   const names = [...new Set(exchangeNames)]
   if (names.length === 0) return []
@@ -105,8 +109,8 @@ export function describeLastingExchanges(exchangeNames: Iterable<string>): strin
 }
 
 /**
- * Warns of the users who may consume from a queue, but not publish to its exchange, in sentences without a full stop. A
- * user who may publish nowhere has never republished a message.
+ * Returns a warning, without a full stop, for each user who may consume moved messages, but not republish them to the
+ * exchange through which they arrived. Users without any write permission are skipped, since they never republish.
  */
 export function describeDeniedConsumers(
   grants: readonly Pick<permissions.Grant, 'vhost' | 'user' | 'read' | 'write'>[],
@@ -129,8 +133,8 @@ export function describeDeniedConsumers(
 }
 
 /**
- * Like `describeDeniedConsumers`, for the current permissions: `GET /api/vhosts/{vhost}/permissions`. Only administrators
- * can list them, so other users are told the requirement.
+ * Returns warnings about consumers that may not republish moved messages to the exchange through which they arrived: `GET
+ * /api/vhosts/{vhost}/permissions`. Only administrators can list permissions, so other users get a general warning.
  */
 export async function listPermissionWarnings(
   client: HttpClient,
@@ -146,7 +150,10 @@ export async function listPermissionWarnings(
   ]
 }
 
-/** Prints the result of `listPermissionWarnings` for the lasting exchange of a queue. Changes nothing. */
+/**
+ * Warns of the consumers of a queue that may not republish to the exchange through which moved messages arrive. Changes
+ * nothing.
+ */
 export async function warnOfDeniedConsumers(client: HttpClient, queue: ResourceRef): Promise<void> {
   const deliveries = [{queue: queue.name, exchange: (await chooseLastingExchange(client, queue)).name}]
   for (const warning of await listPermissionWarnings(client, queue.vhost, deliveries)) client.warn(`${warning}.`)

@@ -21,17 +21,19 @@ import {withRouteCleanup} from './move/route.js'
 // A peek fetches messages and requeues them. A quorum queue drops those that are at its delivery limit. RabbitMQ 4.3
 // does not count requeues, but still drops them if the request is aborted, or fetches more than about 30 messages.
 
-/** Sends a request that requeues messages. */
+/** Sends a request that fetches and requeues messages, after raising the queue's delivery limit if that is planned. */
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
-/** From RabbitMQ 4.3, this many messages of a get are requeued without counting toward the limit (seen on 4.3.6). */
+/**
+ * How many messages of one get are requeued without counting towards the delivery limit, from RabbitMQ 4.3 (seen on 4.3.6).
+ */
 const smallPeekCount = 30
 
-/** What a peek does to the messages of a queue. */
+/** How fetching and requeuing messages (a peek) affects their order and their delivery limit in one queue. */
 export interface PeekPlan extends DeliveryLimitPlan {
   /** The lowest delivery limit that may apply without the temporary policy; `Infinity` if there is none. */
   limit: number
-  /** The number of messages at the start of a peek for which it does not count as a delivery. */
+  /** How many messages at the head of the queue a peek can requeue without raising their delivery count. */
   uncounted: number
   /** The most messages that one peek may fetch without `--allow-data-loss`. */
   maxCount: number
@@ -100,7 +102,10 @@ function mayHoldMessages(error: unknown): boolean {
   return isTransient(error) && !HttpError.is(error.cause, 400)
 }
 
-/** Runs `work`, whose peeks raise the delivery limit as planned. Restores the limit afterwards, or before an early exit. */
+/**
+ * Runs `work` with a function that raises the queue's delivery limit, if planned, before each request that requeues
+ * messages. Restores the limit afterwards, or before an early exit.
+ */
 export async function withPeeks<T>(
   client: HttpClient,
   {io, shutdown}: Context,

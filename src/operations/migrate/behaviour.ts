@@ -19,15 +19,18 @@ import {loadWholeVhost, predictNewVhost} from '../state/load.js'
 import type {ClusterClients} from './sides.js'
 
 export interface PreservedBehaviour {
-  /** The policies that the new cluster needs besides the translated ones. */
+  /** The extra policies that the new cluster needs for its queues to behave as on the old one. */
   policies: NamedPolicy[]
-  /** The queues that the new cluster does not have yet, by `keyOf`. */
+  /**
+   * The risks and behaviour changes of each queue that the new cluster does not have yet, keyed by virtual host and name
+   * (`keyOf`).
+   */
   queues: Map<string, MigratedQueue>
-  /** The lasting exchange of each queue on the new cluster. */
+  /** The exchange through which each queue on the new cluster receives shovelled messages. */
   deliveries: Delivery[]
 }
 
-/** The translated definitions of one virtual host. */
+/** The definitions of one virtual host, adapted to the new cluster. */
 export interface TranslatedVhost {
   name: string
   items: readonly DefinitionItem[]

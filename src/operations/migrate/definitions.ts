@@ -69,7 +69,10 @@ export interface TranslatedDefinitions {
    * cluster has.
    */
   leftBehind: string[]
-  /** The risks and behaviour changes of each queue that the new cluster does not have yet, by `keyOf`. */
+  /**
+   * The risks and behaviour changes of each queue that the new cluster does not have yet, keyed by virtual host and name
+   * (`keyOf`).
+   */
   queues: PreservedBehaviour['queues']
 }
 
@@ -179,13 +182,15 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
     })
 }
 
-/** Warns about the users who could not republish the messages that the shovels deliver. */
+/** Returns notes about the users who could not republish the messages that the shovels deliver. */
 function listPermissionNotes({items}: TranslatedVhost, deliveries: readonly Delivery[]): string[] {
   const grants = items.filter(({kind}) => kind === permission).map(({item}) => item as Grant)
   return describeDeniedConsumers(grants, deliveries)
 }
 
-/** Warns about queues whose instances on the two clusters do not behave as a single queue. */
+/**
+ * Returns notes about the queues that a shovel cannot join seamlessly: streams, and queues that reject publishes when full.
+ */
 function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): string[] {
   return vhosts.flatMap(({items}) => {
     const itemsOf = (selectedKind: Kind) => items.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))

@@ -29,16 +29,19 @@ interface ShovelAccess {
   credentials: PasswordCredentials
   /** The AMQP address of the old cluster, such as `amqps://mq1:5671`. */
   address: URL
-  /** Whether the address also replaces that of shovels whose credentials are up to date. */
+  /**
+   * Whether the user has specified the address. It then also replaces the address in shovels whose credentials are up to
+   * date.
+   */
   isAddressExplicit: boolean
 }
 
 /**
- * Links queues of one virtual host that exist on both clusters. A new link is active on the old cluster. An existing link
- * keeps its direction, gets the current credentials, and has any missing parts recreated.
+ * Creates a shovel (a link) for each given queue, which must exist on both clusters. A new link moves messages to the old
+ * cluster. An existing link keeps its direction, gets the current credentials, and has any missing parts recreated.
  *
  * @param links the existing links of the virtual host
- * @returns the lasting exchanges of the queues on the new cluster
+ * @returns the exchanges through which the queues receive messages on the new cluster
  */
 export async function createLinks(
   clusters: ClusterClients,
@@ -72,7 +75,11 @@ export async function createLinks(
 
 type ExchangeLookup = (queue: ResourceRef) => string
 
-/** Chooses the lasting exchanges of queues on one cluster. @throws ToolError (65) if a queue can have none */
+/**
+ * Chooses the exchange through which each queue on one cluster receives shovelled messages, normally `QUEUE.rmqctl`.
+ *
+ * @throws ToolError (65) if a queue can have none
+ */
 function chooseLastingNames(topology: ExchangeTopology, queues: readonly ResourceRef[]): ExchangeLookup {
   const names = queues.map(({name}) => name)
   const deliveries = planDeliveries(topology, names)
@@ -80,7 +87,10 @@ function chooseLastingNames(topology: ExchangeTopology, queues: readonly Resourc
   return ({name}) => exchangesByQueue.get(name) as string
 }
 
-/** Declares the lasting exchanges, and an exchange that only marks the virtual host as migrating; see `fetchStoredLinks`. */
+/**
+ * Prepares a virtual host for the shovels: disables the default delivery limit, and declares an exchange in front of each
+ * queue, and one that marks the virtual host as migrating.
+ */
 async function prepareVhost(
   client: HttpClient,
   vhost: string,
@@ -103,7 +113,7 @@ function toOldUri({vhost}: ResourceRef, {address, credentials: {username, passwo
   return new URL(`${address.protocol}//${userInfo}@${address.host}/${encodeURIComponent(vhost)}${address.search}`)
 }
 
-/** Returns whether the shovel of a link consumes at a low priority. */
+/** Whether a queue was switched with --gradual, so that its shovel consumes at a low priority. */
 export const isGradual = ({value}: MigrationLink): boolean => value['src-consumer-args'] !== undefined
 
 /** Builds the shovel parameter of a queue. It copies no setting of an existing shovel, which is untrusted. */
@@ -154,12 +164,11 @@ async function fetchShovelStatuses(client: HttpClient): Promise<(link: Migration
 }
 
 /**
- * Changes the active cluster of linked queues. The broker replaces each shovel in one step, so a killed run leaves no
- * queue without one. Messages in flight may be duplicated.
+ * Points the shovels of migrating queues at the cluster `active`. The broker replaces each shovel in one step, so a killed
+ * run leaves no queue without one. Messages in flight may be duplicated.
  *
- * @param isGradual whether the shovels consume at a low priority, taking only what the consumers on the old cluster
- *   leave
- * @throws ToolError (2) if a queue is not bound to its lasting exchange on that cluster
+ * @param isGradual whether the shovels consume at a low priority, taking only what the consumers on the old cluster leave
+ * @throws ToolError (2) if a queue is not bound to its exchange `QUEUE.rmqctl` on that cluster
  */
 export async function switchLinks(
   clusters: ClusterClients,
@@ -184,7 +193,7 @@ export async function switchLinks(
   await shovels.importAll(clusters.new, switchedShovels)
 }
 
-/** A link whose shovel is not running. */
+/** A migrating queue whose shovel is not running. */
 export interface LinkFailure {
   link: MigrationLink
   /** The reason or the state that the broker reports, as a clause. */
@@ -220,7 +229,10 @@ export async function findFailingLinks(
 }
 
 const forwardingStates = ['running', 'flow']
-/** A shovel that an alarm blocks has started, and continues by itself when the alarm is cleared. */
+/**
+ * The states of a shovel that has started. They include `blocked`, because a shovel continues by itself when the alarm is
+ * cleared.
+ */
 const startedStates = [...forwardingStates, 'blocked']
 
 async function listFailures(
@@ -244,7 +256,7 @@ const startTimeoutMs = 10_000
 
 /**
  * Deletes the shovels of a migration, then its users, exchanges and policies, including those left by an interrupted run.
- * Queues and their lasting exchanges are not deleted.
+ * Queues and their `QUEUE.rmqctl` exchanges are not deleted.
  *
  * @param vhost `undefined` for all virtual hosts
  * @throws NothingChanged (77) if the user may not delete the exchanges

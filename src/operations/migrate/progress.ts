@@ -12,7 +12,7 @@ import type {ResourceRef} from '../state/counts.js'
 import type {ClusterClients} from './sides.js'
 import type {MigrationLink} from './stored_links.js'
 
-/** A link with the message count of its queue on each cluster; `null` where the queue does not exist. */
+/** A migrating queue with its message count on each cluster; `null` where the queue does not exist. */
 export interface LinkProgress extends MigrationLink {
   old: Count | null
   new: Count | null

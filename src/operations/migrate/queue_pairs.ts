@@ -12,7 +12,7 @@ import type {ClusterClients} from './sides.js'
 
 /** A queue on one of the two clusters. */
 interface PairedQueue {
-  /** The queue's virtual host, where only applications count as consumers. Shovels that run on the same cluster do not. */
+  /** The state of the queue's virtual host. Its consumer counts omit the shovels that run on the same cluster. */
   state: VhostState
   /** Whether the queue may have messages, or has any consumer. */
   isUsed: boolean
@@ -31,8 +31,8 @@ export interface QueuePair extends ResourceRef {
 }
 
 /**
- * Lists the queues that exist on both clusters and can be linked. Excludes streams, whose messages are not moved, and
- * auto-delete, exclusive, `amq.*` and rmqctl's temporary queues.
+ * Lists the queues that exist on both clusters and can be connected by a shovel. Excludes streams, whose messages are not
+ * moved, and auto-delete, exclusive, `amq.*` and rmqctl's temporary queues.
  */
 export async function listQueuePairs(clusters: ClusterClients, vhost: string): Promise<QueuePair[]> {
   const load = async (client: HttpClient) => {
@@ -73,7 +73,10 @@ export function isExpiringDelayQueue({name, old: {state}}: QueuePair): boolean {
   return retention.isDelayQueue && Number.isFinite(retention.limit('expires')) && state.consumers(name) === 0
 }
 
-/** Finds the risks of a shovel, which requeues messages whenever it restarts, and while its target is full or down. */
+/**
+ * Finds how a queue's migration shovel may lose messages. It requeues them whenever it restarts, and while its target is
+ * full or down.
+ */
 export function findShovelRisks(source: VhostState, target: VhostState, name: string): Risk[] {
   const arrivals = findArrivalRisks(target, name, {...unknownVolume, ifRejected: 'retried'})
   const risks = arrivals.filter(({cause}) => cause === 'flooding')

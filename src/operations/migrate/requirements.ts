@@ -82,7 +82,7 @@ export async function listHiddenVhosts(client: HttpClient, vhosts: readonly stri
 /**
  * Checks that the user will see whether the shovels of these virtual hosts run.
  *
- * @param client of the new cluster
+ * @param client the client of the new cluster
  * @param changes the planned changes to the new cluster, which may grant the permissions
  * @throws NothingChanged (77)
  */

@@ -3,7 +3,10 @@ import type {LinkProgress} from './progress.js'
 import {listHiddenVhosts} from './requirements.js'
 import type {ClusterClients} from './sides.js'
 
-/** A queue whose messages do not reach its active cluster, or may not. The fields are output of `migrate status`. */
+/**
+ * A queue whose shovel is not known to deliver its messages to the cluster with its consumers. `migrate status` prints these
+ * fields.
+ */
 export interface BlockedTransfer {
   vhost: string
   name: string
@@ -22,7 +25,10 @@ export function isTransferPending(queue: LinkProgress): boolean {
   return queue[queue.active] === null || queue[inactive] !== 0
 }
 
-/** Lists the pending transfers whose shovels are not known to run: `GET /api/shovels`, polled for up to a second. */
+/**
+ * Lists the queues that may have messages to transfer, and whose shovels are not known to run: `GET /api/shovels`, polled
+ * for up to a second.
+ */
 export async function listBlockedTransfers(
   clusters: ClusterClients,
   queues: readonly LinkProgress[],

@@ -14,8 +14,8 @@ import {isUserOf, listShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
 
 /**
- * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its active cluster.
- * Any policymaker of the virtual host may have written the shovel.
+ * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to the cluster with its
+ * consumers (`active`). Any policymaker of the virtual host may have written the shovel.
  */
 export interface MigrationLink extends ResourceRef {
   active: ClusterSide
@@ -38,7 +38,10 @@ export function toLinkName(queue: string): string {
   return `${migrationPrefix}${createHash('sha256').update(queue).digest('hex')}`
 }
 
-/** Returns `undefined` unless the shovel connects a queue with the same virtual host on another cluster. */
+/**
+ * Parses the runtime parameter of a migration shovel. Returns `undefined` unless the shovel connects a queue with the same
+ * virtual host on another cluster.
+ */
 function parseLink({vhost, name: shovel, value}: parameters.Parameter): MigrationLink | undefined {
   if (!isObject(value)) return undefined
   const {'src-queue': name, 'src-uri': sourceUri, 'dest-uri': destinationUri} = value
@@ -54,13 +57,13 @@ function parseLink({vhost, name: shovel, value}: parameters.Parameter): Migratio
 
 export interface StoredLinks {
   links: MigrationLink[]
-  /** The shovels that have the name of a link, but do not belong to this migration. */
+  /** The shovels that are named like those of a migration, but do not belong to this one. */
   ignored: ResourceRef[]
 }
 
 /**
- * Reads the links from the shovels of the new cluster, and checks them against the old one. Without this check, a command
- * that named a third cluster would find no messages there and remove the links.
+ * Reads the migration's shovels (links) from the new cluster, and checks that they lead to the given old cluster. Without
+ * this check, a command that named a third cluster would find no messages there and remove the links.
  *
  * @param onlyVhost `undefined` for all virtual hosts
  * @throws ToolError (64) if a selected virtual host of the old cluster is linked to another cluster
@@ -101,8 +104,8 @@ export async function fetchStoredLinks(
 }
 
 /**
- * Returns a predicate that tests whether the old cluster has what `migrate start` creates before a link: its user or, if
- * there is none, the marker exchange in its virtual host.
+ * Returns a predicate for whether a migration shovel belongs to this old cluster. It does if that cluster has the shovel's
+ * generated user or, where there is none, the exchange that marks the virtual host as migrating.
  */
 async function fetchLinkPredicate(
   oldClient: HttpClient,

@@ -18,8 +18,8 @@ import {ReplacementRun} from './run.js'
 export interface AbortedItem extends ResourceRef {
   kind: ReplacementItem['kind']
   /**
-   * `replaced` if the new object existed already, `changed` if another client has deleted or declared it, `unfinished`
-   * if the rollback failed.
+   * The outcome: `rolled back`, `replaced` if the new object existed already, `changed` if another client has deleted or
+   * declared it, `unfinished` if the rollback failed.
    */
   result: AbortOutcome | 'unfinished'
   /** Why the rollback failed, if the result is `unfinished`. */
@@ -31,13 +31,15 @@ export interface AbortedItem extends ResourceRef {
 interface AbortResult {
   items: AbortedItem[]
   unblockedUsers: string[]
-  /** Why runs were not aborted at all, or not to the end: exit code 75 for a run that is still active. */
+  /**
+   * The errors of the replacement runs that could not be aborted completely. A run that is still active has exit code 75.
+   */
   errors: ToolError[]
 }
 
 /**
- * Rolls runs back where possible, and unblocks their users in any case. If messages cannot be moved, a queue still gets
- * its bindings back, and the journal keeps it for a later attempt. An active run is left alone.
+ * Rolls interrupted replacement runs back where possible, and unblocks their users in any case. If messages cannot be moved,
+ * a queue still gets its bindings back, and the journal keeps it for a later attempt. An active run is left alone.
  */
 export async function abortRuns(
   client: HttpClient,
@@ -76,7 +78,7 @@ async function unblockWithoutLease(
   result.items.push(...(await toAbortedItems(client, journal.vhost, outcomes)))
 }
 
-/** What has become of each item; the error if it could not be rolled back. */
+/** The outcome of an abort for each queue or exchange, or the error if it could not be rolled back. */
 type AbortOutcomes = Map<ReplacementItem, AbortOutcome | ToolError>
 
 async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortSignal): Promise<void> {

@@ -31,7 +31,7 @@ export async function copyBindings(client: HttpClient, from: ItemRef, to: string
   await createBindings(client, toCopies(await listBindingCopies(client, from, to)))
 }
 
-/** Like `copyBindings`, but sends no request for a binding that `to` already has. */
+/** Copies those bindings of the queue or exchange `from` that `to` does not have yet. */
 export async function copyMissingBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
   const toKey = ({
     source,

@@ -1,13 +1,13 @@
 import {ToolError} from '../../lib/errors.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
 
-/** The replacement failed, and so did its rollback. The next run resumes it. */
+/** Thrown if a replacement failed, and so did its rollback. The next run resumes it. */
 export class IncompleteReplacementError extends ToolError {}
 
-/** The new queue exists but did not accept all messages. The remaining ones are in the temporary queue. */
+/** Thrown if the new queue exists but did not accept all messages. The remaining ones are in the temporary queue. */
 export class LeftoverMessagesError extends ToolError {}
 
-/** The new queue exists, but the old one was gone before anything could be moved out of it. */
+/** Reported if the new queue exists, but the old one was gone before anything could be moved out of it. */
 export class QueueVanishedError extends ToolError {
   constructor(name: string) {
     super(
@@ -17,7 +17,7 @@ export class QueueVanishedError extends ToolError {
   }
 }
 
-/** The lease of this run has expired, so another run may have taken over its work (3). */
+/** Thrown (exit code 3) if the lease of this run has expired, so that another run may have taken over its work. */
 export class LeaseLostError extends ToolError {
   constructor() {
     super(

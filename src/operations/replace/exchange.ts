@@ -62,7 +62,10 @@ export function matchesExchange(exchange: Exchange | undefined, definition: Reso
   return toCanonicalJson(live) === toCanonicalJson(definition)
 }
 
-/** Returns the `detail` of a risk if clients may publish to an exchange while it is replaced. */
+/**
+ * Describes the risk that clients publish to an exchange while it is replaced; `undefined` if its statistics show no
+ * publishes.
+ */
 export async function describePublishers(client: HttpClient, {vhost, name}: ResourceRef): Promise<string | undefined> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, name)) ?? {}
   const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'

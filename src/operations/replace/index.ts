@@ -87,9 +87,15 @@ export async function replaceAll(
 
 /** How to finish an interrupted run. These options come from the plan and the command line, not from the journal. */
 export interface ResumeOptions extends ReplaceOptions {
-  /** The items of the journal, with the definitions and the consent to data loss of the current command. */
+  /**
+   * The queues and exchanges of the interrupted run, with the definitions and the consent to data loss of the current
+   * command.
+   */
   items: ReplacementItem[]
-  /** The items that still have to be replaced or declared. The other items only get their messages and bindings back. */
+  /**
+   * The queues and exchanges that still have to be replaced or declared. The other items only get their messages and
+   * bindings back.
+   */
   changedItems: readonly ItemRef[]
 }
 
@@ -191,7 +197,10 @@ async function restoringClients<T>(
   }
 }
 
-/** Whether a request for the item would reach that item and no other object. */
+/**
+ * Whether the name of a queue or exchange can be used in an API path without addressing another object. If not, the error is
+ * passed to `onItemDone`.
+ */
 function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOptions): boolean {
   try {
     assertNoNewline(item.name)
@@ -203,7 +212,7 @@ function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: Repla
   }
 }
 
-/** Replaces the items while their clients are blocked. */
+/** Replaces the exchanges and then the queues of a run, whose clients are already blocked. */
 async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   const {client} = run
   let remainingCount = run.journal.items.length

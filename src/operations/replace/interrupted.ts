@@ -77,8 +77,8 @@ export const interruptionRules = {
       })),
   } satisfies DiagnosticRule<readonly deletionMarks.DeletionMark[]>,
   /**
-   * Reports the policy of a move that has no shovel. This is only a warning, because a running backup has no shovel
-   * either, nor has a move between two chunks.
+   * Reports a policy that raises a delivery limit for a move, although no shovel is running. This is only a warning, because
+   * that is normal during a backup, and between two shovels of a move.
    */
   temporaryPolicy: {
     name: 'temporary-policy',
@@ -180,8 +180,8 @@ async function confirmLeftovers(client: HttpClient, candidates: readonly Leftove
 }
 
 /**
- * Lists the deletion marks of exchanges that persist for a second, since every deletion has a mark briefly. Omits the
- * marks of temporary exchanges, which rmqctl clears itself.
+ * Lists the markers that RabbitMQ has left from interrupted exchange deletions. Every deletion has one briefly, so only
+ * those that persist for a second count. Omits those of temporary exchanges, which rmqctl clears itself.
  */
 async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promise<deletionMarks.DeletionMark[]> {
   const marks = await listIfVisible('parameters', deletionMarks.list(client), [])

@@ -26,14 +26,17 @@ export type ReplacementItem = {
   name: string
   from: ResourceDefinition
   to: ResourceDefinition
-  /** Whether the new queue may drop messages that the old one retained, or the exchange may have publishers. */
+  /**
+   * Whether the user accepts message loss: from a new queue that retains less than the old one, or from replacing an
+   * exchange that has publishers.
+   */
   allowsLoss?: boolean
   /**
    * Whether to delete the queue with its messages if it is still unavailable. Set only if the plan showed this and the
    * user allowed it.
    */
   discardsIfUnavailable?: boolean
-  /** The bindings of a discarded queue, kept until the new queue has them. */
+  /** The bindings of an unavailable queue that is deleted with its messages, kept until the new queue has them. */
   bindings?: BindingIdentity[]
   /** The declaration or deletion of a queue that may be in flight. rmqctl has moved no message into that queue since. */
   pending?: PendingRequest
@@ -42,8 +45,8 @@ export type ReplacementItem = {
 export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
 
 /**
- * Returns the name of the temporary queue or exchange that holds an item's messages, bindings and permissions during
- * the replacement. The name is deterministic, so that a later run can find it.
+ * Returns the name of the temporary queue or exchange that holds the messages, bindings and permissions of the original
+ * during the replacement. The name is deterministic, so that a later run can find it.
  */
 export const temporaryObjectName = ({kind, name}: Pick<ReplacementItem, 'kind' | 'name'>): string =>
   `rmqctl-${kind}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`

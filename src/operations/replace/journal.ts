@@ -24,7 +24,10 @@ export type Journal = {
   defaultType?: string | undefined
   /** Whether the run deletes shovels that use its queues, and may not have restored them yet. */
   hasStoppedShovels?: boolean | undefined
-  /** The lease owner that last wrote the journal. Every run writes the journal before it changes anything else. */
+  /**
+   * The `Lease.owner` number of the run that last wrote the journal. Every run writes the journal before it changes anything
+   * else.
+   */
   owner?: number
 }
 
@@ -32,13 +35,13 @@ export type Journal = {
 export interface StoredJournal {
   name: string
   journal: Journal
-  /** Set if the parameter does not exist yet; see `reconstructJournal`. */
+  /** Set if the journal was deleted, and has been rebuilt from the temporary queues but not stored yet. */
   isReconstructed?: true
   /** Set if this version of rmqctl cannot interpret the parameter. `journal` then has only the virtual host. */
   hasUnknownFormat?: true
 }
 
-/** A global parameter that has the name of a journal, but that rmqctl can only report. */
+/** A global parameter that is named like a journal, but is invalid or unverified, so that rmqctl only reports it. */
 export interface UnusableJournal {
   name: string
   /** The arguments of the rmqctl command to run next. */
@@ -80,11 +83,11 @@ function parseJournal(name: string, value: Json): StoredJournal | undefined {
   return {name, journal: {vhost: value.vhost, items: [], blockedUsers: []}, hasUnknownFormat: true}
 }
 
-/** Returns the `journals` of `readJournals`. They may be forged, or have an unknown format. */
+/** Lists the journals of active and interrupted replacements. They may be forged, or have an unknown format. */
 export const listJournals = async (client: HttpClient): Promise<StoredJournal[]> =>
   (await readJournals(client)).journals
 
-/** Whether a journal has no items and no users, as while its checksum store is created or deleted. */
+/** Whether a journal names no queues, exchanges or users, as at the very start and end of a run. */
 export const isEmptyJournal = ({items, blockedUsers}: Journal): boolean =>
   items.length === 0 && blockedUsers.length === 0
 
@@ -108,8 +111,8 @@ export async function isVerified(client: HttpClient, stored: StoredJournal): Pro
 }
 
 /**
- * Returns a journal if it is verified, or else a later version that is: an active run may have replaced the journal and
- * its checksum since it was read.
+ * Returns a journal if it matches its stored checksum. Otherwise reads it again, since an active run may have just rewritten
+ * both. Returns `undefined` if no version matches.
  */
 export async function findVerified(
   client: HttpClient,
@@ -135,6 +138,6 @@ export function describeJournal({vhost, items}: Journal): string {
 export const describeUnknownFormat = (name: string): string =>
   `the journal '${name}' has an unknown format: finish its run with the version of rmqctl that wrote it or, if it is forged, run clear_global_parameter ${name}`
 
-/** Explains `Journal.hasStoppedShovels`, without a final period. */
+/** The warning for a replacement that has deleted shovels and may not have restored them, without a final full stop. */
 export const stoppedShovelsWarning =
   'shovels that use the replaced queues may be missing: apply the definitions files with --only parameters to restore them'

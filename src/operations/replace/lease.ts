@@ -18,7 +18,7 @@ const leaseTtlMs = 5000
  */
 const renewalTimeouts = {first: 2, last: 64}
 
-/** Returns the owner that last wrote the journal, or `undefined` if the run is finished. */
+/** Returns the `Lease.owner` number of the run that last wrote the journal, or `undefined` if the journal is gone. */
 type FindOwner = () => Promise<number | undefined>
 
 /**
@@ -109,8 +109,8 @@ export class Lease {
   }
 
   /**
-   * Declares the first lease queue that is not down. Two runs that see different nodes down notice each other
-   * afterwards.
+   * Takes the lease by declaring its queue, under the first name whose queue is not down. Returns false if another run holds
+   * the lease, under that name or another.
    */
   async #claim(leaseQueues: readonly queues.Queue[]): Promise<boolean> {
     const isDown = (name: string) => leaseQueues.some((queue) => queue.name === name && !isAvailable(queue))

@@ -20,7 +20,9 @@ import {
 } from './journal.js'
 import {comparedFields, isReplaced} from './queues/definition.js'
 
-/** The objects that a command line names. */
+/**
+ * The queues, exchanges and virtual hosts that a command line names. They select the interrupted replacements to recover.
+ */
 export interface RunSelection {
   includes(item: ItemRef): boolean
   /** Whether the command line names a virtual host. This selects the runs whose journals have no items. */
@@ -31,7 +33,7 @@ export interface RunSelection {
 export const selectsRun = ({includes, includesVhost}: RunSelection, {vhost, items}: Journal): boolean =>
   items.length === 0 ? includesVhost(vhost) : items.some(includes)
 
-/** An item of a journal, with its state on the broker. */
+/** A queue or exchange of an interrupted replacement, with its current state on the broker. */
 interface InspectedObject {
   item: ReplacementItem
   exists: boolean
@@ -40,21 +42,24 @@ interface InspectedObject {
   hasTemporaryObject: boolean
 }
 
-/** A journal that has been checked against the broker and the command line. */
+/** A replacement that has not finished: its journal, checked against the broker and the command line. */
 export interface UnfinishedRun extends StoredJournal {
   checksum: string
   /** Why a recovery requires `--trust-journal`, as a clause. `undefined` if it can run unattended. */
   distrustReason: string | undefined
-  /** The journal's items with their live state. Empty if the virtual host has been deleted. */
+  /** The queues and exchanges being replaced, with their live state. Empty if the virtual host has been deleted. */
   objects: InspectedObject[]
-  /** Where to declare the lease: in the journal's virtual host or, if that has been deleted, in any other. */
+  /**
+   * The virtual host for the queue that serves as the run's lock (its lease): that of the journal or, if it has been
+   * deleted, any other.
+   */
   leaseVhost: string
-  /** The journal's users whose connection limit is 0. */
+  /** The users that the run has blocked, and whose connection limit is still 0. */
   blockedUsers: Journal['blockedUsers']
 }
 
 /**
- * Checks a journal against the broker, and changes nothing.
+ * Compares the journal of an unfinished replacement with the broker, and decides whether to trust it. Changes nothing.
  *
  * @throws ToolError (77) if the user is not an administrator, and the journal's virtual host may merely be hidden
  */
@@ -96,7 +101,7 @@ function findDistrustReason(stored: StoredJournal, isVerified: boolean, {include
   )
 }
 
-/** Reads the state of the items of a journal, with one listing for each kind. */
+/** Reads whether each queue and exchange in a journal exists, is already replaced, and has a temporary object. */
 export async function inspectObjects(client: HttpClient, {vhost, items}: Journal): Promise<InspectedObject[]> {
   const has = (kind: string) => items.some((item) => item.kind === kind)
   const byName = <T extends {name: string}>(objects: T[]) => new Map(objects.map((object) => [object.name, object]))
@@ -116,7 +121,8 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
 }
 
 /**
- * Lists the changes that a recovery makes because the journal says so, as clauses without control characters.
+ * Describes the changes that recovering an interrupted replacement would make, as clauses without control characters, such
+ * as `deletes the journal and its temporary objects`.
  *
  * @param isPlanned whether a change of the plan declares an object instead
  */

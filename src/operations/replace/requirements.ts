@@ -17,6 +17,9 @@ export const queueReplacementRequirements: Requirements = {
 /** How many queues are replaced together if `max-queues` leaves no room for more temporary queues. */
 export const minGroupSize = 8
 
-/** Returns how many more queues a run needs room for: its lease, and the temporary queues of one group. */
+/**
+ * Returns how many extra queues a replacement needs below `max-queues`: one as its lock (the lease), and the temporary
+ * queues that exist at the same time.
+ */
 export const countAdditionalQueues = (replacedQueueCount: number): number =>
   1 + Math.min(replacedQueueCount, minGroupSize)

@@ -119,7 +119,7 @@ export class ReplacementRun {
     }
   }
 
-  /** Runs `runTestShovel`, once for the whole run. */
+  /** Checks with a test shovel that the broker can run shovels. The test runs only once for the whole run. */
   proveShovels(queue: ResourceRef): Promise<void> {
     this.#shovelProof ??= runTestShovel(this.client, queue)
     return this.#shovelProof
@@ -145,8 +145,8 @@ export class ReplacementRun {
     })
 
   /**
-   * Writes a journal without items. It needs no checksum, and lets the next run find the checksum store if this run is
-   * killed.
+   * Writes a journal without queues or exchanges, which needs no checksum. If this run is killed, it leads the next run to
+   * the user or policy that stores this run's checksums.
    */
   #writeEmptyJournal = () => this.#write({vhost: this.journal.vhost, items: [], blockedUsers: []})
 
@@ -174,7 +174,9 @@ export class ReplacementRun {
   }
 }
 
-/** Deletes the policies of runs that have ended. Their names are `RUN` or `RUN.SUFFIX`. */
+/**
+ * Deletes the temporary policies of replacement runs that have ended. Each is named after its run: `RUN` or `RUN.SUFFIX`.
+ */
 export async function clearRunPolicies(
   client: HttpClient,
   vhost: string,

@@ -40,15 +40,21 @@ export function usesItem(shovel: Pick<ShovelParameter, 'value'>, item: ItemRef, 
     .some(({address, vhost}) => vhost === item.vhost && (address === '') === (location === 'local'))
 }
 
-/** Whether a shovel is one with which rmqctl moves messages in an item's virtual host. */
+/** Whether a shovel is one of rmqctl's own temporary shovels, in the virtual host of the object being replaced. */
 const isTemporaryShovel = (shovel: ShovelParameter, {vhost}: ItemRef) =>
   shovel.vhost === vhost && isTemporary(shovel.name)
 
-/** Whether a shovel would declare a replaced queue with its own settings while that is missing. */
+/**
+ * Whether a shovel must be stopped while a queue is replaced, because it would redeclare the missing queue with its own
+ * settings.
+ */
 export const mustStop = (shovel: ShovelParameter, item: ItemRef): boolean =>
   !isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local')
 
-/** Explains why a queue cannot be replaced, and what to do, without a final period. */
+/**
+ * Explains that a queue cannot be replaced because it has a shovel that no definitions file could restore, and what to do.
+ * The text has no final full stop.
+ */
 export function describeUnmanagedShovel(client: HttpClient, {vhost, name}: ResourceRef, item: ItemRef): string {
   const format = (command: string, ...args: string[]) => client.formatCommand([command, '-p', vhost, ...args])
   return `the shovel ${quoteName(name)} uses the queue ${quoteName(item.name)}, and no definitions file of this command could restore it: save its value from ${format('list_parameters')}, delete it with ${format('clear_parameter', 'shovel', name)}, and restore it afterwards with ${format('set_parameter', 'shovel', name, 'VALUE')}`
@@ -77,7 +83,7 @@ export async function listShovelsToStop(
   return result
 }
 
-/** Creates the shovels that this process has deleted, unless someone has done so. Requires the administrator tag. */
+/** Recreates the shovels that were deleted for a replacement, unless they exist again. Requires the administrator tag. */
 export async function restoreShovels(client: HttpClient, stoppedShovels: readonly ShovelParameter[]): Promise<void> {
   const liveShovels = stoppedShovels.length > 0 ? await listShovels(client, []) : []
   const missingShovels = stoppedShovels.filter((shovel) => !liveShovels.some(isSameShovel(shovel)))

@@ -14,7 +14,7 @@ import type {NodeProcess} from './nodes.js'
 
 /** How far a rolling restart has come. It is stored on the broker, so the field names are a persistent format. */
 export type Progress = {
-  /** A hash of the operator's command and the target version. The command itself may contain secrets. */
+  /** A hash of the restart command (--exec) and the target version. The command itself may contain secrets. */
   fingerprint: string
   /** When the first run of this command began, in milliseconds since the epoch. */
   startedAt: number
@@ -29,11 +29,11 @@ export type CurrentNode = {
   before: NodeProcess
   /** Whether a drain has been attempted and not undone. */
   isDrained: boolean
-  /** Whether the operator's command has succeeded, so that only the wait for the node is left. */
+  /** Whether the restart command (--exec) has succeeded, so that only the wait for the node is left. */
   isExecuted: boolean
 }
 
-/** The global parameter of one run. */
+/** The global parameter in which one rolling restart stores its progress. */
 export interface StoredRestartJournal {
   name: string
   /**
@@ -45,10 +45,10 @@ export interface StoredRestartJournal {
 
 const purpose = 'restarting'
 const heartbeatIntervalMs = 2000
-/** A run whose heartbeat has not changed for this long has lost its lease. */
+/** How long the heartbeat of a rolling restart may stay unchanged before another run can take over. */
 const leaseTtlMs = 10_000
 
-/** Another rolling restart is running, or has taken over (exit code 75). */
+/** Thrown if another rolling restart is running, or has taken over (exit code 75). */
 export class LeaseHeldError extends ToolError {
   constructor() {
     super('another rolling restart is in progress', 'temporary')
@@ -146,8 +146,8 @@ export async function listInterrupted(client: HttpClient): Promise<StoredRestart
 }
 
 /**
- * The progress and the lease of this run, in one global parameter that it rewrites periodically. The lease of a
- * conversion would not do: it is a queue, which goes down with its node.
+ * The progress and the lease of this run, in one global parameter that it rewrites periodically. The lease is not a queue,
+ * as that of `convert_queues` is, because a queue goes down with its node.
  *
  * Each run writes a parameter of its own and then looks for others, so that at least one of two runs sees the other.
  */
@@ -164,7 +164,8 @@ export class RestartJournal {
 
   /**
    * @param progress the run updates this object, and the next heartbeat stores it
-   * @param predecessors the result of `listInterrupted`
+   *
+   * @param predecessors the journals of the interrupted runs that this run takes over from
    */
   constructor(
     client: HttpClient,
@@ -180,7 +181,7 @@ export class RestartJournal {
     return this.#isLost
   }
 
-  /** Takes the lease, and replaces the journals of the predecessors. @throws LeaseHeldError */
+  /** Stores this run's journal, deletes those of interrupted runs, and starts the heartbeat. @throws LeaseHeldError */
   async open(): Promise<void> {
     await this.save()
     // With a checksum store that has lost its journal, a policymaker could pose as another run.

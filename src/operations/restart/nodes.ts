@@ -66,8 +66,8 @@ export const listVersions = (states: readonly NodeState[]): string[] =>
   states.flatMap(({process}) => process?.version ?? [])
 
 /**
- * Whether a node's runtime has been replaced. In a container the process ID stays the same, and a node that had just
- * started may reach its old uptime again before it is seen.
+ * Whether a node has restarted, judging by its process ID and its uptime. In a container the process ID stays the same, and
+ * a node that had just started may reach its old uptime again before it is seen.
  *
  * @param elapsedMs the time since `before` was observed, or less
  */

@@ -41,7 +41,7 @@ export const restartRequirements: Requirements = {
   needsStatistics: true,
 }
 
-/** What the operator has asked for. */
+/** The options of `rolling_restart`. */
 export interface RestartOptions {
   /** The command line of --exec, with its placeholders. */
   template: readonly string[]
@@ -58,7 +58,7 @@ export interface RestartOptions {
 
 export interface PlannedNode {
   name: string
-  /** The latest version seen. `undefined` while the node is down. */
+  /** The RabbitMQ version that the node last reported. `undefined` while the node is down. */
   version: string | undefined
   commands: NodeCommands
   status: 'pending' | 'skipped' | 'restarted' | 'failed'
@@ -72,14 +72,17 @@ export interface RestartPlan {
   cluster: string
   /** The nodes in the order of their restart. The run updates their status. */
   nodes: PlannedNode[]
-  /** The node behind the only URL. The API is unreachable while it is drained or down. */
+  /**
+   * The node that serves the management API, if only one URL is configured. The API is unreachable while it is drained or
+   * down.
+   */
   apiNode: string | undefined
   /** The queues that are unavailable while their node is down, or do not survive that if they are not durable. */
   singleCopyQueues: ObservedQueue[]
   /** Whether the broker confirms and drops messages for `singleCopyQueues` while they are unavailable. */
   dropsPublishes: boolean
   losses: MessageLoss[]
-  /** What is replicated without the API showing its lag, such as `streams`. */
+  /** The replicated components whose lag the API does not show, such as `streams`. */
   withUnknownLag: string[]
   /** Why the restart must not begin, as clauses. */
   refusals: string[]
@@ -89,7 +92,10 @@ export interface RestartPlan {
   interrupted: StoredRestartJournal[]
 }
 
-/** How long a run can be resumed. The same command a month later is meant for a new patch. */
+/**
+ * How long an interrupted restart can be resumed. After that, the same command restarts all nodes, as it is probably meant
+ * for a new patch.
+ */
 const maxResumeAgeMs = 24 * 3_600_000
 
 /**
@@ -199,7 +205,7 @@ async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boo
   return fetchObservedQueues(client)
 }
 
-/** Lists the conversions and other replacements that are in progress or were interrupted, as clauses with advice. */
+/** Lists the replacements of queues and exchanges that are in progress or were interrupted, as clauses with advice. */
 export async function listConversions(client: HttpClient): Promise<string[]> {
   const {journals, unusable} = await readJournals(client)
   const describe = ({name, journal, hasUnknownFormat}: StoredJournal) =>
@@ -235,8 +241,8 @@ function listUnknownLag(states: readonly NodeState[], queues: readonly ObservedQ
 }
 
 /**
- * The findings of `check_upgrade` that the run deals with itself. `listClusterProblems` knows which node an interrupted
- * run has left behind, and mirrors are synchronised before each node.
+ * The rules of `check_upgrade` that do not block a rolling upgrade, because it checks the readiness of nodes and
+ * synchronises mirrors itself.
  */
 const handledRules = [...readinessRules, unsynchronisedMirrorsRule]
 

@@ -40,7 +40,8 @@ export function findState(states: readonly NodeState[], name: string): NodeState
 /**
  * Creates the check that a node can be stopped: all others are in service, and all their replicas have caught up.
  *
- * @param current set if a rolling restart may have taken the node out of service, which is then no obstacle
+ * @param current the node's journal entry if this restart may already have taken it out of service, which the check then
+ *   accepts
  */
 export function canStop(name: string, {allowsLoss}: RestartOptions, current: CurrentNode | null): Check {
   const replicas = new ReplicaMonitor((node) => node !== name)
@@ -60,15 +61,15 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
     const risks = listQuorumRisks(queues, (_, node) => nodeNames.includes(node))
     if (risks.length > 0) throw new StepFailed(summarize(risks))
     const blockers = [...(await replicas.listLagging(client, states, queues)), ...losses.map(describeLoss)]
-    // While one node is out of service, the check fails on all others.
+    // While one node is out of service, the broker's quorum check fails on all others.
     return blockers.length === 0 && isInService ? listQuorumCritical(client, name) : blockers
   }
 }
 
 /**
- * Lists what would lose its quorum, by the broker's health check, which also covers the stream coordinator and Khepri.
- * The check is about the serving node, so it goes to the node's own URL if there is one. On any other node, it shows
- * that the groups of that node have all their members.
+ * Lists the queues and components, such as Khepri, that would lose their quorum if a node stopped, by the broker's health
+ * check. That check covers only the node that serves it, so it is sent to the node's own URL if there is one. On another
+ * node, it shows that the Raft groups there have all their members.
  */
 async function listQuorumCritical(client: HttpClient, name: string): Promise<string[]> {
   const result = await health.checkQuorum((client.hasSeveralUrls && (await client.forNode(name))) || client)
@@ -93,10 +94,10 @@ export function isComplete({targetVersion}: RestartOptions): Check {
 }
 
 /**
- * Creates the check that a node has restarted after the operator's command, serves clients and has caught up. It updates
- * the node's version, and throws StepFailed if that is wrong or the command has restarted nothing.
+ * Creates the check that a node has restarted after the operator's command, serves clients and has caught up. It updates the
+ * node's version, and throws StepFailed if that is wrong or the command has restarted nothing.
  *
- * @param startedAt when the command was started, by `clock.now`
+ * @param startedAt when the command was started, as returned by `clock.now()`
  */
 export function isBack(node: PlannedNode, before: NodeProcess, options: RestartOptions, startedAt: number): Check {
   const {name} = node
@@ -108,7 +109,7 @@ export function isBack(node: PlannedNode, before: NodeProcess, options: RestartO
     const advice = options.targetVersion === undefined ? ': an upgrade needs --upgrade-to' : ''
     throw new StepFailed(`node ${name} runs RabbitMQ ${version} instead of ${expected}${advice}`)
   }
-  /** Since when the old process has been seen without interruption. */
+  /** The time since which every poll has shown the node still running its old process. */
   let unchangedSince: number | undefined
   return async (client) => {
     const since = unchangedSince ?? clock.now()

@@ -14,10 +14,9 @@ import {countRequiredMirrors, formatQueueName, hasSingleCopy, needsQuorum, type 
 const isReported = (members: string[] | undefined): members is string[] => members !== undefined && members.length > 0
 
 /**
- * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses with
- * advice.
+ * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses with advice.
  *
- * @param isUsable whether a member counts
+ * @param isUsable whether a queue's member on a node counts towards its majority
  */
 export function listQuorumRisks(
   queues: readonly ObservedQueue[],
@@ -44,9 +43,15 @@ export function listQuorumRisks(
  */
 const syncRetryMs = 15_000
 
-/** Follows the replicas of all queues during one wait, and synchronises the mirrors that lack messages. */
+/**
+ * Tracks whether the replicas of all queues have caught up during a rolling restart, and synchronises the mirrors that lack
+ * messages.
+ */
 export class ReplicaMonitor {
-  /** The log index that the members of each quorum queue must reach. Under load, they never equal the leader's. */
+  /**
+   * The Raft log index that the members of each quorum queue must reach: the leader's when it was first read. Under load,
+   * they would never reach its current index.
+   */
   readonly #targets = new Map<string, number>()
   readonly #caughtUp = new Set<string>()
   readonly #syncRequestedAt = new Map<string, number>()

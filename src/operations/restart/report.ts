@@ -48,7 +48,10 @@ export function formatPlan(plan: RestartPlan, options: RestartOptions): string[]
     .slice(1)
 }
 
-/** Returns the lines of a section, after an empty one. */
+/**
+ * Formats a section of the report as lines: a blank line, the heading and the indented entries. An empty section has no
+ * lines.
+ */
 function formatSection(heading: string, lines: readonly string[], maxLines = maxListed): string[] {
   const rest = lines.length > maxLines ? [`… and ${lines.length - maxLines} more: --formatter json lists all`] : []
   return lines.length === 0

@@ -22,7 +22,7 @@ interface RunContext {
 export interface RestartResult {
   /** Why the run stopped, as a clause. `undefined` if it has completed. */
   failure?: string
-  /** Whether a node has been drained or its command run, by this run or by the one that it resumes. */
+  /** Whether a node has been drained or its restart command run, by this run or by the one that it resumes. */
   hasBegun: boolean
   /** The node that was being drained or restarted when the run stopped, and the state in which the run has left it. */
   abandoned?: {node: PlannedNode; state: 'running' | 'revived' | 'drained' | 'down' | 'unknown'}
@@ -100,7 +100,7 @@ export class RestartRun {
     // A node that an earlier run has left down needs its command most, and other replicas may be waiting for it.
     if (resumed && (await this.#findState(name))?.isRunning === false) return resumed
     let needsDrain = false
-    /** Stores the process of the node, so that any run can tell whether it has restarted. */
+    /** Stores the node's process ID and uptime in the journal, so that any run can tell whether it has restarted. */
     const record: Check = async (client) => {
       const {process, isDrained = resumed?.isDrained ?? false} = findState(await fetchNodeStates(client), name)
       const before = process ? {...process, version: resumed?.before.version ?? process.version} : resumed?.before
@@ -160,7 +160,10 @@ export class RestartRun {
     await leaders.rebalance(client.withTimeout(Math.max(options.timeoutMs, cleanupTimeoutMs) / 1000), 'all')
   }
 
-  /** Revives the node at which the run has failed, unless another run is now in charge of it. */
+  /**
+   * Marks the node at which the restart has stopped as failed, and revives it if it was drained. Does nothing if another run
+   * has taken over.
+   */
   async #abandon(node: PlannedNode, reason: string): Promise<void> {
     const {current} = this.#journal.progress
     if (!current || this.#journal.isLost) return

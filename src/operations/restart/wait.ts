@@ -8,17 +8,23 @@ import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
 import {LeaseHeldError} from './journal.js'
 
-/** Observes the cluster once. Resolves to what is still in the way, as clauses. */
+/**
+ * Checks a condition of the cluster once. Resolves to the reasons to keep waiting, such as `node rabbit@mq2 is down`; none
+ * if it holds.
+ */
 export type Check = (client: HttpClient) => Promise<string[]>
 
-/** Stops a rolling restart, because waiting cannot help. The message is a clause. */
+/** Thrown to stop a rolling restart when waiting cannot help. The message is a clause. */
 export class StepFailed extends ToolError {
   constructor(reason: string) {
     super(reason, 'partial')
   }
 }
 
-/** How long the cluster gets for the replication whose lag the API does not show, and for clients to reconnect. */
+/**
+ * How long to pause before each node and at the end, so that clients can reconnect, and replication whose lag the API does
+ * not show can catch up.
+ */
 export const settlingTimeMs = 10_000
 const pollIntervalMs = 1000
 /** The shortest timeout of one check, even if the wait is about to time out. */
@@ -31,11 +37,11 @@ const maxDeniedMs = 30_000
 export const summarize = ([first, ...others]: readonly string[]): string =>
   `${first}${others.length > 0 ? ` (and ${others.length} more)` : ''}`
 
-/** Waits for conditions of the cluster, and shows what it waits for. A request that fails counts as not safe. */
+/** Waits for conditions of the cluster, and shows what it waits for. After a failed request, it keeps waiting. */
 export class Waiter {
-  /** Begins the text of each wait, such as `rabbit@mq2 (2 of 3)`. */
+  /** The prefix of the progress line, such as `rabbit@mq2 (2 of 3)`. */
   label = ''
-  /** The earliest end of the next settling time, by `clock.now`. */
+  /** The earliest `clock.now()` time at which the next pause for the cluster to settle may end. */
   notSettledBefore = Number.NEGATIVE_INFINITY
   readonly #client: HttpClient
   readonly #io: Io
@@ -50,10 +56,10 @@ export class Waiter {
   }
 
   /**
-   * Repeats a check until nothing is in the way.
+   * Repeats a check until it passes.
    *
    * @param goal completes "waiting until …"
-   * @param startedAt when the timeout began, by `clock.now`
+   * @param startedAt when the timeout began, as returned by `clock.now()`
    * @throws StepFailed on a timeout or a signal, or from the check
    * @throws ToolError (77) if the broker keeps refusing the credentials
    */
@@ -84,9 +90,11 @@ export class Waiter {
   }
 
   /**
-   * Waits until a check passes, and until it passes again after the settling time, which does not count towards the timeout.
+   * Waits until a check passes, pauses for the cluster to settle, and waits until it passes again. The pause does not count
+   * towards the timeout.
    *
-   * @param commit the last part of the second check, which runs only if nothing else is in the way
+   * @param commit a final step that runs as soon as the second check passes. If it returns reasons to wait, both are
+   *   repeated.
    */
   async untilSettled(goal: string, createCheck: () => Check, commit: Check): Promise<void> {
     const startedAt = clock.now()
@@ -103,13 +111,16 @@ export class Waiter {
     await this.until(goal, checkAndCommit, startedAt + pauseMs)
   }
 
-  /** @throws StepFailed after SIGINT or SIGTERM */
+  /** Checks that the restart has not been interrupted. @throws StepFailed after SIGINT or SIGTERM */
   assertNotInterrupted(): void {
     if (this.#signal.aborted) throw new StepFailed(`it was interrupted by ${this.#signal.reason}`)
   }
 }
 
-/** Runs a check, and again if it has passed but waited for a retry: the next step may stop a node. */
+/**
+ * Runs a check. Repeats a passed check if a retry has delayed its requests, because a node must not be stopped on an
+ * outdated result.
+ */
 async function observe(client: HttpClient, check: Check): Promise<string[]> {
   let blockers: string[] = []
   const guard = await runCheck(client, async () => (blockers = await check(client)))

@@ -28,14 +28,20 @@ const permissions: Rule = (vhost, name) => ({
 })
 const namedVhost: Rule = (_, name) => changeOf('vhosts', key(name))
 const currentVhost: Rule = (vhost) => changeOf('vhosts', key(vhost))
-/** A deletion makes room below the limit on virtual hosts, so it does not overlap with a creation. */
+/**
+ * The rule for `delete_vhost`. It never runs at the same time as `add_vhost`, which may need the room that the deletion
+ * makes below the limit on virtual hosts.
+ */
 const deletedVhost: Rule = (_, name) => changeOf('deleted vhosts', key(name))
-/** Policies of a virtual host keep their order: a queue that loses one gets the next one at once, which may drop messages. */
+/**
+ * The rule for policy commands, which run in order within a virtual host: a queue that loses its policy gets the next
+ * matching one at once, which may drop messages.
+ */
 const policies: Rule = (vhost) => changeOf('policies', key(vhost))
 const queue: Rule = (vhost, name) => changeOf('queues', key(vhost, name))
 const globalParameter: Rule = (_, name) => changeOf('global parameters', key(name))
 
-/** The commands that touch only the objects that they name. */
+/** The rule for each command that touches only the objects that it names, and so may run in parallel with others. */
 const rules: Readonly<Record<string, Rule>> = {
   add_user: user,
   change_password: user,

@@ -24,7 +24,8 @@ export function splitBatch(text: string): {lines: BatchLine[]; invalid: InvalidL
 }
 
 /**
- * Whitespace, quoted text, an escaped character, or plain text. An unclosed quote or a final backslash matches alone.
+ * Matches one part of a batch line: whitespace, quoted text, an escaped character, or plain text. An unclosed quote or a
+ * final backslash matches alone.
  */
 const lexemePattern = /[ \t]+|'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^ \t'"\\]+|./gsu
 

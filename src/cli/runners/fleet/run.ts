@@ -43,8 +43,8 @@ const singleClusterFlags = [
 ] as const
 
 /**
- * Gives all clusters the same standard input, which is read when the first one needs it. A terminal cannot serve
- * several prompts.
+ * Gives all clusters the same standard input, which is read when the first one needs it. On a terminal they get empty input,
+ * because their prompts would be mixed up.
  */
 function shareStdin(io: Io): () => Readable {
   let bytes: Promise<Buffer> | undefined
@@ -89,7 +89,11 @@ class ClusterRun {
     await capture.context.shutdown.cleanUp()
   }
 
-  /** @throws ConfigError (78) if the node's CLI tool would run the command, since its output cannot be merged */
+  /**
+   * Checks that the profile runs the command through the management API.
+   *
+   * @throws ConfigError (78) if the node's CLI tool would run the command, since its output cannot be merged
+   */
   async #assertUsesApi(): Promise<void> {
     const {command, options} = this.#invocation
     if (command.entry.isExtension) return
@@ -149,7 +153,7 @@ async function runAll({io, shutdown}: Context, runs: readonly ClusterRun[]): Pro
   removeHook()
 }
 
-/** Merges lists into one. Other output is printed per cluster. */
+/** Prints the output of all clusters: lists are merged into one, and other output is printed per cluster. */
 async function printAll(context: Context, runs: readonly ClusterRun[], format?: string): Promise<void> {
   const {io} = context
   const first = runs.find(({exitCode}) => exitCode === exitCodes.success)

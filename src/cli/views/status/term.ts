@@ -7,7 +7,7 @@ import {toMemoryMap, toMemoryProplist} from '../memory.js'
 import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from '../report_terms.js'
 import type {StatusValues} from './values.js'
 
-/** For JSON and YAML, with the keys of 3.10.8 and of later versions. */
+/** Converts the status of a node for JSON and YAML, with the keys that rabbitmqctl prints in 3.10.8 and later versions. */
 export function toStatusObject(values: StatusValues): Term {
   const {os_pid, config_files = null, log_files = null, db_dir, run_queue, net_ticktime, proc_total} = values.node
   const {proc_used, mem_limit, mem_calculation_strategy, disk_free, disk_free_limit, memory} = values.node
@@ -46,7 +46,7 @@ export function toStatusObject(values: StatusValues): Term {
   })
 }
 
-/** For the `erlang` formatter. Values that the API does not report are omitted. */
+/** Converts the status of a node for the `erlang` formatter. Values that the API does not report are omitted. */
 export function toStatusTerm(values: StatusValues): Term {
   const {os_pid, applications = [], memory, mem_limit, mem_calculation_strategy, proc_total, proc_used} = values.node
   const {disk_free, disk_free_limit, run_queue, net_ticktime, config_files, log_files, db_dir} = values.node

@@ -11,7 +11,9 @@ import {isCoreApplication} from '../../../model/erlang_applications.js'
 import {findCurrentWatermark} from '../../../model/memory_watermark.js'
 import {sortListeners} from '../listeners.js'
 
-/** RabbitMQ uses fewer file descriptors than the system allows: 19903 of 20000. */
+/**
+ * How many of the system's file descriptors RabbitMQ leaves out of its own limit, which is 19903 if the system allows 20000.
+ */
 const reservedFileDescriptors = 97
 
 export type StatusValues = ReturnType<typeof toStatusValues>
@@ -38,15 +40,15 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     erlangVersion: ownOverview?.erlang_full_version,
     cryptoLibrary: ownOverview?.crypto_lib_version,
     tags: ownOverview?.node_tags,
-    /** Defined only for distributions with a different product name or version. */
+    /** The product name and version of a distribution; `undefined` if they are those of RabbitMQ. */
     product: isDistribution ? {name: product_name, version: product_version} : undefined,
     pluginsFile: termToString(getProplistValue(settings, 'rabbit', 'enabled_plugins_file')),
     watermark: findWatermark(settings, node),
     raftDirectory: raftDirectory && `${raftDirectory}/${node.name}`,
     uptime: node.uptime === undefined ? undefined : Math.trunc(node.uptime / 1000),
     /**
-     * Up to 3.x the API does not report this. The serving node is not under maintenance, since that would close its API
-     * listener.
+     * Whether the node is in maintenance mode. If an old version does not report it, it is known only for the node that
+     * serves the API, because maintenance would close that listener.
      */
     isUnderMaintenance: node.being_drained ?? (ownOverview ? false : undefined),
     plugins: applicationNames?.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
@@ -55,7 +57,7 @@ export function toStatusValues({node, overview, environment, connections, vhosts
       overview.listeners && sortListeners(overview.listeners.filter((listener) => listener.node === node.name)),
     totals: {virtual_host_count: vhosts, connection_count: connections, queue_count: overview.object_totals?.queues},
     fileDescriptors: getFileDescriptors(node, showsSockets),
-    /** `status` shows file descriptors up to 4.2. */
+    /** Whether the output includes file descriptors, as that of `rabbitmqctl status` does up to 4.2. */
     showsFileDescriptors: supports(rabbitmq_version, 'cliFileDescriptors'),
   }
 }
@@ -66,7 +68,10 @@ function findWatermark(settings: Term, {mem_limit: limit}: NodeDetails) {
   return typeof limit === 'number' ? findCurrentWatermark({watermark, totalOverride}, limit, totalmem()) : undefined
 }
 
-/** The API reports the operating system's count of open files, not RabbitMQ's. */
+/**
+ * Derives the file descriptor and socket figures of `status`. `total_used` stays unknown, because the API reports the
+ * operating system's count of open files, not RabbitMQ's.
+ */
 function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, showsSockets: boolean) {
   const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors
   const matchesSocketLimit = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
@@ -74,7 +79,7 @@ function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails
   return {sockets_limit: sockets_total, sockets_used, total_limit, total_used: undefined}
 }
 
-/** Whether a value that the API does not report may hide a problem. The others are missing for every healthy node. */
+/** Whether the API omits the node's statistics or its maintenance status, either of which may hide a problem. */
 export const isHealthUnknown = ({node, isUnderMaintenance}: StatusValues): boolean =>
   node.uptime === undefined || isUnderMaintenance === undefined
 

@@ -61,14 +61,17 @@ function listTargets({queue, routingKey, state}: Route): string[] {
   return [...targets]
 }
 
-/** The messages for one queue whose dead letters have the same targets. */
+/**
+ * The number and size of the restored messages that go to one queue, and may be dead-lettered from there to the same
+ * `targets`.
+ */
 interface Flow {
   queue: string
   targets: readonly string[]
   volume: Volume
 }
 
-/** Adds up what some flows send to a queue, and what they send elsewhere. */
+/** Adds up the number and size of the restored messages for one queue and, separately, for all other queues. */
 function sumIncoming(flows: readonly Flow[], queue: string): Incoming {
   const own = flows.flatMap((flow) => (flow.queue === queue ? flow.volume : []))
   const others = flows.flatMap((flow) => (flow.queue === queue ? [] : flow.volume))
@@ -90,7 +93,7 @@ export class ArrivalCheck {
   }
 
   /**
-   * Counts one message. Calls must not overlap.
+   * Adds a message to the total for its queue, and checks that the queue keeps them all. Calls must not overlap.
    *
    * @param message its only routing key, if it has only one, and the size of its body
    * @returns why this message or an earlier one would be lost, as a clause
@@ -113,8 +116,8 @@ export class ArrivalCheck {
   }
 
   /**
-   * Finds the risks of a route for the messages counted so far. All messages count against the length limit of their
-   * queue, but expired messages only against the targets that they reach.
+   * Finds how a queue or its dead-letter queues may lose the messages counted so far. All messages count against the queue's
+   * length limit, but expired ones only against the dead-letter queues that they reach.
    */
   #findRisksSoFar(route: Route): Risk[] {
     const targets = new Set(listTargets(route))
@@ -128,7 +131,7 @@ export class ArrivalCheck {
   }
 
   /**
-   * Returns the cached route for a queue and a routing key. All keys share one route, unless the queue may lose
+   * Returns the cached dead-letter route for a queue and a routing key. All keys share one route, unless the queue may lose
    * messages when they expire.
    */
   async #findRoute(queue: string, routingKey: string | undefined): Promise<Route> {
@@ -143,7 +146,7 @@ export class ArrivalCheck {
   }
 
   /**
-   * Loads the route of a queue.
+   * Loads a queue with its dead-letter route, and the message counts that its risks depend on.
    *
    * @param backlog what the queue held before the restore; a new count would include restored messages
    */

@@ -11,7 +11,7 @@ import {Drain, type DrainOptions} from './drain.js'
 
 export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile' | 'findBlocker'> {
   print: (messages: ReceivedMessage[]) => Promise<void>
-  /** Receives the messages in place of `print`. */
+  /** The file to which the messages are written instead of being printed. */
   file?: BackupFile | undefined
   /** Whether to stop at the first message that could not be restored from the output. */
   isBackup: boolean

@@ -5,7 +5,7 @@ import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {ToolError} from '../../../lib/errors.js'
 import {stringify} from '../../../lib/json.js'
 
-/** A backup file cannot be created or written (exit code 74). */
+/** Thrown if a backup file cannot be created or written (exit code 74). */
 export class BackupFileError extends ToolError {
   override name = 'BackupFileError'
 

@@ -25,14 +25,17 @@ export interface DrainOptions {
   savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
-  /** Whether to remove messages before saving them, where no peek can tell which ones a removal would take. */
+  /**
+   * Whether messages may be removed before they are saved, if they cannot be read first, as in a queue that requeues at
+   * its tail.
+   */
   isLossAllowed: boolean
   plan: PeekPlan
   peek: Peek
 }
 
 interface PeekResult {
-  /** The messages before the first one that has a blocker. */
+  /** The messages that may be removed: those before the first one that must stay in the queue. */
   chunk: Received[]
   blocker?: string
 }
@@ -53,13 +56,16 @@ export class Drain {
   removed = 0
   /** The number of messages that were ready in the queue after the last removal. */
   remainingCount: number | undefined
-  /** The number of messages that were saved, but that no removal up to the last completed one has returned. */
+  /** The number of messages that were saved but not removed, for example because another consumer took them first. */
   missedCount = 0
-  /** The number of `removed` messages that a peek has taken past the delivery limit. */
+  /**
+   * How many of the `removed` messages the queue has dropped or dead-lettered itself, because reading them exceeded its
+   * delivery limit.
+   */
   exceededCount = 0
   /** The messages that have left the queue and are not saved yet. */
   #unsaved: Received[] = []
-  /** Whether messages are removed without a peek; see `isLossAllowed`. */
+  /** Whether messages are removed first and saved afterwards, which needs --allow-data-loss. */
   #removesFirst: boolean
   /** The number of messages that are saved but not yet removed, by fingerprint. */
   readonly #pendingRemoval = new Map<string, number>()
@@ -156,8 +162,8 @@ export class Drain {
   }
 
   /**
-   * Peeks at the messages that a removal would take next. If a peek reorders the redelivered messages, the next ones are
-   * larger, until one covers them all.
+   * Fetches and requeues the messages that a removal would take next. If the queue reorders redelivered messages, the
+   * request is doubled in size until it covers them all.
    *
    * @param firstSeen gets the original position of each reordered message, by fingerprint
    * @returns `undefined` if there are more redelivered messages than may be fetched
@@ -253,7 +259,11 @@ export class Drain {
     this.missedCount = [...this.#pendingRemoval.values()].reduce((sum, count) => sum + count, 0)
   }
 
-  /** @throws ToolError (3) if the queue has dropped a message that should have stayed in it */
+  /**
+   * Checks that the messages dropped at the delivery limit can be restored from their saved copies.
+   *
+   * @throws ToolError (3) if the queue has dropped a message that should have stayed in it
+   */
   async #assertRestorable(exceeded: Iterable<Received>): Promise<void> {
     const {name, findBlocker} = this.#options
     for (const message of exceeded)
@@ -264,7 +274,10 @@ export class Drain {
         )
   }
 
-  /** Says what the peeks before a refusal have done to the queue, as a sentence after a space. */
+  /**
+   * Returns a sentence for an error, with a leading space, on how reading has affected the delivery counts or the order; ''
+   * if it has not.
+   */
   #describeAttempt(): string {
     const {risk, uncounted, limit, reorders} = this.#options.plan
     if (risk && uncounted === 0) return ` Each attempt counts toward the delivery limit of ${limit}.`

@@ -18,19 +18,21 @@ import {declareLastingExchange, warnOfDeniedConsumers} from '../lasting_exchange
 import {ArrivalCheck} from './arrival_check.js'
 
 /**
- * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the
- * original exchange is used only if it routes nowhere else, and the queue's lasting exchange otherwise.
+ * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the original
+ * exchange is used only if it routes nowhere else, and the exchange `QUEUE.rmqctl` otherwise.
  */
 export class MessageRestorer {
   /** The exchange to publish to, by the original exchange and queue of a message. */
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
-  /** The lasting exchange of each queue that needs one. */
+  /** By queue name, the exchange (`QUEUE.rmqctl`) for messages that cannot be restored through their original exchange. */
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
-  /** The names of the lasting exchanges that have been declared. */
+  /** The names of the exchanges (`QUEUE.rmqctl`) that the restore has declared. Each lasts as long as its queue. */
   readonly lastingExchanges = new Set<string>()
   #arrivals: ArrivalCheck
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
-  /** The messages that have passed `assertKept` and are not confirmed yet, with their target. */
+  /**
+   * The messages that have been checked, but that the broker has not confirmed yet, each with the queue to restore it to.
+   */
   readonly #unconfirmed = new Map<messages.Message, string | undefined>()
   readonly #checkLock = new Mutex()
   readonly #publisher: HttpClient
@@ -55,7 +57,7 @@ export class MessageRestorer {
   /**
    * Publishes a message that has passed `assertKept`. Calls may overlap.
    *
-   * @param queue without it, the message goes wherever its exchange routes it
+   * @param queue the queue to restore it to. Without one, the message goes wherever its exchange routes it
    * @returns whether it was routed to a queue
    * @throws ToolError as `messages.publish` does, (65) if the queue does not exist
    */
@@ -93,8 +95,8 @@ export class MessageRestorer {
   }
 
   /**
-   * Repeats `assertKept` for the unconfirmed messages, with new counts. Waits for the messages in flight first, so that
-   * each message is either in the counts or unconfirmed.
+   * Checks again, with new counts, that the queues would keep the unconfirmed messages. Waits for the messages in flight
+   * first, so that each message is either in the counts or unconfirmed.
    */
   async #checkAgain(): Promise<void> {
     await poll(async () => this.#client.changes.inFlight.size === 0, {until: Boolean, intervalMs: 20})

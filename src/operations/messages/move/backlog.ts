@@ -7,7 +7,7 @@ import {peekAtQuorumQueue} from './peek_all.js'
 
 /** The message counts of a source before a move. */
 export interface Backlog extends QueueDepth {
-  /** The `clock` time at which counting began. The counts of the destination need not be more recent. */
+  /** The `clock.now()` time at which counting began. The counts of the destination need not be more recent. */
   since: number
 }
 

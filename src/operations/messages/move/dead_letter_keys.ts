@@ -19,9 +19,12 @@ interface KeyedMove {
   /** The number of messages to move. */
   total: number
   filter?: HeaderFilter | undefined
-  /** Replaces the routing keys, which are otherwise read from the messages or inferred from the source. */
+  /**
+   * The routing key that all moved messages get. Without it, their keys are read from the messages or inferred from the
+   * source.
+   */
   routingKey?: string | undefined
-  /** The destination exchange, which decides which of the receivers gets a message. */
+  /** The destination exchange, which decides which queue gets a message. */
   exchange?: string
 }
 
@@ -40,7 +43,7 @@ interface KeyedRoute {
 }
 
 /**
- * Warns of each receiver that dead-letters by routing key, and has no route for the key of a message that it gets.
+ * Warns of each destination queue whose dead-letter exchange has no route for the routing key of a moved message.
  *
  * @param state has the receivers, and the routes of the destination exchange
  * @see https://www.rabbitmq.com/docs/dlx#routing
@@ -121,7 +124,10 @@ async function fetchKeyedRoutes(
   return routes
 }
 
-/** Returns the keys that the messages are known to have and, unless those are all, the keys of the source's bindings. */
+/**
+ * Returns the routing keys of the messages to move (`known`). If not all messages could be read, also returns the keys of
+ * the source queue's bindings (`bound`).
+ */
 async function fetchSourceKeys(
   client: HttpClient,
   {source, total, filter, routingKey}: KeyedMove,
@@ -133,7 +139,7 @@ async function fetchSourceKeys(
   return peeked && total <= maxPeekedMessages ? {known} : {known, bound: await listBoundMessages(client, source)}
 }
 
-/** Lists the messages that can reach a queue through its bindings. */
+/** Describes, by routing key, the messages that each binding of a queue can route to it. */
 async function listBoundMessages(client: HttpClient, source: ResourceRef): Promise<Messages[]> {
   const attached = await bindings.listAttached(client, {...source, kind: 'queue'})
   const byExchange = groupBy(attached, (binding) => binding.source)

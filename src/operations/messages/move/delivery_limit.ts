@@ -38,7 +38,11 @@ export interface DeliveryLimitPlan {
   risk?: Risk
 }
 
-/** Returns the plan for a delivery limit that cannot be raised. @param reason follows the words "delivery limit," */
+/**
+ * Returns the plan for a delivery limit that cannot be raised.
+ *
+ * @param reason why not, as a clause such as `which could not be raised`
+ */
 export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): DeliveryLimitPlan => ({
   risk: toRisk(
     {kind: 'queue', vhost, name},
@@ -54,8 +58,8 @@ const listPermanentPolicies = (queue: SourceQueue, rules: PolicyRules) =>
   rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
 
 /**
- * Returns the settings of a queue under each permanent policy that may apply. Its `effective_policy_definition` would lag
- * by up to one statistics interval.
+ * Returns the limits and dead-letter settings of a queue under each policy that may apply, ignoring the temporary policies
+ * of moves. The queue's `effective_policy_definition` would lag by up to one statistics interval.
  */
 export function listPermanentRetentions(queue: SourceQueue, rules: PolicyRules): Retention[] {
   const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
@@ -103,7 +107,10 @@ export const describeDeadLettering = (name: string, deadLetterQueues: readonly s
 export const planDeliveryLimit = async (client: HttpClient, queue: SourceQueue): Promise<DeliveryLimitPlan> =>
   queue.type === 'quorum' ? toDeliveryLimitPlan(queue, await fetchPolicyRules(client, queue.vhost)) : {}
 
-/** Like `planDeliveryLimit`, for a quorum queue and the policies of its virtual host. */
+/**
+ * Determines from the given policies whether a quorum queue's delivery limit must be raised. Returns the temporary policy
+ * that raises it, or the risk if none can.
+ */
 export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
   const {vhost, name, type} = queue
   const permanentPolicies = listPermanentPolicies(queue, rules)
@@ -129,8 +136,8 @@ export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): Del
 }
 
 /**
- * Sets the temporary policy unless it exists, and deletes the abandoned ones in its virtual host. Call it before each
- * shovel or peek: a later move deletes the policy of a paused command.
+ * Sets the temporary policy that raises a queue's delivery limit, unless it exists, and deletes abandoned policies of that
+ * kind in its virtual host. Call it before each shovel or peek: a later move deletes the policy of a paused command.
  */
 export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: DeliveryLimitPlan): Promise<void> {
   if (!temporaryPolicy) return
@@ -143,7 +150,10 @@ export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: 
       await clearTemporaryPolicy(client, {temporaryPolicy: abandoned})
 }
 
-/** Deletes the temporary policy, unless the shovel still exists and so may requeue messages. */
+/**
+ * Deletes the temporary policy that raises the source's delivery limit, unless the shovel still exists and so may requeue
+ * messages.
+ */
 export async function restoreDeliveryLimit(
   client: HttpClient,
   source: ResourceRef & DeliveryLimitPlan,
@@ -156,7 +166,7 @@ export async function restoreDeliveryLimit(
   await clearTemporaryPolicy(client, source)
 }
 
-/** Deletes the temporary policy if it exists. */
+/** Deletes the temporary policy that raises a queue's delivery limit, if it exists. */
 export async function clearTemporaryPolicy(client: HttpClient, {temporaryPolicy: policy}: DeliveryLimitPlan) {
   if (policy) await ignoreNotFound(policies.clear(client, 'policies', policy.vhost, policy.name))
 }

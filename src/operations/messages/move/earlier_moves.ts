@@ -34,8 +34,8 @@ const maxBackoffMs = 500
  * Runs a move after the other moves out of its source have ended. Starts it again if it finds that another has started at
  * the same time, so `move` must count the messages itself.
  *
- * @param vhost of the destination, which has the temporary exchanges
- * @param move gets the result of `finishEarlierMoves`
+ * @param vhost the virtual host of the destination, which has the temporary exchanges
+ * @param move receives an error if the messages of an earlier move could not be returned to the source
  * @throws CompetingMoveError (75) if other moves keep starting
  */
 export async function runAfterEarlierMoves<T>(
@@ -55,8 +55,8 @@ export async function runAfterEarlierMoves<T>(
 }
 
 /**
- * Checks that a source is not empty merely because another move has staged its messages. Other moves are normally found
- * when the route opens, but a move of no messages has no route.
+ * Checks that a source queue is not empty merely because another move holds its messages in temporary queues. A move of no
+ * messages skips the usual check for other moves.
  *
  * @throws CompetingMoveError if a move out of the queue has a route in its virtual host
  */
@@ -118,7 +118,11 @@ async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readon
   return {names: [...new Set(objects.map(toMoveName))], shovels, isRollingBack}
 }
 
-/** Waits until the moves out of a queue have cleaned up or are quiet. @returns the names of the quiet ones */
+/**
+ * Waits until the other moves out of a queue have cleaned up, or have run no shovel for several seconds.
+ *
+ * @returns the names of the moves that have left objects behind
+ */
 async function waitForMoves(client: HttpClient, source: Source, vhosts: readonly string[]): Promise<string[]> {
   const seen = new Set<string>()
   let activeAt = clock.now()
@@ -153,7 +157,11 @@ async function waitForMoveShovel(client: HttpClient, source: ResourceRef, {name,
   })
 }
 
-/** Deletes the objects of one move. @returns an error if its staging queues have to stay */
+/**
+ * Deletes the temporary objects of a killed move, and returns its staged messages to the source.
+ *
+ * @returns an error if its staging queues have to stay
+ */
 async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: string, moveName: string) {
   const leftovers = await listLeftovers(client, vhost, (name) => name.startsWith(moveName))
   const stagingQueues = leftovers.queues.filter(({name}) => isStagingQueue(name))

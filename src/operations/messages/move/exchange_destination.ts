@@ -85,7 +85,7 @@ const loadRoutes = (client: HttpClient, {vhost, name}: ResourceRef, request: Mov
 
 /**
  * Whether one request shows that an exchange routes as before: all its earlier bindings lead straight to queues, and still
- * exist. That spares `loadRoutes`, which lists the virtual host if the exchange has many queues.
+ * exist. That avoids reloading all its routes, which lists the virtual host if the exchange has many queues.
  */
 async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef, earlier: readonly Binding[]) {
   const isToQueue = (binding: Binding) => binding.destination_type === 'queue'
@@ -166,7 +166,11 @@ async function loadExchange(
   }
 }
 
-/** @throws ToolError (69) if an exchange routes no message at all, or none with the routing key */
+/**
+ * Checks that the destination exchange can route messages.
+ *
+ * @throws ToolError (69) if an exchange routes no message at all, or none with the routing key
+ */
 function assertHasRoute({name, bindings, alternate, state}: LoadedExchange, routingKey: string | undefined): void {
   if (bindings.length === 0 && alternate === undefined)
     throw new ToolError(
@@ -197,7 +201,11 @@ function decideUnroutable(
   return isCopyable ? 'returned' : 'dropped'
 }
 
-/** @throws ToolError (2) if an exchange may drop messages as unroutable, now or when a node stops */
+/**
+ * Checks that the destination exchange would drop no message.
+ *
+ * @throws ToolError (2) if an exchange may drop messages as unroutable, now or when a node stops
+ */
 async function assertNothingDropped(
   client: HttpClient,
   source: MoveSource,
@@ -223,7 +231,7 @@ async function findBypassReason(
   return queue === undefined ? undefined : `would drop them if '${queue}' went away`
 }
 
-/** Opens a route that publishes the selected messages to an exchange without sorting them by its bindings. */
+/** Opens a route that publishes messages to an exchange without first setting aside those that it cannot route. */
 async function openUnsortedDestination(
   client: HttpClient,
   {vhost, name, internal, bindings, alternate, receivers, state}: LoadedExchange,

@@ -36,8 +36,8 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
   })
 
 /**
- * The volume that a destination is checked for before a filtered move. The real volume is known once the selected
- * messages are staged.
+ * The message count and size for which a destination is checked before a move with --header. The real figures are known only
+ * after the messages have been filtered.
  */
 export const smallestSelection = {messages: 1, bytes: 0}
 

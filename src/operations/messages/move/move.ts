@@ -69,7 +69,7 @@ const defaultChunkSize = 1000
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
 
-/** A shovel was not started, because its messages no longer fit. */
+/** Thrown to prevent the start of a shovel whose messages no longer fit into the destination. */
 class CapacityShrank extends Error {}
 
 /**
@@ -100,7 +100,7 @@ function explainFailure(error: unknown, {moved, total}: MoveResult): unknown {
   return new ToolError(message, 'partial', {cause: error})
 }
 
-/** The work of one shovel. */
+/** A batch of messages that one shovel moves. */
 interface Chunk {
   /** The number of messages to move. */
   size: number
@@ -114,7 +114,7 @@ interface ChunkResult {
   moved: number
 }
 
-/** The state and the steps of one call of `moveMessages`. */
+/** One move of messages out of a queue: runs a shovel for each chunk, and keeps count of the result. */
 class Move {
   readonly result: MoveResult
   readonly shovelName: string
@@ -151,8 +151,8 @@ class Move {
   }
 
   /**
-   * Whether another move may have filled the destination between its check and the opening of the route. The count of a
-   * quorum queue shows that in time only if moves wait for it, as they do to restore a delivery limit.
+   * Whether another move may have filled the destination since it was checked. That is assumed if the source's count has
+   * changed, and for a quorum source whose delivery limit is not raised, because moves do not wait for its count to refresh.
    */
   get #mayHaveBeenOvertaken(): boolean {
     const {source, backlog} = this.options

@@ -4,8 +4,8 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import {isRmqctlObject} from '../../temporary.js'
 
 /**
- * The kinds of evidence for the origin of a message, strongest first. `earlier-death` comes last, because a message that a
- * framework puts into an error queue keeps the death headers of its delayed retries.
+ * The kinds of header that can name the queue in which a message has failed, most reliable first. `earlier-death` comes
+ * last, because a message that a framework puts into an error queue keeps the death headers of its delayed retries.
  */
 export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', 'earlier-death', 'first-death'] as const
 
@@ -19,15 +19,17 @@ export interface Origin {
 }
 
 /**
- * Finds the origins of the messages in a dead-letter or error queue. A publisher can forge any header, so an origin is always
- * a queue of an application in the same virtual host.
+ * Finds the queue in which each message of a dead-letter or error queue has failed (its origin). A publisher can forge any
+ * header, so an origin is always a queue of an application in the same virtual host.
  *
  * @see https://www.rabbitmq.com/docs/dlx#effects
  */
 export class Origins {
   /** The queues that dead-letter to the source, other than delay queues that serve several queues. */
   readonly deadLettering: readonly string[]
-  /** The queues from which the topology suggests that messages come: `deadLettering`, and `Q` for the source `Q_error`. */
+  /**
+   * The likely queues of origin: those that dead-letter to the source, and `orders` if the source is named `orders_error`.
+   */
   readonly expected: readonly string[]
   readonly #state: VhostState
   readonly #source: string
@@ -47,7 +49,11 @@ export class Origins {
   /** Whether messages may return to a queue without the user's confirmation. */
   isTrusted = (queue: string): boolean => this.deadLettersHere(queue) || this.expected.includes(queue)
 
-  /** Evaluates the strongest evidence in the headers of a message. @returns `undefined` if there is none */
+  /**
+   * Finds the queue in which a message has failed, from its most reliable header.
+   *
+   * @returns `undefined` if no header names one
+   */
   find(headers: JsonObject): Origin | undefined {
     const read = (name: string) => (typeof headers[name] === 'string' ? headers[name] : undefined)
     const toOrigin = (queue: string | undefined, evidence: Origin['evidence'], ...names: string[]) => ({
@@ -104,7 +110,10 @@ export class Origins {
     return candidates.length === 1 ? candidates[0] : undefined
   }
 
-  /** Follows dead letters from their first queue to the one before the source. Returns `undefined` if several qualify. */
+  /**
+   * Follows the dead-letter routes from a queue, and returns the queue on them that dead-letters to the source: `firstQueue`
+   * if none does, and `undefined` if several do.
+   */
   #findLastHop(firstQueue: string): string | undefined {
     return getOrCompute(this.#lastHops, firstQueue, () => {
       const reachable = new Set([firstQueue])

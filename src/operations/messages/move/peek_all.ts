@@ -35,9 +35,10 @@ export async function peekAll(
 const maxOrderedPeek = 30
 
 /**
- * Like `peekAll`, for up to 30 messages of a quorum queue, whose delivery limit is raised meanwhile.
+ * Fetches and requeues up to 30 messages of a quorum queue, without their payloads. Its delivery limit is raised meanwhile.
  *
- * @returns `undefined` in a dry run, if a peek would drop or reorder messages, or if the queue or its messages do not allow a get
+ * @returns `undefined` in a dry run, if a peek would drop or reorder messages, or if the queue or its messages do not allow
+ *   a get
  */
 export async function peekAtQuorumQueue(
   client: HttpClient,
@@ -62,7 +63,7 @@ export async function peekAtQuorumQueue(
   }
 }
 
-/** Counts how many of the first messages a filter selects. @returns `undefined` if `peekAll` does not show them all */
+/** Counts how many of the first messages a filter selects. @returns `undefined` if not all of them can be read */
 export async function countSelected(
   client: HttpClient,
   source: ResourceRef & {type: string},

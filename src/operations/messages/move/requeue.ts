@@ -29,13 +29,13 @@ interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog
 
 export interface RequeueResult {
   result: MoveResult
-  /** The number of messages that each origin has received. */
+  /** The number of messages returned to each queue of origin, by queue name. */
   requeued: Map<string, number>
-  /** The number of selected messages that have stayed, because they have no origin or an unconfirmed one. */
+  /** The number of selected messages that stay in the source, because their queue of origin is unknown or unconfirmed. */
   unmatched: number
-  /** The origins that the user has not confirmed. */
+  /** The queues that message headers name as their origin, but that the user has not confirmed as destinations. */
   unconfirmed: string[]
-  /** How the messages arrive, as sentences without a full stop. */
+  /** Notes for the user, such as through which exchanges the messages arrive, as sentences without a full stop. */
   notes: string[]
 }
 
@@ -85,7 +85,7 @@ class Requeue {
     return this.#move(approved, selected.length)
   }
 
-  /** Reads the first messages, so that their origins can be checked and confirmed before any change. */
+  /** Reads the first messages, so that the queues that they came from can be checked and confirmed before any change. */
   async #peek() {
     const {source, total, backlog, filter, confirm} = this.options
     const {expected} = this.#origins
@@ -101,9 +101,10 @@ class Requeue {
   }
 
   /**
-   * Returns the origins that are trusted or confirmed, and warns of their consumers that cannot republish.
+   * Selects the queues to which messages may return, and asks the user about those that only a header names. Warns of their
+   * consumers that cannot republish.
    *
-   * @throws ToolError (65) if a queue can have no lasting exchange
+   * @throws ToolError (65) if every name for the exchange that delivers to a queue is taken
    */
   async #approve(queues: readonly string[]): Promise<string[]> {
     const {confirm, source} = this.options
@@ -129,7 +130,10 @@ class Requeue {
     return risk && describeRisk(risk)
   }
 
-  /** Checks the origins that are known in advance. The route checks each later origin when it has messages for it. */
+  /**
+   * Checks that the queues of origin known before the move are available and would keep the messages. A queue that is found
+   * later is checked before its delivery.
+   */
   async #checkOrigins(queues: readonly string[]): Promise<Pick<MoveOptions, 'findLoss' | 'fetchCapacity'>> {
     const {client} = this
     const {source, total, backlog, filter} = this.options

@@ -15,11 +15,14 @@ import {countStaged, type StagingQueue, toExchangeTarget, toQueueTarget} from '.
 
 interface RequeueRouteOptions extends StagingOptions {
   origins: Origins
-  /** Returns those of the newly found origins to which messages may return. */
+  /** Selects, from newly found queues of origin, those to which messages may return. It may ask the user. */
   approve: (queues: readonly string[]) => Promise<readonly string[]>
 }
 
-/** The most copies that one request reads. Pages start small, because one unreadable message spoils its page. */
+/**
+ * The most message copies that one request reads to find their queues of origin. Requests start small, because one
+ * unreadable message fails the whole request.
+ */
 const maxPageSize = 100
 
 /**
@@ -35,12 +38,15 @@ const maxPageSize = 100
  * in a quorum queue, and shuffle more than 32 of them (seen on 4.2.5).
  */
 export class RequeueRoute extends StagedRoute {
-  /** The origins that a framework has named, rather than the broker. */
+  /**
+   * The queues of origin that were found in the headers of a framework such as MassTransit, not in the broker's dead-letter
+   * headers.
+   */
   readonly frameworkOrigins = new Set<string>()
   readonly #client: HttpClient
   readonly #options: RequeueRouteOptions
   readonly #stagingByOrigin = new Map<string, BindingDestination>()
-  /** The headers that have a binding, as canonical JSON. */
+  /** The combinations of header values for which a binding has already been created, as canonical JSON. */
   readonly #boundHeaders = new Set<string>()
   #unsorted!: StagingQueue
   #copies!: ResourceRef
@@ -78,7 +84,7 @@ export class RequeueRoute extends StagedRoute {
     if (deadLetter?.queue) await this.bind(this.sortingExchange, staging, '', toMatchArguments(deadLetter.headers))
   }
 
-  /** Returns the origin of a message that a queue has dead-lettered to the source. */
+  /** Predicts the header by which a message is recognised that this queue has dead-lettered to the source. */
   async #predictDeadLetter(queue: string): Promise<Origin | undefined> {
     const namesLastDeath = await clusterSupports(this.#client, 'lastDeathHeaders')
     return this.#options.origins.find({[namesLastDeath ? 'x-last-death-queue' : 'x-first-death-queue']: queue})
@@ -102,7 +108,10 @@ export class RequeueRoute extends StagedRoute {
     return this.transfer({from, to, count}, {signal})
   }
 
-  /** Consumes the copies of the unsorted messages, and returns the origins in them that have no binding yet. */
+  /**
+   * Consumes the copies of the messages that no binding has matched, and returns the new queues of origin that their headers
+   * name.
+   */
   async #readNewOrigins(count: number): Promise<Origin[]> {
     const found = new Map<string, Origin>()
     for (let offset = 0; offset < count; ) {
@@ -127,8 +136,8 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Declares an exchange for each kind of evidence, which passes on what it cannot route. A single exchange would duplicate
-   * a message whose headers name two origins.
+   * Declares a chain of headers exchanges, one for each kind of header that can name a queue of origin, each with the next
+   * as its alternate exchange. A single exchange would duplicate a message whose headers name two origins.
    *
    * @returns the name of the exchange for the strongest evidence
    */
@@ -142,7 +151,7 @@ export class RequeueRoute extends StagedRoute {
   async #bindEvidence({queue, evidence, headers}: Origin): Promise<void> {
     const staging = queue === undefined ? undefined : this.#stagingByOrigin.get(queue)
     if (queue !== undefined && !evidence.endsWith('death')) this.frameworkOrigins.add(queue)
-    // A message whose origin is missing or not approved must not follow weaker evidence.
+    // A message whose origin is missing or not approved must not be routed by a less reliable header.
     const destination = staging ?? {name: `${this.name}-unmatched`, type: 'exchange'}
     await this.bind(`${this.name}-${evidence}`, destination, '', toMatchArguments(headers))
     this.#boundHeaders.add(toCanonicalJson(headers))

@@ -31,7 +31,7 @@ export interface ShovelOutcome {
   wasDisrupted: boolean
   /** Whether the shovel was deleted because the move was interrupted; see `ChunkOptions.isCancellable`. */
   wasCancelled?: boolean
-  /** Whether a destination has rejected staged messages. */
+  /** Whether a destination has rejected messages that were sent to it from a temporary staging queue. */
   wasRejected?: boolean
 }
 
@@ -43,7 +43,10 @@ export interface MoveResult extends ShovelOutcome {
    * The number of messages left in the source because they were rejected or unroutable, or because a receiver is full.
    */
   rejected: number
-  /** The number of messages that were sorted out and republished to the source. The other counts omit them. */
+  /**
+   * The number of messages that were republished to the source, for example because --header did not select them. The other
+   * counts omit them.
+   */
   returned: number
 }
 
@@ -63,14 +66,17 @@ export class TemporaryRoute {
   readonly name: string
   /** The entry exchange, to which the shovel publishes. Consumers see its name. */
   exchange: string
-  /** The queue whose lasting exchange is the entry exchange. */
+  /** The destination queue, if the shovel publishes to that queue's own exchange (`QUEUE.rmqctl`). */
   #queue: string | undefined
   readonly #declaredPolicies: string[] = []
   readonly #declaredExchanges: ResourceRef[] = []
   readonly #declaredQueues = new Set<string>()
   readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
-  /** The guard exchange of each queue that may become unroutable, by queue name. */
+  /**
+   * By queue name, the exchange in front of each queue that loses its bindings while its node is down. Its alternate
+   * exchange then rejects the messages.
+   */
   readonly #guards = new Map<string, Promise<string>>()
   #rejectingExchange: Promise<string> | undefined
   readonly #client: HttpClient
@@ -95,7 +101,10 @@ export class TemporaryRoute {
     this.exchange = this.name
   }
 
-  /** Opens a route to a single queue, through its lasting exchange unless it is a temporary queue. */
+  /**
+   * Opens a route to a single queue: through the exchange `QUEUE.rmqctl` or, for a temporary queue, through a temporary
+   * exchange.
+   */
   static async toQueue(
     client: HttpClient,
     source: ResourceRef,
@@ -210,7 +219,7 @@ export class TemporaryRoute {
     await queues.declare(this.#client, this.vhost, name, declaration)
   }
 
-  /** Lets a disposable queue outlast the route. */
+  /** Keeps a queue from `addDisposableQueue` from being deleted when the route is closed. */
   protected keepQueue(name: string): void {
     this.#declaredQueues.delete(name)
   }
@@ -265,7 +274,7 @@ export class TemporaryRoute {
     return runShovel()
   }
 
-  /** Passes on the messages that the route has held back until after the last chunk. */
+  /** Delivers any messages that the route holds back until the end of the move. Only a `StagedRoute` has any. */
   async flush(_signal: AbortSignal): Promise<{wasDisrupted: boolean}> {
     return {wasDisrupted: false}
   }
@@ -294,7 +303,7 @@ export class TemporaryRoute {
       throw createError(`the bindings of exchange '${this.exchange}' have changed`)
   }
 
-  /** Deletes the temporary objects. */
+  /** Deletes the temporary policies, exchanges and queues of the route. */
   async close(): Promise<void> {
     for (const name of this.#declaredPolicies.splice(0))
       await ignoreNotFound(policies.clear(this.#client, 'policies', this.vhost, name))
@@ -354,23 +363,22 @@ function defineRejectingQueue(node: string): queues.QueueDeclaration {
   return {node, durable: false, auto_delete: false, arguments: queueArguments}
 }
 
-/** The broker is unavailable, and will resume the move when it recovers. */
+/**
+ * Thrown if the broker becomes unavailable during a move. The shovel still exists, and continues when the broker recovers.
+ */
 export class MoveInProgressError extends ToolError {}
 
-/**
- * A move has given way, before moving anything, to another move out of the same queue that started at the same time
- * (75).
- */
+/** Thrown (exit code 75), before anything is moved, if another move out of the same queue has started at the same time. */
 export class CompetingMoveError extends ToolError {
   constructor(source: ResourceRef) {
     super(`nothing was moved, because other moves out of '${source.name}' are running: try again later.`, 'temporary')
   }
 }
 
-/** Messages may remain in the staging queues of a move. */
+/** Thrown if messages may remain in the temporary staging queues of a move. */
 export class StagedMessagesError extends ToolError {}
 
-/** Creates the error (2) that refuses a move. */
+/** Creates the error (2) for a move that may lose messages, and so needs --allow-data-loss. */
 export const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move the messages anyway, add --allow-data-loss.`, 'differs')
 

@@ -8,7 +8,7 @@ import {isDefined, poll} from '../../../lib/poll.js'
 import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {MoveInProgressError, type ShovelOutcome, type TemporaryRoute} from './route.js'
 
-/** A shovel acknowledged none of the source's ready messages, and has been deleted. It may have published some. */
+/** Thrown if a shovel acknowledged none of the source's ready messages, and has been deleted. It may have published some. */
 export class IdleShovelError extends ToolError {}
 
 export interface ChunkOptions {
@@ -21,8 +21,8 @@ export interface ChunkOptions {
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
   /**
-   * A name that no running shovel has. Reuse it: a shovel that deletes itself leaves its supervisor behind until its name
-   * is used again, and each of those slows down the start of every later shovel (seen on 4.2.5).
+   * The name of the shovel, which no running shovel may have. Reuse it: a shovel that deletes itself leaves its supervisor
+   * behind until its name is used again, and each of those slows down the start of every later shovel (seen on 4.2.5).
    */
   shovelName: string
   /** Called after each poll with the number of ready messages in the source. */
@@ -106,7 +106,7 @@ export async function waitForShovel(
 
 type WatchedChunk = Omit<ChunkOptions, 'route' | 'size' | 'shovelName'>
 
-/** Infers the progress of one shovel from the message counts of its source. All times are `clock` times. */
+/** Infers the progress of one shovel from the message counts of its source. All times come from `clock.now()`. */
 class ShovelMonitor {
   readonly #outcome: ShovelOutcome = {isStarved: false, wasDisrupted: false}
   #lastDepth: QueueDepth
@@ -149,7 +149,11 @@ class ShovelMonitor {
     return isSlow ? `the shovel to move messages out of '${this.chunk.source.name}'` : ''
   }
 
-  /** @throws MoveInProgressError (3) if the outage has lasted too long, or the wait is cancelled */
+  /**
+   * Records that a poll has found the broker unavailable.
+   *
+   * @throws MoveInProgressError (3) if the outage has lasted too long, or the wait is cancelled
+   */
   #recordOutage(error: ToolError): void {
     this.#outcome.wasDisrupted = true
     this.#outage = {since: this.#outage?.since ?? clock.now(), summary: error.summary}

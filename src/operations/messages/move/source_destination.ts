@@ -86,34 +86,43 @@ export interface MoveDestination {
   queue?: ResourceRef | undefined
   /** The names of all queues that may receive messages, in the virtual host of the route. */
   receivers: readonly string[]
-  /** Returns how many messages the destination can accept, by counts from after a `clock` time or now. */
+  /**
+   * Returns how many messages the destination can accept.
+   *
+   * @param since the earliest `clock.now()` time of the counts to use; by default, now
+   */
   fetchCapacity: (since?: number) => Promise<number>
-  /** Loads the receivers again. Returns why they would not keep this number of messages, unless loss is allowed. */
+  /** Loads the receiving queues again. Returns why they would not keep this number of messages, unless loss is allowed. */
   findLoss: (messages: number) => Promise<string | undefined>
-  /** For an exchange that gets messages without staging: whether each of them still reaches a queue. */
+  /**
+   * Checks whether a destination exchange still routes every message to a queue. Only set if the shovel publishes straight
+   * to it.
+   */
   stillRoutes?: TransferTarget['stillRoutes']
   /** Whether messages may return to the source, because they are rejected. */
   mayRequeue: boolean
-  /** Returns how many messages the route has returned to the source so far. */
+  /** Returns how many unroutable messages have been returned to the source so far. */
   countUnroutable?: () => number
-  /** Corrects the result of `moveMessages` by what the route has counted. */
+  /** Corrects the result of a move with the numbers of messages that its staging queues have delivered and returned. */
   recount?: (result: MoveResult) => MoveResult
-  /** Adds what the route has counted to the error of a failed move. */
+  /** Adds to the error of a failed move how many messages were delivered before it. */
   explainFailure?: (error: unknown) => unknown
-  /** Says how the messages have arrived, in sentences without a full stop. */
+  /**
+   * Returns notes for the user, such as through which exchange the messages have arrived, as sentences without a full stop.
+   */
   listNotes: () => string[]
 }
 
-/** The messages that a destination is checked for. */
+/** The source, the message count and the options of a move, for which its destination is checked and opened. */
 export interface MoveRequest {
   source: MoveSource
-  /** The number of messages to take from the source. For 0, no route is declared. */
+  /** The number of messages to take from the source. For 0, no temporary objects are declared. */
   total: number
   /** Selects the messages to move. The other messages return to the source. */
   filter?: HeaderFilter | undefined
   /** The number of messages that the filter selects, if it is known. */
   selected?: number | undefined
-  /** The `clock` time after which the destination must have been counted. */
+  /** The earliest `clock.now()` time from which a message count of the destination is recent enough. */
   since: number
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
@@ -151,7 +160,10 @@ export async function openQueueDestination(
   return {...destination, route, listNotes: () => describeLastingExchanges(isTemporary(name) ? [] : [route.exchange])}
 }
 
-/** Stages the selected messages, so that their target is checked for their actual number. */
+/**
+ * Opens the destination of a move with --header. The selected messages first go to a temporary queue, so that the
+ * destination can be checked for their actual number.
+ */
 export async function openFilteredDestination(
   client: HttpClient,
   target: TransferTarget,
@@ -164,7 +176,10 @@ export async function openFilteredDestination(
   return {...describeStaged(target.name, route), explainFailure: (error) => route.withDeliveries(error, 'moved')}
 }
 
-/** Returns the destination for a staged route, which checks its targets itself. */
+/**
+ * Returns the `MoveDestination` for a move through staging queues. Its checks for capacity and loss always pass, because the
+ * `StagedRoute` makes them itself.
+ */
 export const describeStaged = (name: string, route: StagedRoute): MoveDestination => ({
   name,
   route,
@@ -209,7 +224,11 @@ export const describeReceivers = (
   listNotes: () => [],
 })
 
-/** @throws ToolError (2) if a move to these queues needs `--allow-data-loss` */
+/**
+ * Checks that the destination queues would keep the messages.
+ *
+ * @throws ToolError (2) if a move to these queues needs `--allow-data-loss`
+ */
 export async function assertNoLoss(
   client: HttpClient,
   state: VhostState,

@@ -43,15 +43,15 @@ import {
 type ReturnReason = 'unselected' | 'unmatched'
 
 interface Layout {
-  /** The type of the sorting exchange. */
+  /** The type of the temporary exchange that sorts messages into the staging queues. */
   type: string
   /** The name suffix of the sorting exchange's alternate exchange. */
   alternate?: string
-  /** The number of queues that the caller adds. */
+  /** The number of temporary queues that the caller will declare, for the check of `max-queues`. */
   queueCount: number
 }
 
-/** A staging queue and its target. */
+/** A temporary staging queue, and the queue or exchange to which its messages are delivered. */
 interface Lane extends Omit<Transfer, 'count'> {
   /** Whether the target was checked for all messages before the move. Otherwise it is checked for each transfer. */
   isChecked: boolean
@@ -62,7 +62,7 @@ interface Lane extends Omit<Transfer, 'count'> {
   copies?: StagingQueue | undefined
 }
 
-/** What a binding matches. */
+/** The routing key and the arguments by which a binding matches messages. */
 export type BindingPattern = Pick<Binding, 'routing_key' | 'arguments'>
 
 type TransferResult = Awaited<ReturnType<typeof transferStaged>>
@@ -73,7 +73,7 @@ type TransferResult = Awaited<ReturnType<typeof transferStaged>>
  * priority queue would otherwise deliver them again, ahead of those that have not been sorted.
  */
 export class StagedRoute extends TemporaryRoute {
-  /** The number of messages that each target has accepted, if any. */
+  /** The number of messages delivered to each queue or exchange, by name. Those that got none are absent. */
   readonly delivered = new Map<string, number>()
   /** The number of messages that have returned to the source. */
   readonly returned: Record<ReturnReason, number> = {unselected: 0, unmatched: 0}
@@ -87,7 +87,10 @@ export class StagedRoute extends TemporaryRoute {
   readonly #lastingExchanges = new Set<string>()
   readonly #createdAt = clock.now()
   #declaration!: queues.QueueDeclaration
-  /** The `clock` time from which all staging queues can hold messages safely. */
+  /**
+   * The `clock.now()` time from which all staging queues can hold messages safely. A new quorum queue needs a moment for
+   * that.
+   */
   #durableAt = 0
   /** Whether a failure may have left messages in a staging queue, or a staging queue undeclared. */
   #hasFailed = true
@@ -105,13 +108,16 @@ export class StagedRoute extends TemporaryRoute {
     return this.returned.unselected + this.returned.unmatched
   }
 
-  /** Adds what each target has received to the error of a failed move. */
+  /** Adds to the error of a failed move how many messages each queue or exchange has received. */
   withDeliveries(error: unknown, verb: 'moved' | 'requeued'): unknown {
     if (!(error instanceof ToolError) || this.delivered.size === 0) return error
     return new ToolError(error.message, error.exit, {cause: error, notes: describeDeliveries(this.delivered, verb)})
   }
 
-  /** Says how the messages have arrived, in sentences without a full stop. */
+  /**
+   * Returns notes, without a full stop, on the exchanges through which messages have arrived, and on those republished to
+   * the source.
+   */
   listNotes(): string[] {
     const {source} = this.#staging
     const count = this.returnedCount
@@ -124,8 +130,9 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Corrects the result of a route whose messages are all staged. A shovel also counts those that were rejected, and its
-   * count is an estimate if it was deleted. The new counts omit the messages that have returned.
+   * Corrects the result of a move with the numbers of messages actually delivered. The first shovel's count includes
+   * rejected messages, and is an estimate if that shovel was deleted. `total` and `moved` omit the messages returned to the
+   * source.
    */
   recount(sorted: MoveResult): MoveResult {
     const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
@@ -136,7 +143,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Declares the route up to the sorting exchange, and calls `complete` for the rest.
+   * Declares the exchanges that filter and sort the messages, and calls `complete` to add the staging queues and their
+   * bindings.
    *
    * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source could not take
    *   back the unselected ones; (69) if the staging queues exceed `max-queues`
@@ -171,7 +179,7 @@ export class StagedRoute extends TemporaryRoute {
       await this.bind(this.name, {name: this.sortingExchange, type: 'exchange'}, '', toMatchArguments(headers))
   }
 
-  /** Declares the staging queue of a target, and returns it. */
+  /** Declares and returns the temporary queue that collects the messages for one destination. */
   async addTarget(to: TransferTarget, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
     const from = await this.addStagingQueue()
     this.#lanes.push({from, to, isChecked})
@@ -179,7 +187,7 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Stages the messages that match one of the patterns for the only target of the route.
+   * Declares the staging queue for a move with a single destination, and binds it to the sorting exchange with each pattern.
    *
    * @throws ToolError (77) if the user may not deliver to the target
    */
@@ -194,7 +202,10 @@ export class StagedRoute extends TemporaryRoute {
     await (await to.openRoute(this.#client, from)).close()
   }
 
-  /** Declares the exchange with the suffix `reason`, whose messages return to the source. */
+  /**
+   * Declares an exchange and a staging queue that collect messages to return to the source. The exchange's name ends with
+   * `reason`.
+   */
   async addReturnPath(reason: ReturnReason): Promise<void> {
     const from = await this.addStagingQueue()
     // New messages may take the room that these have left in the source.
@@ -227,7 +238,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Checks the permissions for the lasting exchange of the source, or declares it if they cannot be read.
+   * Checks that the user may declare and bind the exchange through which messages return to the source (`QUEUE.rmqctl`).
+   * Declares it if the permissions cannot be read.
    *
    * @throws ToolError (77) if staged messages could not return through it
    */
@@ -248,7 +260,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Sorts one chunk, and delivers it. A target that fails does not hold up the others.
+   * Runs the shovel that sorts one chunk of messages into the staging queues, and then delivers each queue to its target. A
+   * target that fails does not hold up the others.
    *
    * @throws ToolError (3) if a target is deleted or unavailable, or would lose messages
    */

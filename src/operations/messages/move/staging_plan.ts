@@ -15,7 +15,7 @@ import {type Staging, toStagingPrefix} from './staging_queues.js'
 export interface StagingOptions {
   /** The number of messages to take from the source. */
   total: number
-  /** Selects the messages to sort. The other messages return to the source. */
+  /** The --header filter, which selects the messages to move. The other messages return to the source. */
   filter?: HeaderFilter | undefined
   /** How many messages the filter is known to select. */
   selected?: number | undefined
@@ -29,8 +29,9 @@ export function toStagingPolicy(moveName: string) {
 }
 
 /**
- * Defines and checks the staging queues. They survive the node failures that the source does, and inherit its
- * dead-lettering for messages that have a TTL of their own.
+ * Returns the declaration for the temporary queues in which a move sorts messages, after checking that they would lose none.
+ * They survive the node failures that the source does, and inherit its dead-lettering for messages that have a TTL of their
+ * own.
  *
  * @param count the number of queues that the move needs
  * @throws ToolError as `StagedRoute.openStaged` does

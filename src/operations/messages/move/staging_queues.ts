@@ -25,7 +25,7 @@ export interface StagingQueue extends ResourceRef {
 /** The staging queues of one move. */
 export interface Staging {
   source: ResourceRef
-  /** The name of the move. */
+  /** The prefix of the move's temporary objects: `rmqctl-move-TIME-RANDOM-HASH`. */
   name: string
   /**
    * The name of the shovels that empty the staging queues. Each process uses its own, because replacing a running
@@ -35,7 +35,7 @@ export interface Staging {
   queues: StagingQueue[]
 }
 
-/** Returns the name of the policy for the staging queues of a move. Their own names start with it. */
+/** Returns the name prefix of a move's staging queues, which is also the name of their policy. */
 export const toStagingPrefix = (moveName: string): string => `${moveName}-staging`
 
 /** How long a classic queue may take to process the last acknowledgements of a shovel that has ended. */
@@ -58,14 +58,17 @@ export interface TransferTarget extends ResourceRef {
   receivers: readonly string[]
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
-  /** Decides which risks are accepted. `return` is for the source, whose time limits applied before the move too. */
+  /**
+   * The kind of transfer, which decides the risks of loss that are accepted. `return` sends messages back to the source,
+   * whose TTL and expiry applied before the move too.
+   */
   operation?: 'move' | 'requeue' | 'return'
-  /** For a user's exchange: loads its routes again, and returns whether every staged message still reaches a queue. */
+  /** Checks whether the target exchange still routes every staged message to a queue. Not set for rmqctl's own exchanges. */
   stillRoutes?: (() => Promise<boolean>) | undefined
   openRoute: (client: HttpClient, from: ResourceRef) => Promise<TemporaryRoute>
 }
 
-/** Returns the target for a queue, which messages reach through its lasting exchange. */
+/** Describes a queue as the target of staged messages, which reach it through the exchange `QUEUE.rmqctl`. */
 export const toQueueTarget = (
   {vhost, name}: ResourceRef,
   operation: TransferTarget['operation'] = 'move',
@@ -77,7 +80,7 @@ export const toQueueTarget = (
   openRoute: (client, from) => TemporaryRoute.toQueue(client, from, {vhost, name}, from.name),
 })
 
-/** Returns the target for an exchange that belongs to the route of the move. */
+/** Describes one of the move's own temporary exchanges as the target of staged messages. */
 export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly string[]): TransferTarget => ({
   vhost,
   name,
@@ -92,7 +95,7 @@ export interface Transfer {
   count: number
 }
 
-/** The check of a target has failed, and no message was sent to it. */
+/** Thrown, before any staged message is sent to a target, if the target would lose messages. */
 export class WouldLoseMessages extends ToolError {}
 
 /**
@@ -127,8 +130,9 @@ async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: Transfe
 /**
  * Moves the messages of a staging queue to their target.
  *
- * @param guard applies to the start of the first shovel
- * @returns the exchange through which they arrive, and the number of messages that remain because the destination has rejected them
+ * @param guard a check that runs before the request that starts the first shovel
+ * @returns the exchange through which they arrive, and the number of messages that remain because the destination has
+ *   rejected them
  * @throws ToolError as `moveChunk` does, (69) if the destination is unavailable
  */
 export async function transferStaged(

@@ -16,9 +16,9 @@ export interface TraceSource {
 const traceExchange = 'amq.rabbitmq.trace'
 
 interface TraceFilter {
-  /** An exchange name, or an empty string for all exchanges. */
+  /** The exchange whose publishes are traced, or '' for all exchanges. */
   published?: string | undefined
-  /** A queue name, or an empty string for all queues. */
+  /** The queue whose deliveries are traced, or '' for all queues. */
   delivered?: string | undefined
 }
 
@@ -34,7 +34,11 @@ export function toFirehoseSource({published, delivered}: TraceFilter): TraceSour
   return {exchange: traceExchange, keys: [...keysFor('publish', published), ...keysFor('deliver', delivered)]}
 }
 
-/** @throws ToolError (65) if the exchange or the queue that the filter names does not exist */
+/**
+ * Checks the values of --published and --delivered.
+ *
+ * @throws ToolError (65) if the exchange or the queue that the filter names does not exist
+ */
 export async function assertTraceTargetsExist(client: HttpClient, vhost: string, filter: TraceFilter): Promise<void> {
   const {published, delivered} = filter
   if (published && !(await exchanges.find(client, vhost, published))) throw exchangeNotFoundError(vhost, published)
@@ -45,8 +49,8 @@ const exchangeNotFoundError = (vhost: string, name: string) =>
   new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
 
 /**
- * The exchange types that can be tapped. Other types distribute messages among their queues, so a tap queue would
- * divert some of them.
+ * The exchange types to which `trace_tail` can bind its own queue. Other types distribute messages among their queues, so an
+ * extra queue would divert some of them.
  */
 const tappableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 

@@ -9,7 +9,9 @@ import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.js'
 
-/** The length limit of a tap queue. Beyond it, the oldest copies are dropped. */
+/**
+ * The length limit of the temporary queue that receives copies of traced messages. Beyond it, the oldest copies are dropped.
+ */
 const maxLength = 10_000
 const expiryMs = 60_000
 
@@ -54,9 +56,11 @@ export class TapQueue {
   }
 }
 
-/** The name prefix of tap queues if tracing is to be disabled when the last of them is deleted. */
+/**
+ * The name prefix of the temporary queues of `trace_tail --enable`. Tracing is disabled when the last of them is deleted.
+ */
 export const autoDisableTapPrefix = 'rmqctl-trace-off-'
-/** The name prefix of all tap queues. */
+/** The name prefix of all temporary queues from which `trace_tail` reads copies of messages (tap queues). */
 export const tapPrefix = 'rmqctl-trace-'
 
 /**

@@ -46,7 +46,9 @@ export function parseFirehoseMessage(message: ReceivedMessage): TraceEvent {
   }
 }
 
-/** Converts a message from a tap queue that is bound directly to the traced exchange to an event. */
+/**
+ * Converts a message to a trace event for `trace_tail --exchange`, which binds its queue directly to the traced exchange.
+ */
 export function parseExchangeMessage(message: ReceivedMessage): TraceEvent {
   const {exchange, routing_key, payload, payload_encoding} = message
   return {event: 'published', exchange, routing_key, properties: getProperties(message), payload, payload_encoding}

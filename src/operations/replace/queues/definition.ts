@@ -7,7 +7,7 @@ import type {Retention} from '../../../model/retention.js'
 import {createRedeclaredError} from '../errors.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from '../item.js'
 
-/** An item, and the queue that has its name. */
+/** The planned replacement of a queue, and the queue of that name that is on the broker now, if any. */
 type ItemWithQueue = {item: ReplacementItem; queue?: Queue | undefined}
 
 /** The delivery limit of a temporary queue. */
@@ -28,7 +28,7 @@ export function matchesDefinition(queue: Queue, definition: ResourceDefinition):
 export const isReplaced = ({queue, item}: ItemWithQueue): boolean =>
   queue !== undefined && matchesDefinition(queue, item.to)
 
-/** Whether a queue has to be deleted before the new one can be declared. */
+/** Whether the old queue still exists, and so has to be deleted before the new one can be declared. */
 export const hasOldQueue = (replacement: ItemWithQueue): boolean =>
   replacement.queue !== undefined && !isReplaced(replacement)
 

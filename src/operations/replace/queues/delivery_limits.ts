@@ -35,7 +35,8 @@ const maxQueuesPerPolicy = 100
 /**
  * Determines how to keep a replaced queue and its temporary queue from dropping requeued messages at a delivery limit.
  *
- * @returns with `mayDeadLetter` if the only risk is in the old queue, so that its dead-letter queues can avert it
+ * @returns the plan. `mayDeadLetter` is set if only the old queue is at risk, so that its dead-letter queues may keep the
+ *   messages.
  */
 export function planReplacementLimits(
   queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
@@ -60,8 +61,8 @@ export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean 
 }
 
 /**
- * Raises the delivery limits of the old quorum queues among some items, with copies of their policies. The copies are
- * deleted with the journal. Idempotent.
+ * Raises the delivery limits of the quorum queues that are about to be replaced, with copies of their policies. The copies
+ * are deleted with the journal. Idempotent.
  *
  * @throws ToolError (2) before any change, if a queue may lose messages at a limit that no policy can raise
  */

@@ -14,12 +14,12 @@ import {moveMemberMessages} from './moves.js'
 /** How long to wait for clients to return their unacknowledged messages. */
 const drainTimeoutMs = 10_000
 
-/** The run was interrupted before it had moved anything out of the queue. */
+/** Thrown for a queue if the run is interrupted before anything was moved out of that queue. */
 export class CancelledError extends ToolError {}
 
 /**
- * Moves the messages and then the bindings of the old queues to their temporary queues. Once the run is interrupted,
- * the members that have not begun fail with CancelledError.
+ * Moves the messages and then the bindings of the old queues to their temporary queues. Once the run is interrupted, the
+ * queues that are still untouched fail with CancelledError.
  */
 export async function drainOldQueues(group: QueueGroup): Promise<void> {
   await group.forEach(group.members.filter(hasOldQueue), async (member) => {

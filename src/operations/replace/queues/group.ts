@@ -16,29 +16,35 @@ import {minGroupSize} from '../requirements.js'
 import type {ReplacementRun} from '../run.js'
 import type {ShovelScheduler} from './shovel_scheduler.js'
 
-/** What the phases know about one queue. It is not stored: another run reads it from the broker again. */
+/** The in-memory state of one queue's replacement. It is not stored: a resumed run reads it from the broker again. */
 export interface QueueReplacement {
   readonly item: ReplacementItem
   /** The queue that holds the messages and bindings during the replacement. */
   readonly tempQueue: ResourceRef
-  /** The queue that has the item's name, old or new, as last listed. */
+  /** The queue being replaced, or already its successor, as last listed; `undefined` if neither exists. */
   queue?: Queue | undefined
   hasTempQueue?: boolean
   /** Whether the queue needs a temporary queue even if it looks empty and unbound. */
   needsTempQueue?: boolean
-  /** Whether the temporary queue may have messages other than those that its bindings have routed during this run. */
+  /**
+   * Whether messages may have been moved into the temporary queue or left there by an earlier run, so that they must be
+   * moved back.
+   */
   hasBacklog?: boolean
   /** Whether the old queue has been deleted, even if a rollback has declared it again. */
   wasDeleted?: boolean
   /** Whether another client has deleted the queue or its temporary queue. */
   wasDeletedByOthers?: boolean
-  /** The `clock` time from which the queues that were declared for the item can hold messages safely. */
+  /**
+   * The `clock.now()` time from which the newly declared queues can hold messages safely. A new quorum queue needs a moment
+   * for that.
+   */
   durableAt: number
-  /** The `clock` time of the last move out of the old queue. Counts that lag must be more recent than this. */
+  /** The `clock.now()` time of the last move out of the old queue. Only a message count from after this time is reliable. */
   movedAt: number
 }
 
-/** Returns the state of an item that has not been inspected yet. */
+/** Returns the initial state of a queue's replacement, before anything has been read from the broker. */
 export const toReplacement = (item: ReplacementItem): QueueReplacement => ({
   item,
   tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)},
@@ -46,7 +52,7 @@ export const toReplacement = (item: ReplacementItem): QueueReplacement => ({
   movedAt: 0,
 })
 
-/** What all groups of a run share. */
+/** The state that all groups of queues in one replacement run share. */
 export interface GroupContext {
   run: ReplacementRun
   shovels: ShovelScheduler
@@ -86,7 +92,8 @@ export class QueueGroup {
   }
 
   /**
-   * Runs a phase. If a request for the whole group fails, all members fail.
+   * Runs one phase of the replacement, such as draining the old queues. If a request for the whole group fails, all members
+   * fail.
    *
    * @throws LeaseLostError (3) if another run has taken over
    */
@@ -96,7 +103,7 @@ export class QueueGroup {
   }
 
   /**
-   * Runs a step for some members, with limited concurrency.
+   * Runs a step for each of the given queues that has not failed, with limited concurrency.
    *
    * @throws ToolError if a step has failed because the broker is unreachable, so that the others need not time out too
    */
@@ -114,8 +121,8 @@ export class QueueGroup {
   }
 
   /**
-   * Like `forEach`, for a step that declares or deletes a queue. The journal has the requests of all members while any
-   * of them may be in flight, so that another run can clean up after them.
+   * Runs a step that declares or deletes a queue, for each of the given queues that has not failed. The requests are
+   * recorded in the journal while any may be in flight, so that another run can clean up after a crash.
    */
   async forEachJournaled(
     replacements: readonly QueueReplacement[],
@@ -139,14 +146,14 @@ export class QueueGroup {
   }
 }
 
-/** Waits until a `clock` time, unless it has passed. */
+/** Waits until `clock.now()` has reached a time. */
 export async function sleepUntil(time: number): Promise<void> {
   if (time > clock.now()) await clock.sleep(time - clock.now())
 }
 
 /**
- * Declares the queue or the temporary queue of a member, in a journaled step. Nothing may be moved or bound to it before
- * `durableAt`.
+ * Declares a replaced queue or its temporary queue. Call it within `forEachJournaled`, and move or bind nothing to the queue
+ * before `member.durableAt`.
  */
 export async function declareQueue(
   {client, vhost}: QueueGroup,
@@ -174,8 +181,8 @@ export async function declareQueue(
 const maxGroupSize = 100
 
 /**
- * Splits items into groups. Queues that may be discarded have groups of their own, so that they are not missing while
- * the messages of others are moved.
+ * Splits the queues of a run into groups that are replaced together. Queues that may be discarded have groups of their own,
+ * so that they are not missing while the messages of others are moved.
  */
 export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGroupSize): ReplacementItem[][] {
   return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) =>

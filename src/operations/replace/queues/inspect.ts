@@ -8,7 +8,10 @@ import {type PendingRequest, removeOrphanedQueue} from '../../state/orphaned_que
 import {comparedFields, isReplaced} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
-/** Lists the queues of the virtual host, and records for each member whether its queue and temporary queue exist. */
+/**
+ * Lists the queues of the virtual host, and records for each replacement in the group whether its queue and temporary queue
+ * exist.
+ */
 export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queue>> {
   const listedQueues = await queues.list(group.client, group.vhost, [...comparedFields, 'node'])
   const queuesByName = new Map(listedQueues.map((queue) => [queue.name, {...queue, vhost: group.vhost}]))
@@ -56,8 +59,8 @@ async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<strin
 }
 
 /**
- * Returns the last request that was sent for a member. If the new queue exists, that is its declaration, which follows
- * the journaled deletion without another journal write.
+ * Returns the last declaration or deletion that an interrupted replacement may have sent. If the new queue exists, that is
+ * its declaration, although the journal still shows the deletion before it.
  */
 function toLastRequest(member: QueueReplacement): PendingRequest {
   const request = member.item.pending as PendingRequest

@@ -7,9 +7,9 @@ import {moveBindings} from '../bindings.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
- * Moves the messages that are currently in a member's queue to its temporary queue (`out`), or the reverse (`back`).
+ * Moves the messages that are currently in a queue being replaced to its temporary queue (`out`), or the reverse (`back`).
  *
- * @param guard applies to the start of the shovel
+ * @param guard a check that runs before the request that starts the shovel
  * @returns whether the broker was unreachable or stalled during the move
  */
 export async function moveMemberMessages(

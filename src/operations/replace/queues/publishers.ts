@@ -8,8 +8,8 @@ import {hasOldQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
- * Creates a check for clients of the default exchange that the plan did not know, and so has not blocked. The broker
- * confirms and drops what they publish while a queue is missing. Members share a result for five seconds.
+ * Creates a check for clients that may publish through the default exchange, and that the plan did not know and so has not
+ * blocked. The broker confirms and drops their messages while a queue is missing. The result is cached for five seconds.
  *
  * @returns a function that throws ToolError (2) if there is such a client, unless the member may lose messages
  */
@@ -26,7 +26,9 @@ export function createPublisherCheck(group: QueueGroup): (member: QueueReplaceme
   }
 }
 
-/** Runs the check of `createPublisherCheck` for all old queues, so that their messages are not moved in vain. */
+/**
+ * Checks, before any message is moved, that no unblocked client may publish to the old queues through the default exchange.
+ */
 export const assertPublishersBlocked = (group: QueueGroup): Promise<void> =>
   group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group))
 

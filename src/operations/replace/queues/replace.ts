@@ -33,7 +33,7 @@ export interface ProgressOptions extends Pick<GroupContext, 'onQuorumQueueFilled
   onItemProgress?: ((item: ReplacementItem, share: number) => void) | undefined
   /** Called as part of the last check before an exchange is deleted. If it throws, the exchange stays. */
   checkExchange?: ((item: ReplacementItem) => Promise<void>) | undefined
-  /** Called after each item, with the error if its replacement failed. */
+  /** Called after each queue or exchange, with the error if its replacement failed. */
   onItemDone?: ((item: ReplacementItem, error?: ToolError) => void) | undefined
 }
 
@@ -80,7 +80,7 @@ export async function replaceQueues(run: ReplacementRun, options: ProgressOption
 }
 
 /**
- * Runs all phases for one group, and rolls back the queues that fail.
+ * Replaces one group of queues, phase by phase, and rolls back the queues that fail.
  *
  * @returns the queues to replace again, this time with a temporary queue
  */

@@ -23,13 +23,13 @@ import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {refreshQueues} from './inspect.js'
 import {moveMemberMessages} from './moves.js'
 
-/** Moves the messages of a member's temporary queue back to its queue. The guard applies to the start of the shovel. */
+/** Moves the messages of a temporary queue back to the replaced queue. `guard` is checked before the shovel starts. */
 type BacklogMover = (member: QueueReplacement, guard: Guard) => Promise<unknown>
 
-/** Says, as a clause, why a member's queue would lose messages that its old queue kept; `undefined` if it would not. */
+/** Says, as a clause, why a redeclared queue would lose messages that its old queue kept; `undefined` if it would not. */
 type LossFinder = (member: QueueReplacement) => Promise<string | undefined>
 
-/** Prevents the start of a shovel whose destination would lose messages. */
+/** Thrown to prevent the start of a shovel whose destination would lose messages. */
 class LossPredicted extends Error {
   /** @param reason why the queue would lose messages, as a clause */
   constructor(readonly reason: string) {
@@ -38,10 +38,10 @@ class LossPredicted extends Error {
 }
 
 /**
- * Moves everything back from the temporary queues. A member fails with LeftoverMessagesError (3) if its queue rejects
- * or would drop messages: the queue gets the bindings, and these messages stay in the temporary queue.
+ * Moves the messages and bindings back from the temporary queues. A replacement fails with LeftoverMessagesError (3) if its
+ * queue rejects or would drop messages: the queue gets the bindings, and these messages stay in the temporary queue.
  *
- * @param moveBacklog moves a member's messages, before its bindings
+ * @param moveBacklog moves the messages of one queue, before its bindings are moved
  */
 export async function restoreQueues(
   group: QueueGroup,
@@ -70,7 +70,7 @@ export async function restoreQueues(
 }
 
 /**
- * Moves the messages of a temporary queue back, unless the member's queue would lose some.
+ * Moves the messages of a temporary queue back, unless the receiving queue would lose some.
  *
  * @returns why the messages were not moved, as a clause
  */
@@ -99,7 +99,10 @@ async function restoreBacklog(
   }
 }
 
-/** Restores the bindings of a discarded queue. An auto-delete exchange may have been deleted with it. */
+/**
+ * Restores, from the journal, the bindings of a queue that was deleted while it was unavailable. An auto-delete exchange may
+ * have been deleted with it.
+ */
 async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueReplacement): Promise<void> {
   for (const [source, saved] of groupBy(item.bindings ?? [], (binding) => binding.source)) {
     if (await exchanges.find(client, vhost, source)) await createBindings(client, saved)
@@ -143,8 +146,8 @@ function createLeftoverError(
 }
 
 /**
- * Loads the queues that the messages are to return to, since messages may have arrived after the plan, especially during
- * an interruption, and arguments or policies may have changed.
+ * Loads the queues that the messages are to return to, and returns a function that tells whether one would lose messages.
+ * The plan's check may be outdated: messages may have arrived since, and arguments or policies may have changed.
  *
  * @param destination whether to check the queues that the plan has, or those that were last listed
  * @param candidates the members whose queues to load
@@ -169,11 +172,11 @@ interface Destinations {
   destination: 'planned' | 'live'
   /** The virtual host with the queues that the messages are to return to. */
   state: VhostState
-  /** The same virtual host with the old queues in their place. */
+  /** The virtual host as it would be with the old definitions of the replaced queues, for comparing their limits. */
   oldState: VhostState
 }
 
-/** Says, as a clause, why a member's queue would lose messages of its temporary queue. Counts them only if it has to. */
+/** Says, as a clause, why a redeclared queue would lose messages of its temporary queue. Counts them only if it has to. */
 async function findRestoreLoss(
   group: QueueGroup,
   member: QueueReplacement,

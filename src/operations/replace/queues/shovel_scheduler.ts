@@ -19,7 +19,7 @@ export class ShovelScheduler {
   readonly #unusedNames: string[] = []
   readonly #lock = new Mutex()
 
-  /** Runs `moveChunk` once the previous shovel has ended or had its head start. */
+  /** Moves messages with one shovel, once the previous shovel has ended or has run for a second. */
   async move(client: HttpClient, chunk: Omit<ChunkOptions, 'shovelName'>): Promise<ShovelOutcome> {
     const endTurn = await this.#lock.acquire()
     const cancelTimer = clock.setTimer(endTurn, headStartMs)

@@ -16,7 +16,7 @@ import {createPublisherCheck} from './publishers.js'
 import {loadDestinations} from './restore.js'
 
 /**
- * A queue that looked empty and unbound is in use after all. It is unchanged, and its replacement must be repeated
+ * Thrown if a queue that looked empty and unbound is in use after all. It is unchanged, and its replacement must be repeated
  * using a temporary queue.
  */
 export class TemporaryQueueNeededError extends ToolError {}
@@ -56,8 +56,8 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Returns the request to journal for a swap: the deletion of an old quorum queue, which alone can be left half deleted,
- * or else the declaration.
+ * Returns the request to record in the journal before a queue is deleted and redeclared: the deletion for an old quorum
+ * queue, the only type that can be left half deleted, and otherwise the declaration.
  */
 const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   action: queue?.type === 'quorum' ? 'delete' : 'create',

@@ -17,8 +17,9 @@ import {fetchReplicaArguments} from './members.js'
 import {setTemporaryPolicy} from './temporary_policy.js'
 
 /**
- * Creates a temporary queue for each old queue that needs one. It is a quorum queue, so that it survives the loss of a
- * node. A member fails (69) if it is unavailable, or if an operator policy could make that queue lose messages.
+ * Creates a temporary queue for each old queue that needs one. It is a quorum queue, so that it survives the loss of a node.
+ * A replacement fails (69) if the old queue is unavailable, or if an operator policy could make the temporary queue lose
+ * messages.
  */
 export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   const {client, vhost, context} = group
@@ -61,8 +62,8 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Declares the lasting exchanges before any message is moved, if the preflight check could not read the user's
- * permissions for them. Messages can leave a temporary queue only through such an exchange.
+ * Declares the exchanges through which messages will return to their queues (`QUEUE.rmqctl`), if the user's permissions
+ * cannot be read. A missing permission then shows before any message is moved.
  */
 async function proveLastingExchanges(group: QueueGroup, members: readonly QueueReplacement[]): Promise<void> {
   const {client} = group
