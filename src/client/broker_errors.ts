@@ -9,7 +9,10 @@ import {
   UnsupportedFeature,
 } from '../lib/errors.js'
 
-/** Defines a BrokerError that is constructed from its subject alone. `name` is its key in `errorTexts`. */
+/**
+ * Defines a BrokerError class whose constructor takes only a subject, such as the name of a missing user. Commands can
+ * override its message under the key `name` in their `errorTexts`.
+ */
 const defineError = (
   name: string,
   exit: ExitName,
@@ -37,8 +40,9 @@ export class InvalidRegexp extends BrokerError {
   override name = 'InvalidRegexp'
 
   /**
-   * @param pattern already quoted, because rabbitmqctl prints either a charlist or a binary
-   * @param problem already quoted
+   * @param pattern the invalid regular expression, already quoted, because rabbitmqctl prints either a charlist or a
+   *   binary
+   * @param problem the broker's description of the syntax error, already quoted
    * @param position zero-based character offset in the pattern
    */
   constructor(pattern: string, problem: string, position: number) {
@@ -81,10 +85,10 @@ export const ConnectionNotFound = defineError(
 
 export const QueueNotFound = defineError('QueueNotFound', 'usage', () => 'Queue not found')
 
-/** A runtime parameter does not exist (69). That includes policies, which are stored as runtime parameters. */
+/** Thrown when a runtime parameter does not exist (69). That includes policies, which are stored as runtime parameters. */
 export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable', () => 'Parameter does not exist')
 
-/** No plugin provides the component of a runtime parameter. The error's subject is the broker's reason. */
+/** Thrown when no plugin provides the component of a runtime parameter. The error's subject is the broker's reason. */
 export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (reason) => reason)
 
 /**
@@ -112,7 +116,7 @@ export class AmqpError extends BrokerError {
   }
 }
 
-/** A queue was not deleted, because it has messages or consumers. */
+/** Thrown when a conditional deletion fails, because the queue has messages or consumers. */
 export class DeleteConditionFailed extends AmqpError {
   constructor(
     readonly condition: 'if-empty' | 'if-unused',
@@ -122,7 +126,7 @@ export class DeleteConditionFailed extends AmqpError {
   }
 }
 
-/** rmqctl refuses the conditional deletion of a stream, because the broker would ignore the condition. */
+/** Thrown when rmqctl refuses the conditional deletion of a stream, because the broker would ignore the condition. */
 export class DeleteConditionIgnored extends AmqpError {
   constructor(reason: string) {
     super('not_implemented', reason)
@@ -133,7 +137,7 @@ export const ShovelNotFound = defineError('ShovelNotFound', 'unavailable', (name
 
 export const LinkNotFound = defineError('LinkNotFound', 'unavailable', () => 'Link with the given ID was not found')
 
-/** The stream plugin would reject the super stream. */
+/** Thrown for a super stream that the stream plugin would reject, because a name is invalid or taken (70). */
 export class SuperStreamRefused extends BrokerError {
   override name = 'SuperStreamRefused'
 
@@ -144,7 +148,7 @@ export class SuperStreamRefused extends BrokerError {
   }
 }
 
-/** The stream does not exist or has no leader. */
+/** Thrown when a stream does not exist or has no leader. */
 export class StreamUnavailable extends BrokerError {
   override name = 'StreamUnavailable'
 
@@ -153,7 +157,7 @@ export class StreamUnavailable extends BrokerError {
   }
 }
 
-/** The information is unavailable because the plugin that provides it is disabled. */
+/** Thrown when objects such as shovels cannot be listed, because their management plugin is disabled (69). */
 export class PluginDisabled extends ToolError {
   /** @param resource a plural noun, such as `shovels` */
   constructor(resource: string, plugin: string) {

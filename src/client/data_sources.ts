@@ -17,7 +17,10 @@ export const collectionDelayMs = 5500
 /** How long a change can take to appear in the statistics, with the default settings. */
 export const statisticsDelayMs = emissionIntervalMs + collectionDelayMs
 
-/** The sources, with the maximum age of their values under the default settings. */
+/**
+ * The sources from which the management API gets its values, with the maximum age of their values under the default
+ * settings.
+ */
 export const dataSources = {
   metadata: {description: 'metadata store', maxAgeMs: 0},
   queue: {description: 'queue process', maxAgeMs: 0},
@@ -32,7 +35,7 @@ export const dataSources = {
 export type DataSource = keyof typeof dataSources
 
 interface ResourceSources {
-  /** The paths that return the resource, relative to `/api`. */
+  /** Matches the paths that return the resource, relative to `/api`. */
   path: RegExp
   /** The names of fields by their most current source, separated by whitespace. A name includes its nested fields. */
   fields?: Partial<Record<DataSource, string>>

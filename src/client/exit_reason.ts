@@ -8,8 +8,8 @@ const safeStart =
   /^[\w,.'{}]*(?:(?<=(?:_close,\d+|internal_error,541|auth_failure),)(?:<<)?"(?:[A-Z_]+ - [^"]*|<[\d.]+>:\{*\w+))?/
 
 /**
- * Cuts off the exit reason of a shovel or federation link before its first value. The reason of a crash has the arguments
- * of the failed call, which can be the body and the headers of a message.
+ * Cuts off the exit reason of a shovel or federation link before the first part that could be message data. The reason of
+ * a crash has the arguments of the failed call, which can be the body and the headers of a message.
  */
 export function withoutValues(reason: string): string {
   if (plainText.test(reason)) return reason

@@ -81,7 +81,7 @@ export function normalizeResponse(path: string, columns: string | undefined, bod
 }
 
 /**
- * Whether a value in a response is an object. The broker serializes an empty object, such as one without any of the
+ * Whether a value in a response is an object. The broker serialises an empty object, such as one without any of the
  * requested fields, as `[]`.
  */
 export const isResponseObject = (value: unknown): value is Fields =>

@@ -1,7 +1,7 @@
 /**
- * AMQP tables, such as arguments and headers, can hold values that the management API cannot write: null (`void`), which
- * its JSON has as the string `undefined`, and bytes that are not UTF-8, which it describes in a string. See `amqp_table`
- * and `to_amqp_table` in rabbit_misc.erl.
+ * Finds and converts problematic values in AMQP tables. Tables, such as arguments and headers, can hold values that the
+ * management API cannot write: null (`void`), which its JSON has as the string `undefined`, and bytes that are not UTF-8,
+ * which it describes in a string. See `amqp_table` and `to_amqp_table` in rabbit_misc.erl.
  */
 
 import {mapValues} from '../lib/collections.js'
@@ -36,10 +36,10 @@ const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): 
  */
 const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
 
-/** Returns the name of an entry with the string `undefined`, which stands either for itself or for null. */
+/** Returns the name of an AMQP table's entry with the string `undefined`, which stands either for itself or for null. */
 export const findAmbiguousEntry = (table: Json | undefined) => findEntry(table, (value) => value === 'undefined')
 
-/** Returns the name of an entry that is or contains null. */
+/** Returns the name of an AMQP table's entry that is or contains null. */
 export const findNullEntry = (table: Json | undefined) => findEntry(table, (value) => value === null)
 
 /** Whether a value is the API's description of bytes that are not UTF-8. */

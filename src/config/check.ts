@@ -43,7 +43,7 @@ export interface ConfigFinding {
   message: string
   /** Whether the value is invalid on any machine, not only on this one. */
   isMalformed?: boolean
-  /** Set if settings of the profile exclude each other: see `listContradictingKeys`. */
+  /** The keys of the profile that exclude each other, such as `password` and `token`, if that is the problem. */
   contradictingKeys?: string[]
 }
 
@@ -153,7 +153,7 @@ const credentialKeys: readonly SettingKey[] = [
   'http_header',
   'cert',
 ]
-/** The keys whose checks give the same result on every machine. */
+/** The profile keys whose validity does not depend on the files and programs of this machine. */
 const machineIndependentKeys: ReadonlySet<string> = new Set<SettingKey>([
   'url',
   'kubernetes',

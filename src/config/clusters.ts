@@ -55,7 +55,11 @@ const clusterSpecificFlags = settingKeys
   .filter((key) => isAddressKey(key) || ['credentials', 'trust'].includes(settingSpecs[key].scope))
   .map((key) => key.replaceAll('_', '-') as keyof ConnectionFlags)
 
-/** Like `resolveCluster`, for `--to`. @throws UsageError (64) for an option that would then apply to neither cluster */
+/**
+ * Resolves the settings of the cluster that `--to` names by its profile or URL.
+ *
+ * @throws UsageError (64) for an address or credentials option, such as --username, which would apply to neither cluster
+ */
 export function resolveDestination(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
   const unused = clusterSpecificFlags.find((flag) => flags[flag] !== undefined)
   if (unused)

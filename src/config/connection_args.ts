@@ -20,7 +20,7 @@ const names = [
   'proxy',
 ] as const
 
-/** The flags with which another command reaches the same broker, such as `--profile prod`. Secrets are omitted. */
+/** Returns the flags with which another command reaches the same broker, such as `--profile prod`. Secrets are omitted. */
 export const toConnectionArgs = (options: ReadonlyMap<string, unknown>): string[] =>
   names.flatMap((name) => {
     const values = options.get(name) ?? []

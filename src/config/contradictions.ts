@@ -30,7 +30,10 @@ export function assertConsistentProfile(table: TomlTable, profile: string, file:
     throw layer.createError('tls_server_name requires an https:// URL.')
 }
 
-/** Lists the keys of a profile whose removal ends its first contradiction, except for `url`, which identifies the broker. */
+/**
+ * Lists the keys of a profile that exclude each other, such as `password` and `token`: those whose removal resolves the
+ * first conflict. `url` is never listed, because it identifies the broker.
+ */
 export function listContradictingKeys(table: TomlTable, profile: string, file: string): string[] {
   const findContradiction = (omittedKey?: string) => {
     try {

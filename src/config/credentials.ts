@@ -18,7 +18,7 @@ interface Secret {
 
 /** The selected username and secret, with their sources. */
 export interface SelectedCredentials {
-  /** The username, which is `guest` if no layer sets one. */
+  /** The username, which is `guest` if no flag, variable or profile sets one. */
   username: Username
   /** The password or token. If absent, the user is prompted for a password. Only `guest` has a default password. */
   secret?: Secret
@@ -44,7 +44,7 @@ export class CredentialResolver {
   /**
    * Resolves the credentials for a URL.
    *
-   * @param layers the result of `readLayers`
+   * @param layers the sources of settings in order of precedence, from `readLayers`
    * @returns a login that runs a command or prompts on first use, if necessary
    * @throws ConfigError (78) if the user has no password and cannot be prompted, a file is unreadable, or a command
    *   must not be run
@@ -66,9 +66,9 @@ export class CredentialResolver {
   }
 
   /**
-   * Selects a matching username and secret. A layer's password is skipped if that layer sets a different username. A
-   * token is skipped if a layer with higher precedence sets a username. In Kubernetes, the default user of the cluster
-   * takes the place of `guest`.
+   * Selects a username and a matching secret from the layers of settings (flags, variables and profiles). A layer's
+   * password is skipped if that layer sets a different username. A token is skipped if a layer with higher precedence sets
+   * a username. In Kubernetes, the default user of the cluster takes the place of `guest`.
    *
    * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or a command must not be run
    */
@@ -142,13 +142,13 @@ export class CredentialResolver {
   }
 }
 
-/** The settings that supply a password. A layer can have only one setting of these and `tokenKeys`. */
+/** The settings that supply a password. One source, such as a profile, can have only one password or token setting. */
 const passwordKeys: readonly SettingKey[] = ['password', 'password_file', 'password_command', 'kube_secret']
 export const tokenKeys: readonly SettingKey[] = ['token', 'token_command', 'oauth_issuer']
 export const loginKeys: readonly SettingKey[] = [...passwordKeys, ...tokenKeys]
 
 /**
- * Returns which of the given password or token settings a layer has, if any.
+ * Returns which of the given password or token settings a layer (the flags, the variables or a profile) has, if any.
  *
  * @throws UsageError (64) or ConfigError (78) if the layer has several
  */

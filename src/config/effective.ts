@@ -87,7 +87,7 @@ function describeSetting(setting: SettingKey, resolved: ResolvedValue | undefine
   return {setting, value: redactSecrets(`${resolved.value}`, setting), origin: resolved.source ?? builtIn}
 }
 
-/** Returns the rows for a URL, its credentials and its proxy. */
+/** Lists the effective settings for a URL, its credentials and its proxy. */
 async function describeUrl(urlSource: UrlSource, layers: readonly SettingsLayer[], context: Context) {
   const {url} = urlSource.address
   const value = `${url.origin}${url.pathname.replace(/\/$/, '')}`

@@ -57,7 +57,7 @@ export function listExecutables(env: NodeJS.ProcessEnv, program: string): string
     .filter(isExecutable)
 }
 
-/** The file names that a program can have on Windows. */
+/** Lists the file names that a program can have on Windows, such as `ssh.exe` and `ssh.cmd`. */
 function addExtensions(env: NodeJS.ProcessEnv, program: string): string[] {
   const extensions = (readVariable(env, 'PATHEXT') ?? '.com;.exe;.bat;.cmd').toLowerCase().split(';').filter(Boolean)
   return extensions.includes(extname(program).toLowerCase()) ? [program] : extensions.map((each) => program + each)

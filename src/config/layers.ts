@@ -5,7 +5,7 @@ import type {TomlTable} from './toml.js'
 
 /**
  * The clusters that a setting applies to. A `general` setting applies to all. Any other belongs to the URLs of its own
- * layer. The scopes differ for a layer without a URL:
+ * layer (the flags, the environment variables or a profile). The scopes differ for a layer without a URL:
  *
  * - `trust` applies to every URL, as the CA of an organisation does.
  * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
@@ -118,7 +118,7 @@ export function findSetting<K extends SettingKey>(
   return undefined
 }
 
-/** The `createError` of every layer but the flags. */
+/** Creates the error (78) for an invalid setting in an environment variable or a profile. */
 export const configError = (message: string) => new ConfigError(message)
 
 export function createFlagLayer(flags: Readonly<Record<string, unknown>>): SettingsLayer {
@@ -133,7 +133,7 @@ export function createFlagLayer(flags: Readonly<Record<string, unknown>>): Setti
 }
 
 /**
- * Creates the layer of the environment variables. An empty variable counts as unset, except for the password and the
+ * Reads the settings in the environment variables. An empty variable counts as unset, except for the password and the
  * OAuth client secret, which must not fall back to the password of `guest` or to the device flow.
  */
 export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
@@ -153,7 +153,7 @@ export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
 }
 
 /**
- * Creates the layer of a profile from its TOML table.
+ * Reads the settings of a profile from its TOML table.
  *
  * @throws ConfigError (78) if a key is unknown or a value has the wrong type
  */

@@ -24,7 +24,7 @@ export function qualifyNodeName(node: string): string {
 }
 
 /**
- * Resolves a node name that is specified together with a URL.
+ * Resolves a node name that is specified together with a URL, and so must not be completed with this machine's hostname.
  *
  * @returns the name, with a host only if it had one, or `undefined` for `rabbit`. That is Ansible's default, and stands
  *   for the serving node whatever its name is.

@@ -56,7 +56,8 @@ export class Profiles {
 /**
  * Reads the config file.
  *
- * @param mayBeMissing by default true, unless --config or RMQCTL_CONFIG names the file
+ * @param mayBeMissing whether a missing file counts as empty. By default it does, unless --config or RMQCTL_CONFIG names
+ *   the file
  * @throws ConfigError (78) if the file is unreadable or is not valid TOML. The message does not quote the file's
  *   content.
  */

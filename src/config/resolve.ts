@@ -20,7 +20,7 @@ import {
   type UrlSource,
 } from './target.js'
 
-/** The effective settings, merged from all layers. */
+/** The effective settings, merged from flags, environment variables and profiles. */
 export interface Settings extends ClientOptions {
   vhost: string
   /** Whether the virtual host was specified explicitly. */
@@ -38,12 +38,16 @@ export interface Settings extends ClientOptions {
   isDryRun?: boolean
   /** Whether every command is delegated to RabbitMQ's CLI tools (--via-always). */
   isViaAlways?: true
-  /** Present if RabbitMQ's CLI tools are available for what the API does not support (--via). */
+  /**
+   * Describes the `via` setting, which runs RabbitMQ's CLI tools for what the API does not support. Absent if it is not
+   * set.
+   */
   via?: {
     /** Whether the CLI tools run on this machine, and so see the same files as rmqctl. */
     isLocal: boolean
     /**
-     * Whether `via` was configured for this URL: on the command line, or with no other source that supplies the URL.
+     * Whether `via` is meant for the broker at the URL: it comes from the command line or from the same source as the URL,
+     * such as one profile, or no URL is set.
      */
     belongsToUrl: boolean
   }
@@ -126,7 +130,8 @@ function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}:
 }
 
 /**
- * Returns `undefined` if no node is specified, or if the name stands for the serving node.
+ * Resolves the `node` setting (--node) to the node that a command targets. Returns `undefined` if no node is specified, or
+ * if the name stands for the serving node.
  *
  * @throws ToolError (65) if the name is invalid
  */

@@ -9,7 +9,10 @@ import {decodeText} from '../output/input.js'
 import {isProgramPath, spawnProgram} from './executables.js'
 import type {SettingsLayer} from './layers.js'
 
-/** The longest that a secret command may run, in seconds. That is enough for a user to touch a security key. */
+/**
+ * The longest that `password_command` or `token_command` may run, in seconds. That is enough for a user to touch a
+ * security key.
+ */
 const maxTimeout = 60
 const maxOutputBytes = 100_000
 
@@ -49,7 +52,7 @@ export const resolveProgram = (program: string, file: string) =>
   isProgramPath(program) ? resolve(dirname(file), program) : program
 
 /**
- * Splits a secret command into its program and arguments.
+ * Splits a `password_command` or `token_command` into its program and arguments.
  *
  * @throws ConfigError (78) if the command is empty or uses shell syntax
  */
@@ -65,8 +68,8 @@ export function splitCommand(command: string | readonly string[], source: string
 }
 
 /**
- * Runs a secret command, and returns the first line of its output. The command does not inherit stdin, which may carry
- * data for rmqctl. Its stderr is shown only on a terminal.
+ * Runs a `password_command` or `token_command`, and returns the first line of its output. The command does not inherit
+ * stdin, which may carry data for rmqctl. Its stderr is shown only on a terminal.
  */
 async function runSecretCommand(
   {io, env}: Context,

@@ -12,8 +12,8 @@ import {type ExplicitValue, readProfiles} from './profiles.js'
 import {restrictToTarget} from './target.js'
 
 /**
- * Returns the layers in order of precedence: flags, the profile named by --profile, environment variables, the default
- * profile. They contain only the settings that apply to the target.
+ * Reads the sources of settings (layers) in order of precedence: flags, the profile named by --profile, environment
+ * variables, the default profile. They contain only the settings that apply to the target.
  *
  * @throws UsageError (64) if several profiles are named. For commands that support this, a runner in `cli/runners/`
  *   splits them beforehand.
@@ -38,7 +38,10 @@ export function readProfileFlag({profile}: ConnectionFlags): ExplicitValue | und
   return value === undefined ? undefined : {value, source: '--profile'}
 }
 
-/** Collects the TLS settings. A private key is skipped if its layer sets a certificate other than the selected one. */
+/**
+ * Collects the TLS settings. A private key is skipped if its source, such as a profile, sets a certificate other than the
+ * selected one.
+ */
 export function findTlsFiles(layers: readonly SettingsLayer[]): TlsFiles {
   const cert = findSetting(layers, 'cert')
   const keyLayers = layers.filter((layer) => layer === cert?.layer || layer.values.cert === undefined)

@@ -25,7 +25,10 @@ const defaultUrl = 'http://localhost:15672'
 /** Whether a setting of a profile says where the broker is. */
 export const isAddressKey = (key: string): boolean => key === 'url' || key === 'kubernetes' || key === 'ssh'
 
-/** Whether a layer says where the broker is. A profile with `ssh` but no URL means the default URL on that host. */
+/**
+ * Whether a source of settings, such as a profile, says where the broker is. A profile with `ssh` but no URL means the
+ * default URL on that host.
+ */
 export const hasAddress = ({kind, values: {url, kubernetes, ssh}}: SettingsLayer): boolean =>
   (url ?? kubernetes) !== undefined || (kind === 'profile' && ssh !== undefined)
 
@@ -67,8 +70,8 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
 }
 
 /**
- * Returns the layer that says where the broker is, if any. Without an address, `ssh` selects another broker than the
- * local one, so the settings of a profile do not apply.
+ * Returns the source of settings that says where the broker is, if any. --ssh or RMQCTL_SSH without a URL counts too,
+ * because it selects the broker on the SSH host, to which the settings of a profile do not apply.
  */
 function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | undefined {
   const targetLayer = layers.find(namesCluster)
@@ -151,8 +154,8 @@ function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
 }
 
 /**
- * Returns the URLs of the first layer that has any, or else that of a Kubernetes Service, or else a URL derived from the
- * host of --node, or else the default URL.
+ * Returns the management API URLs to use: those of the first source of settings that has any, or else that of a Kubernetes
+ * Service, or else a URL derived from the host of --node, or else the default URL.
  *
  * @throws ConfigError (78) if it is unclear whether a profile means the default URL or one with lower precedence
  */
@@ -198,7 +201,7 @@ function findNodeFlag(layers: readonly SettingsLayer[]) {
   return node?.value && node.layer.kind === 'flags' ? node : undefined
 }
 
-/** The objects of a RabbitMQ cluster in Kubernetes. `value` is `NAMESPACE/NAME`. */
+/** The names of the Service and the Secret of a RabbitMQ cluster in Kubernetes. `value` is `NAMESPACE/NAME`. */
 export interface KubernetesTarget extends SourcedValue<string> {
   namespace: string
   name: string

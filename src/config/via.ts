@@ -30,9 +30,10 @@ export interface ViaSettings {
 }
 
 /**
- * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if no `via` applies to the target.
+ * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if no `via` setting applies to the target
+ * broker.
  *
- * @param kinds with `any`, a cluster in Kubernetes defaults to `kubectl exec`
+ * @param kinds `explicit` accepts only a configured `via`. With `any`, a cluster in Kubernetes defaults to `kubectl exec`.
  * @throws UsageError (64) or ConfigError (78) if the template or the node name is unusable
  */
 export async function resolveViaSettings(

@@ -33,7 +33,7 @@ export const findRemoteShell = (template: ViaTemplate): string | undefined =>
   template.find((token) => remoteShells.has(toProgramName(token)))
 
 /**
- * Parses the value of `via`.
+ * Parses the `via` setting, a command line such as `ssh {host} {command}`.
  *
  * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, names the
  *   tool, or runs ssh without {command}

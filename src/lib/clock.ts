@@ -1,7 +1,10 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 
 export interface Clock {
-  /** Monotonic milliseconds. They may stand still while the machine is suspended: use `Date.now` where that matters. */
+  /**
+   * Returns the monotonic time in milliseconds. It may stand still while the machine is suspended: use `Date.now` where
+   * that matters.
+   */
   now(): number
   sleep(ms: number): Promise<void>
   /**
@@ -12,7 +15,7 @@ export interface Clock {
   setTimer(onEnd: () => void, ms: number): () => void
 }
 
-/** All waiting goes through this object. Tests replace its methods, since undici needs the real `setTimeout`. */
+/** The system clock, through which all waiting goes. Tests replace its methods, since undici needs the real `setTimeout`. */
 export const clock: Clock = {
   // `performance.now` would load another module of Node.js at startup.
   now: () => Number(process.hrtime.bigint()) / 1e6,

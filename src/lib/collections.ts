@@ -10,7 +10,7 @@ export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
   return groups
 }
 
-/** Like `groupBy`, but returns only the groups. */
+/** Groups items by key, and returns the groups without their keys. */
 export const groupValues = <T>(items: Iterable<T>, keyOf: (item: T) => unknown): [T, ...T[]][] => [
   ...groupBy(items, keyOf).values(),
 ]

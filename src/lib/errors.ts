@@ -73,12 +73,15 @@ export class ToolError extends Error implements Explanation {
   deniesDefaultVhost: boolean
   /** Whether the message suggests the command that grants the user permissions in a virtual host. */
   suggestsGrant: boolean
-  /** Set if the broker itself has denied access, unless only a tag is missing. It is inherited from `cause`. */
+  /**
+   * What the broker has refused, such as the login or a permission. It is unset if only a tag is missing, or if the
+   * refusal is not the broker's. It is inherited from `cause`.
+   */
   denial: Denial | undefined
 
-  /** An error that is printed on the lines below `Error:`, as most errors of rabbitmqctl are. */
+  /** Creates an error that is printed on the lines below `Error:`, as most errors of rabbitmqctl are. */
   static block = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'block'})
-  /** An error that is printed without `Error:`. */
+  /** Creates an error that is printed without `Error:`. */
   static bare = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'bare'})
 
   /** @param message one sentence, without secrets */
@@ -163,14 +166,14 @@ export class UsageError extends ToolError {
   }
 }
 
-/** Names of columns that a list does not have (64). */
+/** Thrown for requested columns that a list does not have (64). */
 export class UnknownColumns extends UsageError {
   constructor(readonly names: readonly string[]) {
     super(`Info key(s) ${names.join(',')} are not supported`)
   }
 }
 
-/** The first connection to a broker, without a proxy, was refused (69). The URL may be wrong. */
+/** Thrown when the first connection to a broker, without a proxy, was refused (69). The URL may be wrong. */
 export class ConnectionRefused extends ToolError {
   constructor(
     readonly url: string,
@@ -182,8 +185,8 @@ export class ConnectionRefused extends ToolError {
 }
 
 /**
- * The broker has refused the credentials, and the client sends no more requests with them (77). It is not an HttpError,
- * so that code that tolerates a missing permission does not ignore it.
+ * Thrown when the broker has refused the credentials, and the client sends no more requests with them (77). It is not an
+ * HttpError, so that code that tolerates a missing permission does not ignore it.
  */
 export class LoginRefused extends ToolError {
   constructor(message: string | Explanation, denial?: Denial) {
@@ -202,7 +205,7 @@ export class AlreadyReported extends ToolError {
   }
 }
 
-/** An operation that the management API does not support, but RabbitMQ's CLI tools do through --via (69). */
+/** Thrown for an operation that the management API does not support, but RabbitMQ's CLI tools do through --via (69). */
 export class MissingFromApi extends ToolError {
   /**
    * @param limitation a clause that says what the API cannot do
@@ -216,7 +219,7 @@ export class MissingFromApi extends ToolError {
   }
 }
 
-/** The broker's version lacks a feature (69). */
+/** Thrown when the broker's version lacks a feature (69). */
 export class UnsupportedFeature extends ToolError {
   /** @param reason a clause that names the version that has the feature */
   constructor(reason: string) {
@@ -228,7 +231,7 @@ export class UnsupportedFeature extends ToolError {
 export const statisticsDisabledReason =
   'statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats'
 
-/** Something is known only from the management statistics, which the broker's configuration disables (69). */
+/** Thrown when a command needs the management statistics, which the broker's configuration disables (69). */
 export class StatisticsDisabled extends MissingFromApi {
   /** @param subject a noun phrase, such as `consumers` */
   constructor(subject: string) {
@@ -243,7 +246,7 @@ export class ConfigError extends ToolError {
   }
 }
 
-/** The profile to change or check does not exist (65). */
+/** Thrown when the profile to change or check does not exist (65). */
 export class NoProfile extends ToolError {
   constructor(profile: string, file: string) {
     super(`There is no profile ${JSON.stringify(profile)} in ${file}.`, 'dataError')
@@ -286,7 +289,7 @@ export class TooLarge extends ToolError {
  */
 export type TimeoutKind = 'deadline' | 'connect' | 'idle'
 
-/** The broker did not respond in time (75). */
+/** Thrown when the broker does not respond in time (75). */
 export class TimedOut extends ToolError {
   constructor(
     readonly limit: TimeoutKind,
@@ -297,21 +300,27 @@ export class TimedOut extends ToolError {
   }
 }
 
-/** A request has exceeded the limit of `HttpClient.withResponseTimeout` (75). It is neither retried nor failed over. */
+/**
+ * Thrown when a response does not begin within the time set with `HttpClient.withResponseTimeout` (75). It is neither
+ * retried nor failed over.
+ */
 export class NoResponse extends ToolError {
   constructor(message: string) {
     super(message, 'temporary')
   }
 }
 
-/** A request got no response within the broker's own limit (75). The broker may still be working on it. */
+/**
+ * Thrown when a request gets no response within the broker's own limit of 60 seconds (75). The broker may still be working
+ * on it.
+ */
 export class ResponseOverdue extends TimedOut {
   constructor(message: Explanation) {
     super('idle', message)
   }
 }
 
-/** A change was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
+/** Thrown when a write was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
 export class UnknownOutcome extends ToolError {
   override readonly summary: string
 
@@ -335,7 +344,7 @@ export class UnknownOutcome extends ToolError {
   }
 }
 
-/** The causes of an error response that matter outside the client. */
+/** The causes that rmqctl recognises in the `reason` of an error response, so that callers need not match its text. */
 export type BrokerCause = 'inequivalentArgument' | 'userExists' | 'processNotFound' | 'internalError'
 
 /** A response with an error status. The exit code depends on the status. */
@@ -344,7 +353,7 @@ export class HttpError extends ToolError {
    * @param reason the decoded `reason` field of the response, or else its `error` field
    * @param message names the URL, what happened and what to do
    * @param body the JSON body of the response, with `error` and `reason` decoded
-   * @param brokerCause what `reason` means, if it is recognized
+   * @param brokerCause what `reason` means, if it is recognised
    */
   constructor(
     readonly status: number,
@@ -392,7 +401,7 @@ function statusToExit(status: number): ExitName {
 }
 
 /**
- * An error that an API function has recognized, such as UserNotFound. Commands can override the message with
+ * An error that an API function has recognised, such as UserNotFound. Commands can override the message with
  * `errorTexts`, because rabbitmqctl's text differs from command to command.
  */
 export abstract class BrokerError extends ToolError {

@@ -20,7 +20,7 @@ export interface JsonObjectWith<T> {
  */
 const lossyNumberPattern = /(?:^|[[:,])\s*-?(?:\d{16,}|\d+(?:\.\d+)?[eE]|\d+\.0+(?!\d))/
 
-/** Any JSON text of up to this many characters is cheap to parse. */
+/** The length in characters up to which any JSON text is cheap to parse. */
 export const smallJsonLength = 1_000_000
 
 /** The maximum nesting of arrays and objects. Much deeper nesting would overflow the stack in recursive functions. */
@@ -66,8 +66,9 @@ export async function parse(text: string): Promise<unknown> {
 }
 
 /**
- * Like `parse`, for a large text. lossless-json would take 30 times the size of its strings, so this quotes the lossy
- * numbers instead, behind a marker that no other string has, and uses JSON.parse.
+ * Parses a large JSON text, and preserves whole floats and large integers. lossless-json would need 30 times the size of
+ * the strings in memory. So this turns such numbers into strings with a unique prefix, and converts them back in
+ * JSON.parse.
  */
 function parseLargeText(text: string): unknown {
   const marker = crypto.randomUUID().slice(-12)
@@ -119,7 +120,7 @@ async function findErrorOffset(text: string): Promise<number> {
 }
 
 /**
- * Serializes a value so that `parse` restores it exactly: a Float is written as `1.0`, and a bigint with all its
+ * Serialises a value so that `parse` restores it exactly: a Float is written as `1.0`, and a bigint with all its
  * digits.
  */
 export async function stringify(value: unknown): Promise<string> {
@@ -153,7 +154,7 @@ function stringifyFloat({value}: Float): string {
 export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Float)
 
-/** Serializes a value for equality comparison. Field order is ignored, but `10` and `10.0` differ. */
+/** Serialises a value for equality comparison. Field order is ignored, but `10` and `10.0` differ. */
 export function toCanonicalJson(value: Json | undefined): string {
   if (value instanceof Float) return `${value.value}.0`
   if (Array.isArray(value)) return `[${value.map(toCanonicalJson).join()}]`

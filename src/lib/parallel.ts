@@ -38,10 +38,7 @@ export async function mapConcurrently<T, U>(items: Iterable<T>, map: (item: T) =
   return results
 }
 
-/**
- * Like `mapConcurrently`, but yields each result as soon as those before it have been used. Only a few are in memory at
- * a time.
- */
+/** Converts items with limited concurrency, and yields the results in order. Only a few are in memory at a time. */
 export async function* mapInOrder<T, U>(items: Iterable<T>, map: (item: T) => Promise<U>): AsyncGenerator<U> {
   const pending: Promise<U>[] = []
   for (const item of items) {

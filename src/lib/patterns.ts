@@ -4,7 +4,10 @@ import {createContext, Script} from 'node:vm'
 import {getOrCompute} from './collections.js'
 import {ToolError} from './errors.js'
 
-/** The processor time that the patterns of one author may use together: a second, and a millisecond per name. */
+/**
+ * The processor time that a group of untrusted regular expressions may use together: one second, plus a millisecond for
+ * each name that they are matched against.
+ */
 export class MatchBudget {
   readonly #names = new Set<string>()
   #remainingMs = 1000
@@ -13,7 +16,7 @@ export class MatchBudget {
     return this.#remainingMs <= 0
   }
 
-  /** Runs a task for a name, and returns the processor time that it has used, in milliseconds. */
+  /** Runs a task that matches a name, and deducts its processor time from the budget. Returns that time in milliseconds. */
   charge(name: string, task: () => void): number {
     if (!this.#names.has(name)) this.#remainingMs++
     this.#names.add(name)
@@ -28,13 +31,13 @@ export class MatchBudget {
 
 const matchTimeoutMs = 100
 /**
- * The most worst-case steps for which a match runs without a timeout. They take a fraction of a second, and a timeout
- * starts a thread.
+ * The highest estimate of backtracking steps at which a regular expression runs without a timeout. That many steps take a
+ * fraction of a second, whereas a timeout has to start a thread.
  */
 const maxStepsWithoutTimeout = 2e8
 /**
- * The most worst-case steps for which a match is not charged to a budget. Measuring it would take longer than the
- * match.
+ * The highest estimate of backtracking steps at which the processor time of a match is not measured. Measuring it would
+ * take longer than the match.
  */
 const maxStepsWithoutBudget = 1e6
 
@@ -88,7 +91,8 @@ export class PatternSet {
 }
 
 /**
- * Returns a predicate for one pattern. It throws ToolError (65) if the result is unknown.
+ * Returns a function that matches names against an untrusted pattern in bounded time. That function throws ToolError (65)
+ * if the pattern is too complex to evaluate.
  *
  * @param subject names the pattern in that error
  */
@@ -139,15 +143,18 @@ function isSafeToCompile({source}: RegExp): boolean {
 }
 
 /**
- * Estimates the worst-case number of steps to match a name of some length. A counted group can repeat without consuming
- * the name.
+ * Estimates the worst-case number of steps to match a name of some length. The estimate is infinite for a counted group,
+ * such as `(a?){9}`, which can repeat without consuming the name.
  */
 const countSteps = ({source}: RegExp, length: number): number =>
   source.includes('){') ? Number.POSITIVE_INFINITY : (length + 1) * countPaths(source, length + 1) * source.length
 
 const tokenPattern = /\\.|\[(?:\\.|[^\]\\])*\]|\(\??|(?:([*+?])|\{(\d+)(,\d*)?\})\??|./gs
 
-/** Returns an upper bound for the ways through a valid pattern, if each loop has up to `maxRepeats` optional rounds. */
+/**
+ * Returns an upper bound for the backtracking paths through a valid regular expression, if each quantifier has up to
+ * `maxRepeats` optional repetitions.
+ */
 function countPaths(source: string, maxRepeats: number): number {
   let group = new GroupPaths()
   const parents: GroupPaths[] = []
@@ -187,12 +194,12 @@ function countRounds({symbol, min, range}: Quantifier, maxRepeats: number): Roun
   return {required: Math.min(Number(min), 1000), optional: range ? Math.max(maxRepeats, 3) : 0}
 }
 
-/** Counts the ways through one group of a pattern while the group is being read. */
+/** Counts the backtracking paths through one group of a pattern while the group is being read. */
 class GroupPaths {
   #beforeLastAtom = 1
   #lastAtom = 1
 
-  /** @param earlierAlternatives the number of ways through the part of the group before its last `|` */
+  /** @param earlierAlternatives the number of backtracking paths through the part of the group before its last `|` */
   constructor(readonly earlierAlternatives = 0) {}
 
   get count(): number {
@@ -210,8 +217,8 @@ class GroupPaths {
 }
 
 /**
- * Detects what an unset shell variable leaves of a pattern such as `^$PREFIX`, `a|$B` or `^$PREFIX[a-z]*$`: one that matches
- * every name, or that requires no character. `.*` and `^$` are deliberate.
+ * Detects a pattern that matches every name or requires no character. An unset shell variable causes that in patterns such
+ * as `^$PREFIX`, `a|$B` or `^$PREFIX[a-z]*$`. The patterns `.*` and `^$` are accepted as deliberate.
  *
  * @param compile returns the predicate for a pattern, in the dialect of its option
  * @returns the problem and its remedy, to follow the pattern in a sentence. It is `undefined` for an invalid pattern too,

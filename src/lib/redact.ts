@@ -177,7 +177,7 @@ function decodeToken(token: string): string {
   }
 }
 
-/** Programs whose password flag cannot be recognized by its name. */
+/** Programs whose password flag cannot be recognised by its name. */
 const passwordFlags = new Map([
   ['sshpass', '-p'],
   ['plink', '-pw'],

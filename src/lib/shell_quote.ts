@@ -8,13 +8,13 @@ export const posixJoin = (argv: readonly string[]) =>
 /** Quotes an argument of a command line that the user may paste into a shell of this platform. */
 export const shellQuote = (arg: string) => (process.platform === 'win32' ? windowsQuote(arg) : posixQuote(arg))
 
-/** Joins arguments with `shellQuote`, quoting only where necessary. */
+/** Joins arguments for a shell of this platform, quoting only where necessary. */
 export const shellJoin = (argv: readonly string[]) =>
   process.platform === 'win32'
     ? argv.map((arg) => (/^[\w+:./-][\w@+=:./-]*$/.test(arg) ? arg : windowsQuote(arg))).join(' ')
     : posixJoin(argv)
 
-/** What cmd or PowerShell interprets within double quotes. PowerShell takes typographic quotes for plain ones. */
+/** Matches what cmd or PowerShell interprets within double quotes. PowerShell takes typographic quotes for plain ones. */
 const expansionPattern = /\$(?![|)]|$)|[%`\r\n\u201c-\u201e]|\\("|$)/
 
 /**
@@ -27,5 +27,5 @@ function windowsQuote(arg: string): string {
   return /[&|<>"\r\n\u2018-\u201b]|%.*:.*%/.test(arg) ? '"<cannot be quoted>"' : `'${arg.replaceAll("'", "''")}'`
 }
 
-/** Converts the single quotes of a fixed example, such as `--match '.*'`, with `shellQuote`. */
+/** Converts the single quotes of a fixed example, such as `--match '.*'`, to the quotes of this platform's shell. */
 export const adaptQuotes = (example: string) => example.replaceAll(/'([^']*)'/g, (_, arg) => shellQuote(arg))

@@ -1,8 +1,8 @@
 import leven from 'leven'
 
 /**
- * Whether the input has the first letter of a word, and differs by one edit or two swapped letters, or by two edits for a long word. So
- * `get` is no misspelling of `set`, nor `host` of `vhost`.
+ * Whether the input is a misspelling of a word: it has the same first letter, and differs by one edit or two swapped
+ * letters, or by two edits for a long word. So `get` is no misspelling of `set`, nor `host` of `vhost`.
  */
 export function isMisspelling(input: string, word: string): boolean {
   const isAnagram = [...input].sort().join('') === [...word].sort().join('')

@@ -1,4 +1,4 @@
-/** The threshold that Elixir uses for "did you mean". */
+/** The lowest Jaro similarity at which a name is suggested, as in Elixir's "did you mean". */
 const threshold = 0.77
 
 /**

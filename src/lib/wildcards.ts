@@ -1,6 +1,6 @@
 import {shellQuote} from './shell_quote.js'
 
-/** Converts a pattern in which `*` matches any text, and `?` one character. */
+/** Converts a wildcard pattern, in which `*` matches any text and `?` one character, to a regular expression. */
 export function wildcardsToRegExp(pattern: string): RegExp {
   const escaped = pattern.replaceAll(/[\\^$.+()[\]{}|]/g, '\\$&')
   return new RegExp(`^${escaped.replaceAll('*', '.*').replaceAll('?', '.')}$`, 'su')

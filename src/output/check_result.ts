@@ -8,7 +8,7 @@ export interface CheckResult {
   status: PluginResult['status']
   /** What the check has found, in one or more lines. */
   summary: string
-  /** The performance data. A function, for data that needs a request, is called only if the formatter prints them. */
+  /** The performance data for Nagios. If it needs a request, pass a function, which is called only for that formatter. */
   metrics?: readonly Metric[] | (() => Promise<Metric[]>)
   /** What rabbitmqctl prints, if that is not the summary; '' prints nothing. */
   text?: string | undefined

@@ -7,7 +7,7 @@ export interface Column<R> {
   /** Field paths for the API's `columns` query parameter, such as `message_stats.publish`. */
   readonly requiredFields: readonly string[]
   readonly read: (item: R) => Term
-  /** The most similar column. Set only if the API cannot provide this one. */
+  /** The name of the column to suggest instead. Set only if the API cannot provide this one. */
   readonly nearest?: string
   /** Whether rabbitmqctl prints process IDs here, which the API lacks, and rmqctl an equally useful substitute. */
   readonly isPidSubstitute?: true
@@ -53,8 +53,8 @@ const getField = (value: unknown, name: string): unknown =>
   (value as Record<string, unknown> | null | undefined)?.[name]
 
 /**
- * Defines columns that the API cannot provide, each with the most similar column. They are printed empty, with a
- * warning.
+ * Defines columns that the API cannot provide, each with a similar column to suggest instead. They are printed empty, with
+ * a warning.
  */
 export const unavailable = <K extends string>(nearest: Record<K, string>): Record<K, Column<unknown>> =>
   buildRecord(Object.keys(nearest) as K[], (name) => ({requiredFields: [], read: () => null, nearest: nearest[name]}))
@@ -87,13 +87,16 @@ export function parseColumnNames(columns: Readonly<Record<string, unknown>>, arg
 /** Splits lines of column names that are separated by spaces. */
 export const splitNames = (...lines: string[]): string[] => lines.flatMap((line) => line.split(' ').filter(Boolean))
 
-/** Reads a cell. Commands declare their columns in a static field, which cannot refer to the type of their items. */
+/**
+ * Returns the value of a column for one item. The item is untyped, because commands declare their columns in a static
+ * field, which cannot refer to the type of their items.
+ */
 export const readCell = (column: Column<never> | undefined, item: unknown): Term => column?.read(item as never) ?? null
 
 export const toRow = (columns: Columns<never>, names: readonly string[], item: unknown): Row =>
   names.map((name) => [name, readCell(columns[name], item)])
 
-/** Converts a string, or a list of strings, that RabbitMQ holds as atoms, such as a node name, a type or a state. */
+/** Converts a string or a list of strings to Erlang atoms, for values such as a node name, a type or a state. */
 export const fromAtoms = (value: unknown): Term =>
   typeof value === 'string' ? atom(value) : Array.isArray(value) ? atoms(value) : null
 

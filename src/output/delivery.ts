@@ -5,8 +5,8 @@ import type {Context} from './context.js'
 import type {Io} from './io.js'
 
 /**
- * Asserts that `flushDurably` is possible. Call it before the first request of a command that removes the messages it
- * prints.
+ * Checks that stdout is not buffered in memory, so that `flushDurably` can deliver the output. Call it before the first
+ * request of a command that removes the messages it prints.
  *
  * @throws UsageError if the command runs inside another one, which buffers its output
  */
@@ -19,7 +19,7 @@ export function assertUnbuffered({stdout}: Io): void {
  * Waits until all output has been written to the pipe or synced to disk. On failure the process shuts down and the
  * promise never settles, so the caller cannot go on to remove the messages that it printed.
  *
- * @throws UsageError as `assertUnbuffered` does
+ * @throws UsageError if the command runs inside another one, which buffers its output
  */
 export async function flushDurably({io, shutdown}: Context): Promise<void> {
   assertUnbuffered(io)

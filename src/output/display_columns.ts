@@ -61,7 +61,7 @@ export function foldHeading(column: DisplayColumn): DisplayColumn {
   return {...column, heading: column.heading.replace(firstLine, '$&\n')}
 }
 
-/** Columns are not truncated below this width. */
+/** The smallest width to which a column is truncated. */
 const minTruncatedWidth = 10
 
 /**

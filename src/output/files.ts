@@ -38,8 +38,8 @@ export async function replaceFile(shutdown: Shutdown, path: string, text: string
 }
 
 /**
- * After these errors the file is overwritten in place: its directory is not writable, or the file is itself mounted
- * into a container.
+ * The error codes after which a file is overwritten in place instead of atomically: its directory is not writable, or the
+ * file is itself mounted into a container.
  */
 const inPlaceErrorCodes = new Set(['EACCES', 'EPERM', 'EROFS', 'EBUSY'])
 

@@ -4,8 +4,8 @@ import {measureWidth} from './width.js'
 const wordPattern = / *(?:\\[^ ]|(?<!\w)'[^']*'|"[^"]*"|[^ ])+/g
 
 /**
- * The commands and topics of rmqctl that have no underscore, which tell `rmqctl doctor` from `rmqctl needs`. A test compares
- * them with the manifest, which this layer cannot import.
+ * The commands and topics of rmqctl that have no underscore. Line wrapping uses them to tell a command (`rmqctl doctor`)
+ * from prose (`rmqctl needs`). A test compares them with the manifest, which this layer cannot import.
  */
 export const plainCommands =
   'api|apply|autocomplete|await|batch|completion|config|decode|diagnostics|diff|doctor|dump|encode|environment|eval|exec|help|login|logout|migrate|ping|plan|plugins|queues|report|reset|shutdown|status|stop|streams|top|upgrade|validate|version|wait|whoami'
@@ -19,10 +19,13 @@ const commandStarts = [
   /^\(?(?:rabbitmq-[a-z]+ |export [A-Z'"])/,
 ]
 
-/** Matches a command after the word `run`, unlike `the command again`. */
+/** Matches the text after the word `run` if it is a command, as in `run doctor` but not in `run the command again`. */
 const commandAfterRun = new RegExp(`^(?:${commandName}|(?:rabbitmqctl|chmod|docker|kubectl|sudo)\\b)`)
 
-/** The patterns for the prose that follows a command, given the last word of the command and the next two. */
+/**
+ * The patterns that detect where a suggested command ends and prose resumes. They are tested against three words: the
+ * possible last word of the command and the next two.
+ */
 const commandEnds = [
   /^[^-].* (?:again|and|diagnoses|on|or|then|to|unless|which) [a-z]\S*$/,
   /[.?] [A-Z][a-z]* [a-z][a-z,]*$/,

@@ -1,4 +1,7 @@
-/** All input from files, stdin and other programs is read here. `test/unit/output/input.test.ts` enforces this. */
+/**
+ * Reads and decodes all input from files, stdin and other programs. `test/unit/output/input.test.ts` checks that no other
+ * module does.
+ */
 
 import {isUtf8} from 'node:buffer'
 import {readFileSync} from 'node:fs'
@@ -13,10 +16,13 @@ const notTextReason = 'not text in UTF-8, or in UTF-16 with a byte order mark'
 
 /** Input that is not text (exit code 65). The message does not quote the input, which may contain secrets. */
 export class NotText extends ToolError {
-  /** Takes the place of a file system error code such as ENOENT, so that callers can report both in the same way. */
+  /**
+   * The reason for the error. It takes the place of a file system error code such as ENOENT, so that callers can report
+   * both in the same way.
+   */
   readonly code = notTextReason
 
-  /** @param source such as `standard input` */
+  /** @param source the name of the input, such as `standard input` */
   constructor(source: string) {
     super(`${source} is ${notTextReason}.`, 'dataError')
   }
@@ -66,13 +72,13 @@ export function decodeText(bytes: Buffer, source: string): string {
 }
 
 /**
- * Reads a file and decodes it with `decodeText`.
+ * Reads a text file, as UTF-8 or as UTF-16 with a byte order mark.
  *
  * @throws NotText, or a file system error
  */
 export const readTextFile = async (path: string): Promise<string> => decodeText(await readFile(path), path)
 
-/** The synchronous version of `readTextFile`. */
+/** Reads a text file synchronously, as UTF-8 or as UTF-16 with a byte order mark. */
 export const readTextFileSync = (path: string): string => decodeText(readFileSync(path), path)
 
 type Chunks = AsyncIterable<Buffer | string> | Iterable<Buffer>

@@ -6,7 +6,10 @@ import {type Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
 import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, joinLines} from './terminal.js'
 
-/** How often a running wait is considered for the log. The same line is repeated only after `waitLogRepeatMs`. */
+/**
+ * How often a long wait may log a progress line if stderr is not a terminal. The same line is repeated only after
+ * `waitLogRepeatMs`.
+ */
 const waitLogIntervalMs = 5000
 const waitLogRepeatMs = 29_000
 
@@ -18,7 +21,10 @@ export interface Output {
   readonly rows?: number | undefined
   /** The file descriptor, unless the stream is in memory. */
   readonly fd?: number | undefined
-  /** Whether the stream is a terminal outside compatibility mode. rmqctl may then print more than rabbitmqctl does. */
+  /**
+   * Whether the stream is a terminal, and rmqctl does not run under the name of one of RabbitMQ's CLI tools. It may then
+   * print more than rabbitmqctl does.
+   */
   readonly isInteractive: boolean
   /** Whether text can be redrawn in place. Editors and simple consoles set TERM=dumb. */
   readonly canRedraw: boolean
@@ -66,13 +72,13 @@ interface IoOptions {
 export class Io {
   readonly stdout: Output
   readonly stderr: Output
-  /** The secrets of this command. Each line of a batch and each profile has a separate redactor. */
+  /** Redacts the secrets of this command from its output. Each line of a batch and each profile has a separate redactor. */
   readonly redactor: Redactor
-  /** The secrets that can appear only in the broker's reasons for rejecting a request. */
+  /** Redacts the secrets that can appear only in the broker's reasons for rejecting a request. */
   readonly requestRedactor: Redactor
   /**
-   * Whether messages may quote a definitions file or a tenant's shovel. Each message is then escaped as one line, also
-   * in a log.
+   * Whether messages may quote untrusted text, such as a definitions file or another user's shovel. Each message is then
+   * escaped as one line, also in a log.
    */
   hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
@@ -114,7 +120,7 @@ export class Io {
     this.printRedacted(this.redactor.text(text))
   }
 
-  /** Like `print`, for serialized output whose values are already redacted. */
+  /** Writes serialised output to stdout, without redacting it again. On a terminal, control characters are escaped. */
   printRedacted(text: string): void {
     this.flushDeferredLine()
     this.#write(this.stdout, this.stdout.isTTY ? escapeStyledForTerminal(text) : text)
@@ -143,26 +149,36 @@ export class Io {
     this.printRedacted(foldFor(this.stdout, joinLines([this.redactor.text(line)])))
   }
 
-  /** Like `log`, for lines that are not wrapped. @param hasStyles whether they may contain rmqctl's colours */
+  /**
+   * Writes lines of prose to stdout, redacted and escaped but not wrapped.
+   *
+   * @param hasStyles whether they may contain rmqctl's colours
+   */
   printLines(lines: readonly string[], {hasStyles = false, redactor = this.redactor} = {}): void {
     const redacted = lines.map((line) => redactor.text(line))
     this.printRedacted(joinLines(redacted, hasStyles && this.stdout.hasColor))
   }
 
-  /** Like `log`, for data or for text that must match a CLI tool of RabbitMQ. It is not escaped in a pipe. */
+  /**
+   * Writes a line of data, or of text that must match a CLI tool of RabbitMQ, to stdout. It is redacted, never wrapped,
+   * and escaped only on a terminal.
+   */
   logVerbatim(line: string): void {
     this.flushDeferredLine()
     this.writeRedacted(this.stdout, this.redactor.text(`${line}\n`))
   }
 
-  /** Like `logVerbatim`, but wrapped on a terminal. */
+  /**
+   * Writes a banner, such as `Listing queues ...`, to stdout. It is redacted, and wrapped and escaped only on a terminal.
+   */
   logBanner(line: string): void {
     this.flushDeferredLine()
     this.writeRedacted(this.stdout, foldFor(this.stdout, this.redactor.text(`${line}\n`)))
   }
 
   /**
-   * Like `logBanner`, for stderr.
+   * Writes an error message to stderr, redacted. It is wrapped and escaped on a terminal. In a pipe, it is escaped only if
+   * it may quote untrusted input.
    *
    * @param usage text to append, which may have bold headings
    */
@@ -171,7 +187,10 @@ export class Io {
     this.#writeError(this.hasUntrustedInput ? escapeLineForTerminal(redacted) : redacted, usage)
   }
 
-  /** Writes prose to stderr in any mode. Each line is escaped, so that a name cannot forge another. */
+  /**
+   * Writes prose to stderr, even if rmqctl runs under the name of one of RabbitMQ's CLI tools. Each line is escaped, so
+   * that a name cannot forge another.
+   */
   alert(...lines: string[]): void {
     this.#writeError(lines.map((line) => escapeLineForTerminal(this.redactor.text(line))).join('\n'))
   }
@@ -187,19 +206,19 @@ export class Io {
   }
 
   /**
-   * Like `alert`, but in compatibility mode it writes only to a terminal, because many scripts
-   * treat any text on stderr as an error or as part of the result.
+   * Writes a warning to stderr. If rmqctl runs under the name of one of RabbitMQ's CLI tools, it writes only to a
+   * terminal, because many scripts treat any text on stderr as an error or as part of the result.
    */
   warn(...lines: string[]): void {
     if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.alert(...lines)
   }
 
-  /** Like `warn`, for a guess at what the user meant. Compatibility mode has no hints. */
+  /** Writes a guess at what the user meant to stderr, unless rmqctl runs under the name of one of RabbitMQ's CLI tools. */
   hint(line: string): void {
     if (!this.options.isCompatibilityMode) this.alert(line)
   }
 
-  /** Like `warn`, but once for the whole process, or for the command that `scope` belongs to. */
+  /** Writes a warning to stderr, only once for the whole process, or for the command that `scope` belongs to. */
   warnOnce(message: string, scope: Io = this.root): void {
     if (!scope.#warnings.has(message)) this.warn(message)
     scope.#warnings.add(message)
@@ -215,7 +234,7 @@ export class Io {
     this.#write(stream, stream.isTTY ? escapeForTerminal(text) : text)
   }
 
-  /** Defers a line until the next output. `undefined` discards it. */
+  /** Holds back a banner line until just before the next output. `undefined` discards a line that is held back. */
   deferLine(line: string | undefined): void {
     this.#deferredLine = line
   }

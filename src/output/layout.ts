@@ -69,7 +69,7 @@ function findDifferences(texts: [string[], ...string[][]], found: number[] = [])
   return groupValues(texts, (text) => text[index]).flatMap((group) => findDifferences(group, [...found, index]))
 }
 
-/** Keeps as many characters around the anchors as fit, and puts an ellipsis in each gap. */
+/** Truncates a text: keeps as many characters as fit around the indexes in `anchors`, and puts an ellipsis in each gap. */
 function truncateAround(characters: readonly string[], anchors: number[], width: number, ellipsis: string): string {
   const nearest = listNearestIndexes(characters, anchors, width - 1)
   for (let count = nearest.length; count > 0; count--) {
@@ -82,8 +82,9 @@ function truncateAround(characters: readonly string[], anchors: number[], width:
 }
 
 /**
- * Lists the `count` indexes that are nearest to an anchor, nearest first. To the left of an anchor, only the characters
- * of the same word are included, unless the anchor is the last character.
+ * Lists the indexes of the `count` characters to keep in a truncated text, by their distance from an anchor (an index that
+ * must stay visible). To the left of an anchor, only the characters of the same word are included, unless the anchor is
+ * the last character.
  */
 function listNearestIndexes(characters: readonly string[], anchors: number[], count: number): number[] {
   const last = characters.length - 1

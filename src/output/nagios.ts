@@ -9,11 +9,11 @@ export interface Range {
   max: number
 }
 
-/** One item of performance data. */
+/** One item of Nagios performance data, such as `errors=0`. */
 export interface Metric {
   label: string
   value: number | 'unknown'
-  /** Seconds or bytes. A count has no unit. */
+  /** The unit of the value: seconds or bytes. A count has no unit. */
   unit?: 's' | 'B' | undefined
   warning?: Range | undefined
   critical?: Range | undefined
@@ -39,14 +39,18 @@ const maxMessageSize = 700
  * @see https://www.monitoring-plugins.org/doc/guidelines.html#PLUGOUTPUT
  */
 export function printPluginResult(io: Io, {status, summary, metrics = []}: PluginResult): number {
-  // A secret that is truncated first would not be recognized.
+  // A secret that is truncated first would not be recognised.
   const text = truncate(escapeLineForTerminal(toSingleLine(io.redactor.text(redactSecrets(summary)))))
   const performanceData = metrics.length > 0 ? ` | ${metrics.map(formatMetric).join(' ')}` : ''
   io.writeRedacted(io.stdout, `RABBITMQ ${status} - ${text}${performanceData}\n`)
   return nagiosExitCodes[status]
 }
 
-/** Ends a check with its result, adding the duration of the process. @throws AlreadyReported unless the status is OK */
+/**
+ * Prints the result of a check for Nagios, with the run time of the process as the metric `time`.
+ *
+ * @throws AlreadyReported unless the status is OK
+ */
 export function finishCheck(io: Io, {metrics = [], ...result}: PluginResult): void {
   const time: Metric = {label: 'time', value: Number(process.uptime().toFixed(3)), unit: 's'}
   const exitCode = printPluginResult(io, {...result, metrics: [...metrics, time]})

@@ -29,7 +29,7 @@ interface Result {
 
 /** Prints the results of a command to stdout as --formatter, -q and -s specify, with secrets redacted. */
 export class Printer {
-  /** How a terminal shows rows. */
+  /** The layout options for a list on a terminal. */
   readonly listOptions: Omit<AlignedListOptions, 'width' | 'isAscii'> = {
     columns: {},
     keyFields: [],
@@ -40,7 +40,7 @@ export class Printer {
   readonly #flags: OutputFlags
 
   /**
-   * @param command has another `io` for each refresh of --watch
+   * @param command supplies the `io` to print to, which changes with each refresh of --watch
    * @param isExtension whether the command's messages are rmqctl's own prose, which need not match rabbitmqctl
    */
   constructor(
@@ -129,23 +129,33 @@ export class Printer {
     return this.printRedactedRows(this.#io.redactor.rows(rows), part)
   }
 
-  /** Like `printRows`, for values that are already redacted. */
+  /** Prints rows whose values are already redacted, in the chosen format. */
   async printRedactedRows(rows: Iterable<Row>, part?: ListPart): Promise<void> {
     this.#io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, {...this.formatOptions, ...part}))
   }
 
-  /** Whether the formatter shows the groups in which rabbitmqctl streams some lists. */
+  /**
+   * Whether the formatter is `erlang` or `string`. rabbitmqctl streams some lists in groups of rows, and only these
+   * formatters show that nesting.
+   */
   get showsGroups(): boolean {
     return this.formatterName === 'erlang' || this.formatterName === 'string'
   }
 
-  /** Prints one term for each group, for a formatter that `showsGroups`. */
+  /**
+   * Prints groups of rows, each given as one term: as one list for the `erlang` formatter, and otherwise one after
+   * another.
+   */
   async printGroups(terms: readonly Term[]): Promise<void> {
     if (this.formatterName === 'erlang') await this.printValue(terms)
     else for (const term of terms) await this.printValue(term)
   }
 
-  /** Creates the error for a failure. @param object replaces the message in JSON and YAML */
+  /**
+   * Creates the error that reports a failure in the chosen output format.
+   *
+   * @param object replaces the message in JSON and YAML
+   */
   async createError(message: string, object: Record<string, Term>, exit: ExitName): Promise<ToolError> {
     if (!this.isObjectFormat) return ToolError.block(message, exit)
     return ToolError.bare((await this.format(termMap(object))).trimEnd(), exit)
@@ -198,12 +208,20 @@ export class Printer {
     if (text !== '') await this.printValue(text)
   }
 
-  /** Prints what else a user should know about a change, wherever a banner is shown. @param notes clauses */
+  /**
+   * Prints a `Note: …` line for each remark about a change, unless the output is quiet or machine-readable.
+   *
+   * @param notes the remarks, each without its full stop
+   */
   printNotes(notes: readonly string[]): void {
     if (this.showsBanner) for (const note of notes) this.#io.log(`Note: ${note}.`)
   }
 
-  /** Reports that --if-exists or --if-not-exists has skipped the change. @param reason a clause */
+  /**
+   * Reports that --if-exists or --if-not-exists has skipped the change.
+   *
+   * @param reason why it was skipped, without a full stop
+   */
   async printSkipped(reason: string): Promise<void> {
     if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', skipped: reason}))
     else if (this.showsBanner) this.#io.log(`Skipped: ${reason}.`)

@@ -19,7 +19,7 @@ export async function readPassword(context: Context, prompt: string, isQuiet: bo
 }
 
 /**
- * Reads one secret per prompt, as `readPassword` does.
+ * Reads one secret per prompt from stdin: a trimmed line of a pipe, or a line typed at a terminal without echo.
  *
  * @returns `undefined` if stdin ends before the last secret
  */
@@ -72,7 +72,7 @@ export function promptForSecret({io, shutdown}: Context, prompt: string): Promis
   })
 }
 
-/** Asks a question at a terminal. Anything but `y` or `yes` declines, as do the end of the input and the signal. */
+/** Asks a question at a terminal. Anything but `y` or `yes` declines, as do the end of the input and an aborted `signal`. */
 export function confirm({io, signal}: Context, question: string): Promise<boolean> {
   const reader = createInterface({input: io.root.stdin, terminal: false, signal})
   const prompt = foldFor(io.root.stderr, io.redactor.text(`${question} [y/N]`))

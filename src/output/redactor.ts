@@ -43,7 +43,7 @@ export class Redactor {
     }
   }
 
-  /** Redacts a value or a message. For serialized output use `term` or `rows`, which preserve its syntax and keys. */
+  /** Redacts a value or a message. For serialised output use `term` or `rows`, which preserve its syntax and keys. */
   text(output: string): string {
     if (this.#secrets.size === 0) return output
     const parts: string[] = []
@@ -60,7 +60,7 @@ export class Redactor {
     return parts.join('') + output.slice(end)
   }
 
-  /** Redacts the strings in a term before it is serialized. Map keys are unchanged. */
+  /** Redacts the strings in a term before it is serialised. Map keys are unchanged. */
   term(term: Term): Term {
     if (this.#secrets.size === 0) return term
     if (typeof term === 'string') return this.text(term)
@@ -69,7 +69,7 @@ export class Redactor {
     return Array.isArray(term) ? term.map((item) => this.term(item)) : term
   }
 
-  /** Redacts the cells of rows before they are serialized. Column names are unchanged. */
+  /** Redacts the cells of rows before they are serialised. Column names are unchanged. */
   rows(rows: Iterable<Row>): Iterable<Row> {
     return this.#secrets.size === 0 ? rows : Array.from(rows, (row) => row.map((cell) => this.#redactField(cell)))
   }

@@ -28,7 +28,10 @@ export class Shutdown {
   reportError = (_message: string) => {}
   readonly #parent: Shutdown | undefined
 
-  /** @param parent holds the hooks. A nested command has its own `signal`, so that a line of a batch runs to its end. */
+  /**
+   * @param parent the instance of the enclosing command, which holds the hooks. A nested command has its own `signal`, so
+   *   that a line of a batch runs to its end.
+   */
   constructor(parent?: Shutdown) {
     this.#parent = parent
   }

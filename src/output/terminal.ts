@@ -25,7 +25,7 @@ export const escapeForTerminal = (text: string) => replaceExcept('\n\t', text, e
 /** The SGR sequences that rmqctl uses for bold and colours, without the leading ESC. */
 const styleSequencePattern = /^\[(?:0|1|2|22|31|32|33|39)m/
 
-/** Like `escapeForTerminal`, but also preserves the styles that rmqctl uses. */
+/** Escapes control characters other than newlines, tabs and the sequences that rmqctl uses for bold and colours. */
 export const escapeStyledForTerminal = (text: string) =>
   text.replace(unsafeCharacters, (character, index: number) => {
     const isStyleSequence = character === '\u001b' && styleSequencePattern.test(text.slice(index + 1, index + 5))

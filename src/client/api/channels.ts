@@ -40,6 +40,6 @@ export interface Channel {
 export const list = (client: HttpClient, fields: string[], vhost?: string, sampling?: object) =>
   listFromStatistics<Channel>(client, 'channels', {vhost, fields, sampling}, {name: 'string'})
 
-/** Fetches the columns and samples of a channel that a query selects: `GET /api/channels/{name}`. */
+/** Fetches one channel, with the fields and the metric history that `query` selects: `GET /api/channels/{name}`. */
 export const getChannel = (client: HttpClient, name: string, query: Record<string, string>) =>
   client.get<Channel>(path`/channels/${name}`, query)

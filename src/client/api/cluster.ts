@@ -13,7 +13,7 @@ export interface Listener {
 }
 
 export interface ClusterStatus {
-  /** The serving node. */
+  /** The name of the node that has served the request. */
   node: string
   rabbitmq_version: string
   erlang_version: string
@@ -24,7 +24,7 @@ export interface ClusterStatus {
   /** The listeners of all nodes. Absent if statistics are disabled. */
   listeners?: Listener[]
   nodes: nodes.ClusterNode[]
-  /** Absent if the user may not list feature flags. */
+  /** The feature flags of the cluster. Absent if the user may not list them. */
   feature_flags?: FeatureFlag[] | undefined
 }
 
@@ -72,7 +72,7 @@ export async function listListeners(client: HttpClient, node: string): Promise<L
 export async function getBootState(client: HttpClient, name: string): Promise<'booted' | 'booting' | 'stopped'> {
   const [{values}, running] = await Promise.all([
     findListener(client, name, 'protocol', 'clustering'),
-    // `findListener` has the better error for a user without the tag.
+    // A 401 is ignored here, because `findListener` explains a missing monitoring tag better.
     nodes.listRunning(client).catch(ignoreStatus(401)),
   ])
   if (!(running ?? (await nodes.listRunning(client))).includes(name)) return 'stopped'
@@ -88,9 +88,9 @@ interface FoundListeners<K extends 'port' | 'protocol'> {
 }
 
 /**
- * Looks for a listener of a node. The serving node is asked with `GET /api/health/checks/{field}-listener/{value}`, whose
- * failure lists the values that it has. `listListeners` is the fallback, because it makes a large broker add up all its
- * statistics.
+ * Looks for a listener of a node by its port or protocol. The serving node is asked with
+ * `GET /api/health/checks/{field}-listener/{value}`, whose failure lists the values that it has. `listListeners` is the
+ * fallback, because it makes a large broker add up all its statistics.
  *
  * @param needsDetails whether to add `listeners` if the listener is missing, unless statistics are disabled
  * @throws the errors of `listListeners`

@@ -16,7 +16,7 @@ export interface Consumer {
   exclusive: boolean
   prefetch_count: number
   active: boolean
-  /** `up`, `waiting`, `suspected_down` … */
+  /** The consumer's activity status, such as `up`, `waiting` or `suspected_down`. */
   activity_status: string
   arguments: JsonObject
   /** The client-provided name of the connection. Added by `connections.withClientNames`. */
@@ -102,8 +102,8 @@ export async function listQueuesWithCounts(client: HttpClient, vhost: string, fi
 }
 
 /**
- * Like `listQueuesWithCounts`, for a few named queues: `GET /api/queues/{vhost}/{name}` for each. Returns `undefined`
- * if only a listing has their counts; see `listNamed`.
+ * Fetches a few named queues with counts that are recent enough to decide on a deletion: `GET /api/queues/{vhost}/{name}`
+ * for each. Returns `undefined` if only a listing of the virtual host has reliable counts for them; see `listNamed`.
  */
 export const listNamedQueuesWithCounts = (
   client: HttpClient,

@@ -30,7 +30,7 @@ export const listFlags = (client: HttpClient) =>
  */
 const khepriFlag = 'khepri_db'
 
-/** Whether a flag of `listFlags` shows that Khepri is the metadata store. */
+/** Whether a feature flag is `khepri_db` and enabled, which means that Khepri is the metadata store. */
 export const isKhepriEnabled = ({name, state}: FeatureFlag): boolean => name === khepriFlag && state === 'enabled'
 
 /** Lists the stable feature flags that are not enabled: `GET /api/feature-flags`. */

@@ -11,7 +11,7 @@ export interface FederationLink {
   node: string
   vhost: string
   type: 'exchange' | 'queue'
-  /** `starting`, `running`, `error`, `shutdown`. */
+  /** The status of the link: `starting`, `running`, `error` or `shutdown`. */
   status: string
   /** When the status changed. The hour may have only one digit. */
   timestamp: string

@@ -6,7 +6,7 @@ import * as vhosts from './vhosts.js'
 
 export type Alarm = nodes.NodeAlarm
 
-/** Resource names that differ between the API and rabbitmqctl. */
+/** rabbitmqctl's names for the resources of alarms, keyed by the API's names where the two differ. */
 const resourceNames: Readonly<Record<string, Alarm['resource']>> = {'disk space': 'disk'}
 
 const readAlarms = ({passed, alarms}: HealthCheckResult): Alarm[] =>
@@ -78,7 +78,10 @@ export async function fetchCheck(client: HttpClient, check: string): Promise<Hea
   }
 }
 
-/** Like `fetchCheck` (`GET /api/health/checks{check}`), but returns `undefined` if the RabbitMQ version lacks the check. */
+/**
+ * Runs a health check on the serving node: `GET /api/health/checks{check}`. Returns `undefined` if the RabbitMQ version
+ * lacks the check.
+ */
 export const fetchCheckIfSupported = (client: HttpClient, check: string) =>
   fetchCheck(client, check).catch(ignoreError(UnsupportedFeature))
 
@@ -104,7 +107,7 @@ export async function listLocalAlarms(client: HttpClient, node: string | undefin
 /**
  * Replaces the alarms in the statistics of running nodes with the current ones: `GET /api/health/checks/alarms`.
  *
- * @param listed if it is a promise, the two requests run in parallel
+ * @param listed the nodes of `GET /api/nodes`. If it is a promise, the two requests run in parallel
  */
 export async function withAlarms<T extends {name: string; running?: boolean}>(
   client: HttpClient,
@@ -166,14 +169,14 @@ export const checkQuorum = (client: HttpClient) => fetchCheck(client, '/node-is-
 export const checkMirrors = (client: HttpClient) => fetchCheck(client, '/node-is-mirror-sync-critical')
 
 /**
- * Checks that the metadata store is initialized: `GET /api/health/checks/metadata-store/initialized` (since 4.0.6).
+ * Checks that the metadata store is initialised: `GET /api/health/checks/metadata-store/initialized` (since 4.0.6).
  *
  * @throws ToolError (69) on earlier versions
  */
 export const checkMetadataStore = (client: HttpClient) => fetchCheck(client, '/metadata-store/initialized')
 
 /**
- * Checks that the metadata store is initialized and has data:
+ * Checks that the metadata store is initialised and has data:
  * `GET /api/health/checks/metadata-store/initialized/with-data` (since 4.0.6).
  *
  * @throws ToolError (69) on earlier versions

@@ -48,7 +48,7 @@ export async function getForVhost(client: HttpClient, vhost: string): Promise<Li
  * Lists the virtual hosts that have limits: `GET /api/vhost-limits`, or `GET /api/vhost-limits/{vhost}` for each of a
  * few.
  *
- * @param names default: all
+ * @param names the virtual hosts to read; by default, all
  */
 export async function listForVhosts(client: HttpClient, names?: readonly string[]): Promise<VhostLimits[]> {
   if (!names) return listAllVhostLimits(client)
@@ -178,8 +178,8 @@ const findUnknownTerm = (error: unknown) =>
   HttpError.is(error, 400) ? /^Unrecognised terms \[(.*)\] in user-limits$/s.exec(error.reason)?.[1] : undefined
 
 /**
- * Returns the error for rejected user limits. rabbitmqctl reports all unknown limits in one error, so each unknown
- * limit is sent in turn to collect the broker's reasons. That changes nothing.
+ * Returns the error for rejected user limits. rabbitmqctl reports all unknown limits in one error, so each unknown limit
+ * is sent in turn to collect the broker's reasons. The broker rejects each of these requests, so no limit changes.
  */
 async function combineUnknownLimitErrors(
   client: HttpClient,

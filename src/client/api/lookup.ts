@@ -16,7 +16,7 @@ import {noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
-/** The errors of a request for one object after which a listing may still tell whether the object exists. */
+/** The errors that leave open whether a requested object exists. `findOrList` then falls back to a listing. */
 const inconclusiveErrors = [HttpError, InvalidName, MissingFromApi, UnsupportedFeature, BrokerError, QueueUnavailable]
 
 /**
@@ -41,8 +41,8 @@ export async function findOrList<Key, T>(
 }
 
 /**
- * Like `vhosts.list`, for the named virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are few and
- * the user may read them.
+ * Fetches those of the named virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are few and the user
+ * may read them, or else `GET /api/vhosts`.
  */
 export async function listNamedVhosts(
   client: HttpClient,

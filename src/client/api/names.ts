@@ -3,7 +3,7 @@ import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import {noStatistics} from './statistics.js'
 
-/** Resource types, named as in the API. */
+/** The types of objects whose names `listNames` can list. Most are spelt as in the API's paths. */
 export type NameKind =
   | 'connections'
   | 'exchanges'

@@ -5,7 +5,10 @@ import {poll} from '../../lib/poll.js'
 interface NewObjects<List, Item> {
   initial: List
   list(): Promise<List>
-  /** Selects the objects that lack statistics. It must omit those that `initial` lacks, or churn would prolong the wait. */
+  /**
+   * Selects the objects that lack statistics. It must omit objects that were not in the `initial` list, or a steady supply
+   * of new objects would prolong the wait.
+   */
   selectPending(listed: List): Item[]
   /** Requests one object, and tells whether it still exists without statistics. It may throw for 404. */
   isPending(item: Item): Promise<boolean>
@@ -13,10 +16,13 @@ interface NewObjects<List, Item> {
   timeoutMs: number
 }
 
-/** The most objects that are polled. A node collects the statistics of all its objects at once, so a few are enough. */
+/**
+ * The most new objects that are polled individually for their first statistics. A node collects the statistics of all its
+ * objects at once, so a few are enough.
+ */
 const maxPolledObjects = 8
 
-/** The errors of a request for one object after which only the list tells what has become of the object. */
+/** The errors that leave the state of a polled object unknown. Polling then stops, and the whole list is requested again. */
 const inconclusiveErrors = [HttpError, InvalidName, UnexpectedResponse]
 
 /**

@@ -20,13 +20,16 @@ export async function getClusterName(client: HttpClient): Promise<string> {
   return (await client.get<{cluster_name: string}>('/overview', query, {cluster_name: 'string'})).cluster_name
 }
 
-/** Fetches the type that a virtual host without a default queue type inherits: `GET /api/overview` (4.0 and later). */
+/** Fetches the queue type that a virtual host without a default queue type inherits: `GET /api/overview` (4.0 and later). */
 export async function findDefaultQueueType(client: HttpClient): Promise<string | undefined> {
   const query = {columns: 'rabbitmq_version,default_queue_type', ...noStatistics}
   return (await client.get<{default_queue_type?: string}>('/overview', query)).default_queue_type
 }
 
-/** Listing this many queues takes a broker about as long as rmqctl takes to start. */
+/**
+ * The most queues for which a listing counts as cheap. Listing this many queues takes a broker about as long as rmqctl
+ * takes to start.
+ */
 const maxCheapQueueCount = 1000
 
 /** Whether the cluster is known to have so many queues that listing them is slow: `GET /api/overview`. */
@@ -39,7 +42,10 @@ export async function countObjects(client: HttpClient, kind: 'queues' | 'exchang
   return Number(totals?.[kind])
 }
 
-/** Beyond this number of objects, a cluster-wide listing approaches the limits of 60 seconds and 100 MB. */
+/**
+ * The most objects that are listed cluster-wide in one request. Beyond it, a listing approaches the limits of 60 seconds
+ * and 100 MB.
+ */
 const maxClusterWideObjects = 20_000
 
 /**
@@ -66,12 +72,12 @@ export interface ClusterTotals {
 }
 
 /**
- * The seconds between the samples of the message totals. The overview reports its latest sample as the total, so the
- * samples of `trendQuery` would make it up to 20 s old.
+ * The seconds between the samples of the message totals. The overview reports its latest sample as the total, so the usual
+ * interval of `trendQuery` would make the total up to 20 s old.
  */
 const totalsSampleInterval = 5
 
-/** Fetches cluster-wide totals, rates and the samples of `trendQuery`: `GET /api/overview`. */
+/** Fetches cluster-wide totals and message rates, with their recent history: `GET /api/overview`. */
 export async function getTotals(client: HttpClient): Promise<ClusterTotals> {
   const columns = `cluster_name,rabbitmq_version,disable_stats,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`
   const totals = await client.get<ClusterTotals>(

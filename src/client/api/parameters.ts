@@ -28,7 +28,7 @@ export type GlobalParameter = {
  *
  * @param requiredVhosts the virtual hosts whose parameters must be readable; `undefined` for all. Other unreadable ones
  *   are omitted.
- * @param component default: all
+ * @param component such as `shovel`; by default, all components
  * @throws ToolError (69) with the path of a required parameter that is unreadable
  */
 export async function list(

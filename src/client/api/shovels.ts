@@ -20,7 +20,7 @@ export interface Shovel {
   vhost?: string
   type: 'static' | 'dynamic'
   node: string
-  /** `starting`, `running`, `terminated`; from 4.0 on also `blocked`, `flow`. */
+  /** The state of the shovel: `starting`, `running`, `terminated`; from 4.0 on also `blocked`, `flow`. */
   state: string
   /** When the state changed. The hour may have only one digit. */
   timestamp: string
@@ -51,7 +51,7 @@ type Termination =
   | {cause: 'messageTooLarge'; messageBytes: number; maxBytes: number}
   | {cause: 'connectionCrashed' | 'channelClosed' | 'other'}
 
-/** Recognizes the cause in the `reason` of a shovel. */
+/** Recognises the cause in the `reason` of a shovel. */
 export function parseTermination(reason: string): Termination {
   const [, size, limit] = /message size (\d+) is larger than (?:configured )?max size (\d+)/.exec(reason) ?? []
   if (limit !== undefined) return {cause: 'messageTooLarge', messageBytes: Number(size), maxBytes: Number(limit)}
@@ -60,8 +60,8 @@ export function parseTermination(reason: string): Termination {
 }
 
 /**
- * The broker has failed to list the shovels (69). The broker cannot encode a `reason` that is not UTF-8, and then fails
- * the whole listing (seen on 4.2.5).
+ * Thrown when the broker fails to list the shovels (69). It cannot encode a `reason` that is not UTF-8, and then fails the
+ * whole listing (seen on 4.2.5).
  */
 export class ShovelStatesUnavailable extends ToolError {
   constructor() {
@@ -71,7 +71,8 @@ export class ShovelStatesUnavailable extends ToolError {
 }
 
 /**
- * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. A `reason` can quote a message.
+ * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. The `reason` of a terminated shovel is unchanged, and may
+ * contain the body of a message.
  *
  * @param vhost must exist and be accessible; by default, the shovels of all virtual hosts and the static ones are
  *   listed
@@ -89,7 +90,9 @@ export async function listVerbatim(client: HttpClient, vhost?: string): Promise<
     )
 }
 
-/** Like `listVerbatim`, with reasons that are safe to print: `GET /api/shovels[/{vhost}]`. */
+/**
+ * Lists the shovels of all nodes, with any message data cut from their termination reasons: `GET /api/shovels[/{vhost}]`.
+ */
 export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]> {
   const statuses = await listVerbatim(client, vhost)
   return statuses.map((status) => (status.reason ? {...status, reason: withoutValues(String(status.reason))} : status))
@@ -99,7 +102,7 @@ export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]
  * Lists the virtual hosts in which the user has no permissions: `GET /api/users/{user}/permissions` and
  * `GET /api/vhosts`. Their shovels are not listed, even for administrators.
  *
- * @param onlyVhost default: all
+ * @param onlyVhost the only virtual host to check; by default, all
  * @returns `undefined` for a user of another backend, such as OAuth 2
  */
 export async function listInaccessibleVhosts(client: HttpClient, onlyVhost?: string): Promise<string[] | undefined> {

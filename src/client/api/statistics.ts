@@ -17,7 +17,8 @@ export const resetAll = (client: HttpClient) => client.delete('/reset')
 export const noStatistics = {disable_stats: 'true'} as const
 
 /**
- * Like `noStatistics`, for queues with their message counts. It takes a tenth of the time of a request with statistics.
+ * Query parameters that bypass the statistics database, but keep the message counts of queues. Such a request takes a
+ * tenth of the time of one with statistics.
  */
 export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
@@ -106,7 +107,8 @@ export type MessageStats = Partial<Record<'publish' | 'deliver_get' | 'ack' | 'r
   Partial<Record<`${'publish' | 'deliver_get' | 'ack' | 'redeliver'}_details`, MetricDetails>>
 
 /**
- * Requests five minutes of queue lengths at 20-second intervals, and one minute of message rates at 5-second intervals.
+ * Query parameters that request five minutes of queue lengths at 20-second intervals, and one minute of message rates at
+ * 5-second intervals.
  */
 export const trendQuery = {lengths_age: '300', lengths_incr: '20', msg_rates_age: '60', msg_rates_incr: '5'}
 

@@ -5,7 +5,7 @@ import {nodeSupports} from './versions.js'
 /** The characters that Erlang's string:trim/1 removes. */
 const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
 
-/** Tags that the API would trim. */
+/** The patterns of the user tags and virtual host tags from which the API would trim whitespace. */
 const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
 
 /**

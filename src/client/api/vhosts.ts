@@ -27,7 +27,7 @@ import {assertSupported, nodeSupports} from './versions.js'
 export type Vhost = {
   name: string
   description?: string
-  /** An array, or an empty string if the virtual host was created without tags. */
+  /** The tags of the virtual host: an array, or an empty string if it was created without tags. */
   tags?: string[] | string
   /** The type of queues that are declared without one. 3.10 returns the string `undefined` if there is none. */
   default_queue_type?: string
@@ -58,7 +58,7 @@ export function list(client: HttpClient, fields: string[]): Promise<Vhost[]> {
   return client.list<Vhost>('/vhosts', {columns, ...noStatistics}, {name: 'string'}, isDeleted)
 }
 
-/** Lists the names of the virtual hosts that `list` returns: `GET /api/vhosts`. */
+/** Lists the names of the virtual hosts visible to the user: `GET /api/vhosts`. */
 export const listNames = async (client: HttpClient) => (await list(client, ['name'])).map(({name}) => name)
 
 /**
@@ -279,8 +279,8 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 }
 
 /**
- * Lists the objects of one resource in a virtual host: `GET /api/{resource}/{vhost}`. If the name is not a valid path
- * segment, filters them from `GET /api/{resource}`. There are none if the RabbitMQ version lacks the resource.
+ * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. If the name is not a
+ * valid path segment, filters them from `GET /api/{resource}`. There are none if the RabbitMQ version lacks the resource.
  *
  * @param name `undefined` for all virtual hosts that the user can access; each item then has a `vhost` field
  * @param fetchItems requests the items at a path, with any additional fields
@@ -311,8 +311,8 @@ export async function listContents<T>(
 }
 
 /**
- * Like `listContents` (`GET /api/{resource}/{vhost}`), but returns an empty array for an unknown virtual host, as
- * rabbitmqctl does.
+ * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. Returns an empty
+ * array for an unknown virtual host, as rabbitmqctl does.
  */
 export async function listContentsOrEmpty<T>(...args: Parameters<typeof listContents<T>>): Promise<T[]> {
   return (await listContents(...args).catch(ignoreError(VhostNotFound))) ?? []
@@ -331,7 +331,8 @@ export async function withNameSuggestion(client: HttpClient, name: string, error
 
 /**
  * Whether every object of a virtual host looks missing to the user, even its default exchange:
- * `GET /api/exchanges/{vhost}/amq.default`. `explainNotFound` tells why. A version that responds with 401 hides nothing.
+ * `GET /api/exchanges/{vhost}/amq.default`. `explainNotFound` tells why. The result is false if the broker refuses access
+ * openly, with 401.
  */
 export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boolean> =>
   client.get(path`/exchanges/${name}/amq.default`, {...noStatistics, columns: 'name'}).then(

@@ -4,7 +4,10 @@ import type {HttpRequest} from './endpoint.js'
 import type {Guard} from './guards.js'
 import {isFailedLogin, type RequestAttempt} from './response.js'
 
-/** A guard that `HttpClient.withGuard` has added to a client, and the state of that guard. */
+/**
+ * A check that runs before each write of a client (see `HttpClient.withGuard`), and the first write that it has let
+ * through.
+ */
 export interface GuardState {
   guard: Guard
   /** The first write that the guard has let through and that may have taken effect. */
@@ -13,7 +16,7 @@ export interface GuardState {
 
 interface AttemptOptions {
   delays: RetryDelays
-  /** The guards of the write, in the order in which they are called. */
+  /** The checks to run before each attempt of the write, in the order in which they are called. */
   guards?: readonly GuardState[] | undefined
   /** The set that contains the write for as long as the write may be taking effect. */
   inFlight?: Set<HttpRequest>
@@ -25,7 +28,10 @@ const refusalStatuses = [401, 403, 404, 429]
 const mayHaveTakenEffect = (attempt: RequestAttempt) =>
   attempt.response ? !refusalStatuses.includes(attempt.response.status) : attempt.wasSent
 
-/** Returns a copy of a write that calls its guards before each attempt, and records the time between attempts. */
+/**
+ * Returns a copy of a write request that runs its guards (precondition checks) before each attempt, and records the time
+ * between attempts.
+ */
 export function observeAttempts(original: HttpRequest, {delays, guards = [], inFlight}: AttemptOptions): HttpRequest {
   let previousAttemptAt: number | undefined
   let isUncertain = false

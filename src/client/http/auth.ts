@@ -51,7 +51,7 @@ export function readExpiry(credentials: Credentials): number {
 /** Describes the user of a request in error messages. Contains no secrets. */
 export interface CredentialsDescription {
   name: string
-  /** The credentials that a 401 response refuses, as a noun phrase such as `the token`. */
+  /** How the message for a 401 response names the credentials, as a noun phrase such as `the token`. */
   secret: string
   /** What to check after a 401 response. */
   advice: string | undefined

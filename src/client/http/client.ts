@@ -49,7 +49,10 @@ const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
  * A request passes through a Reader or a Writer, the Sender (errors), the Failover (retries) and an Endpoint (one URL).
  */
 export class HttpClient {
-  /** The client from which `withGuard` has derived this one, or else itself. Caches use it as their key. */
+  /**
+   * The original client if this one comes from `withGuard`, and otherwise this client. Caches use it as their key, so that
+   * both share their entries.
+   */
   readonly unguarded: HttpClient
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
@@ -75,7 +78,7 @@ export class HttpClient {
     })
   }
 
-  /** The changes that are completed or in flight. */
+  /** The tracker of the write requests that are completed or in flight. */
   get changes(): ChangeTracker {
     return this.#failover.changes
   }
@@ -158,8 +161,9 @@ export class HttpClient {
   }
 
   /**
-   * With `wait_for_statistics`, waits until the statistics include everything that happened before the command. It does
-   * so once, and never between the changes of a command. `get` and `list` call it for the fields that need it.
+   * If the setting `wait_for_statistics` is on, waits until the statistics include everything that happened before the
+   * command. It does so once, and never between the changes of a command. `get` and `list` call it for the fields that
+   * need it.
    *
    * @returns whether it has waited
    */
@@ -168,8 +172,9 @@ export class HttpClient {
   }
 
   /**
-   * Waits for a fixed time. @param subject as for `waitFor`
+   * Waits for a fixed time, and tells the user why if that takes long.
    *
+   * @param subject completes "Waiting for …"
    * @throws ToolError (75) at once, if the timeout would expire first
    */
   async pause(subject: string, durationMs: number): Promise<void> {
@@ -257,16 +262,16 @@ export class HttpClient {
   }
 
   /**
-   * Like `postAndRead`, for a POST request without side effects. It is not counted as a change, and a lost response
-   * throws the underlying error instead of UnknownOutcome.
+   * Sends a POST request without side effects, and parses the response body. It is not counted as a change, and a lost
+   * response throws the underlying error instead of UnknownOutcome.
    */
   async postReadOnly(path: string, body: unknown): Promise<ParsedBody> {
     return this.#writer.sendReadOnly({method: 'POST', path: `/api${path}`, body: await stringify(body)})
   }
 
   /**
-   * Sends a request that the user has written. A write is not repeated if its response is lost, because even a PUT or a
-   * DELETE may be unsafe to repeat, such as a purge.
+   * Sends a request whose method, path and body come from the user, as with `rmqctl api`. A write is not repeated if its
+   * response is lost, because even a PUT or a DELETE may be unsafe to repeat, such as a purge.
    *
    * @param path encoded as by the `path` tag, with any query
    * @param json must be valid, so that the `ChangeCheck` sees what the broker will see
@@ -290,8 +295,8 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client that calls `guard` before each attempt other than a GET, after the guards of this client. It shares
-   * this client's connections and deadline.
+   * Returns a client that runs a check (`guard`) before each attempt of a write, after the guards of this client. It
+   * shares this client's connections and deadline.
    */
   withGuard(guard: Guard): HttpClient {
     const guards = [...(this.#overrides.guards ?? []), {guard}]
@@ -376,7 +381,10 @@ export class HttpClient {
     return this.#sendChecked(request, {method, path, body}, outcomeIfLost)
   }
 
-  /** Runs the ChangeCheck, sends the change, and then shows any warning of the check. */
+  /**
+   * Runs the client's `checkChange` hook, such as the lockout check, sends the write, and then shows any warning of the
+   * check.
+   */
   async #sendChecked(request: HttpRequest, change: ChangeRequest, outcomeIfLost: ChangeOptions['outcomeIfLost']) {
     let warning: string | undefined
     const guard = await runCheck(this, async () => {

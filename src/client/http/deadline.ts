@@ -24,7 +24,7 @@ export class Deadline {
   isExpired = false
   /** The limit to report in a timeout error, or 0 if there is no budget. */
   limitMs: number
-  /** Whether the deadline has expired because of `limitResponse`. */
+  /** Whether the deadline has expired because the response did not begin in time; see `limitResponse`. */
   isResponseOverdue = false
   onExpire = () => {}
   readonly #budget: TimeBudget | undefined

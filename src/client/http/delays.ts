@@ -5,10 +5,14 @@ import {Mutex} from '../../lib/parallel.js'
 export class RetryDelays {
   /** The waits, timed by `clock.now` and sorted by their ends. They overlap if several requests have waited at once. */
   readonly #intervals: {startMs: number; endMs: number}[] = []
-  /** The lock that a write holds while it repeats its checks behind a rate limiter. */
+  /** The lock that lets only one write at a time repeat its precondition checks while requests are rate limited. */
   readonly checkLock = new Mutex()
 
-  /** Records a delay that ends now. @param startMs by `clock.now` */
+  /**
+   * Records a wait for a retry that ends now.
+   *
+   * @param startMs when the wait began, as returned by `clock.now()`
+   */
   add(startMs: number): void {
     this.#intervals.push({startMs, endMs: clock.now()})
   }
@@ -25,7 +29,11 @@ export class RetryDelays {
     }
   }
 
-  /** Returns for how many milliseconds at least one request has waited. @param sinceMs by `clock.now` */
+  /**
+   * Returns for how many milliseconds at least one request has waited for a retry.
+   *
+   * @param sinceMs the start of the period to measure, as returned by `clock.now()`
+   */
   sumSince(sinceMs: number): number {
     let sumMs = 0
     let countedFromMs = Number.POSITIVE_INFINITY

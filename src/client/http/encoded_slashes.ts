@@ -18,8 +18,9 @@ interface Probe extends RequestLine {
 const slashProbe: Probe = {method: 'GET', path: '/api/whoami%2F', status: 400}
 
 /**
- * The encodings that reverse proxies alter. RabbitMQ looks up both probe paths among its static files, where a slash in
- * a name is a bad request (400) and any other name is not found (404). The altered path `/api/whoami/` exists (200).
+ * The encoded slashes that reverse proxies may alter, each with the test request (probe) that detects it. RabbitMQ looks
+ * up both probe paths among its static files, where a slash in a name is a bad request (400) and any other name is not
+ * found (404). The altered path `/api/whoami/` exists (200).
  */
 const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
   [/%2F/, slashProbe],
@@ -28,8 +29,8 @@ const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
 ]
 
 /**
- * Returns the probes needed for a request whose path a reverse proxy could rewrite to that of another object. The array
- * is empty if the path contains no encoded slash.
+ * Returns the test requests (probes) that show whether a reverse proxy would rewrite a request's path to that of another
+ * object. The array is empty if the path contains no encoded slash.
  */
 export function findProbes({path}: RequestLine): Probe[] {
   const [pathname = ''] = path.split('?', 1)
@@ -39,7 +40,8 @@ export function findProbes({path}: RequestLine): Probe[] {
 type SendProbe = (request: Omit<Probe, 'status'>) => Promise<RequestAttempt>
 
 /**
- * Sends a probe, and any further requests that are needed to interpret its response.
+ * Tests whether an encoded slash reaches the broker: sends a probe request, and any further requests that are needed to
+ * interpret its response.
  *
  * @param label the URL and any proxy, for error messages
  * @returns `undefined` if the path has reached the broker unaltered, or else the attempt to report in place of the request
@@ -60,7 +62,7 @@ export async function runProbe(probe: Probe, send: SendProbe, label: string): Pr
   return findProbeFailure(probe, response, label)
 }
 
-/** Returns the attempt to report for an unexpected response to a probe, or `undefined` for the expected response. */
+/** Returns the failure to report if a test request with an encoded slash got an unexpected response, or else `undefined`. */
 function findProbeFailure(probe: Probe, response: HttpResponse, label: string): RequestAttempt | undefined {
   const {status} = response
   if (status === probe.status && !isHtml(response)) return undefined
@@ -72,7 +74,7 @@ function findProbeFailure(probe: Probe, response: HttpResponse, label: string): 
 
 const notSent = (error: unknown): RequestAttempt => ({error, wasSent: false})
 
-/** Requests an exchange that every broker predeclares in the virtual host `/`. */
+/** A request with an encoded slash, for an exchange that every broker predeclares in the virtual host `/`. */
 const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
 
 /**

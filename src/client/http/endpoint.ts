@@ -40,7 +40,7 @@ export interface HttpRequest {
   path: string
   /** Headers in addition to those sent with every request. */
   headers?: Record<string, string>
-  /** The serialized JSON body. */
+  /** The serialised JSON body. */
   body?: string | undefined
   /** Receives the undecoded response body, for `HttpClient.sendRaw`. If it is set, the response has `bytes`. */
   onRawBody?: (bytes: Buffer) => void
@@ -49,15 +49,15 @@ export interface HttpRequest {
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
   /**
-   * The URLs of the endpoints that have refused the login of this write, including before an OutdatedCheck restarted
-   * the write.
+   * The URLs of the endpoints that have refused the login of this write. They are remembered if the write starts over to
+   * repeat a check (OutdatedCheck).
    */
   refusingUrls?: ReadonlySet<string>
   /** Wraps each attempt to send the request. It is called after any wait for a rate limiter. */
   intercept?: (attempt: () => Promise<RequestAttempt>) => Promise<RequestAttempt>
 }
 
-/** How far one attempt to send a request has got. Times are by `clock.now`. */
+/** How far one attempt to send a request has got. Its times are values of `clock.now()`. */
 class AttemptProgress {
   readonly startMs = clock.now()
   readonly deadline: Deadline
@@ -109,7 +109,7 @@ export class Endpoint {
   latencyMs = Number.POSITIVE_INFINITY
   /** The URL and any proxy or tunnel, as shown in messages. */
   readonly #label: string
-  /** The paths of the probes that reached the broker unaltered. */
+  /** The paths of the test requests whose encoded slashes have reached the broker unaltered. */
   readonly #unalteredPaths = new Set<string>()
   readonly #rateLimitQueue: RateLimitQueue
   #dispatcher: Promise<Dispatcher> | undefined

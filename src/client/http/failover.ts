@@ -42,7 +42,7 @@ interface ClusterState {
   hasWarned: boolean
 }
 
-/** How long `pin` waits for each endpoint, and `Login` for the confirmation of a refusal. */
+/** The timeout of a test request to one endpoint, such as one that identifies its node or confirms a refused login. */
 const probeTimeoutMs = 5000
 const probeBudget: TimeBudget = {endpointMs: probeTimeoutMs, remainingMs: probeTimeoutMs, totalMs: probeTimeoutMs}
 
@@ -120,7 +120,7 @@ export class Failover {
     return undefined
   }
 
-  /** The number of configured endpoints, also for an instance from `pin`. */
+  /** The number of configured endpoints, even if `pin` has restricted this instance to one. */
   get endpointCount(): number {
     return this.#cluster.allEndpoints.length
   }
@@ -129,14 +129,18 @@ export class Failover {
     return this.#cluster.delays
   }
 
-  /** The endpoint that is tried first: the one that responded last, or the one after an endpoint that dropped a change. */
+  /**
+   * The endpoint that is tried first. It is the one that responded last, or the next one if the connection broke during a
+   * write.
+   */
   get current(): Endpoint {
     return this.#cluster.current
   }
 
   /**
-   * Tries the endpoints in turn until one responds, and retries the whole sequence if none does. A change does not fail
-   * over once an endpoint may have received it. If that endpoint drops it, later requests start with the next one.
+   * Tries the endpoints in turn until one responds, and retries the whole sequence if none does. A write does not fail
+   * over once an endpoint may have received it. If the connection then breaks, later requests start with the next
+   * endpoint.
    *
    * @param credentials overrides the credentials of all endpoints
    * @returns the response, which may have an error status

@@ -10,8 +10,8 @@ export const findUserNameError = (name: string): InvalidName | undefined =>
     : undefined
 
 /**
- * Returns a request that reaches the object that its path names. From 3.13 on, `/api/queues/detailed` lists the queues
- * of all virtual hosts, unless a header selects one.
+ * Adjusts a request for an object whose name collides with a fixed API route, such as a virtual host named `detailed`.
+ * From 3.13 on, `/api/queues/detailed` lists the queues of all virtual hosts, unless a header selects one.
  *
  * @throws InvalidName (65) if no request can reach the object
  */

@@ -10,25 +10,26 @@ import type {RetryDelays} from './delays.js'
  */
 export type Guard = (hasWritten: boolean) => Promise<void> | void
 
-/** Thrown by a guard to have the client repeat a check, and then try the write again. */
+/** Thrown just before a write if the check of its precondition is too old. The client calls `repeat`, and tries again. */
 export class OutdatedCheck extends Error {
   constructor(readonly repeat: () => Promise<void>) {
     super()
   }
 }
 
-/** Thrown by a guard if the broker already has the state that the write would bring about. */
+/** Thrown by the check before a write if the broker already has the state that the write would bring about. */
 export class AlreadyApplied extends Error {}
 
 /** The maximum number of times that one check is repeated for one write. */
 const maxRepetitions = 5
 
-/** A rate limiter that has delayed a request within this time is probably still at its limit. */
+/** How long after it has delayed a request a rate limiter is assumed to be still at its limit. */
 const recentMs = 5000
 
 /**
- * Calls `send` until it no longer throws OutdatedCheck, and repeats each outdated check. Behind a rate limiter, only
- * one write at a time repeats its checks, because the checks of other writes would delay it again.
+ * Sends a request, and starts over whenever the check of a precondition is too old (OutdatedCheck), after repeating that
+ * check. Behind a rate limiter, only one write at a time repeats its checks, because the checks of other writes would
+ * delay it again.
  *
  * @param url for the error message
  * @throws ToolError (75) if a check is outdated after each repetition

@@ -5,17 +5,23 @@ import {describeFailedLogin, type HttpResponse, isFailedLogin, type RequestAttem
 
 /** How long a node gets to finish booting or stopping, before credentials that it has refused are tried once more. */
 const confirmationDelayMs = 3000
-/** A token is renewed this long before it expires, or after half its lifetime if that is later. */
+/** How long before its expiry a token is renewed. A short-lived token is renewed after half its lifetime instead. */
 const renewalMarginMs = 60_000
 /** How long the renewal of a refused token may keep failing. An identity provider can restart in this time. */
 const maxRenewalOutageMs = 60_000
-/** The limit on concurrent requests with credentials that may be wrong. Directories often lock at five failures. */
+/**
+ * The limit on concurrent requests with credentials that may be wrong. LDAP directories often lock an account after five
+ * failed logins.
+ */
 const maxUnconfirmedRequests = 3
-/** How long `maxUnconfirmedRequests` does not apply after the broker has accepted a login. */
+/**
+ * How long credentials count as correct after the broker has accepted them. Meanwhile, `maxUnconfirmedRequests` does not
+ * limit concurrent requests.
+ */
 const confirmedForMs = 400
 /**
- * The longest that `maxUnconfirmedRequests` delays a request. The requests in flight may be waiting for an unreachable
- * node.
+ * The longest that a request waits for earlier ones to confirm the credentials. The requests in flight may be waiting for
+ * an unreachable node.
  */
 const maxQueueingMs = 1000
 
@@ -34,9 +40,7 @@ export type Send = (credentials: Credentials) => Promise<RequestAttempt>
  */
 export class Login {
   #credentials: Promise<Credentials> | undefined
-  /**
-   * When to renew the token. The time is by `Date.now`, because a token also expires while the machine is suspended.
-   */
+  /** When to renew the token. It is a value of `Date.now()`, because a token also expires while the machine is suspended. */
   #renewAt = Number.POSITIVE_INFINITY
   #acceptedAt = Number.NEGATIVE_INFINITY
   /** When the renewal of a refused token began to fail. An accepted login ends that outage. */
@@ -137,7 +141,10 @@ export class Login {
     }
   }
 
-  /** Decides with at most one login whether a refusal is final. */
+  /**
+   * Handles a refused login: renews the token if possible, and decides with at most one more login whether the refusal is
+   * final.
+   */
   async #recover(probe: Send, refusal: HttpResponse): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)
     if (hasWorked) await clock.sleep(confirmationDelayMs)

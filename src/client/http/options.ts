@@ -65,12 +65,13 @@ export interface Tunnel {
   /** Connects to the host and port of a URL, after reopening the tunnel if it has dropped. @throws ToolError */
   connect(url: URL, timeoutMs: number): Promise<Socket>
   /**
-   * Returns the failure that the tunnel has reported since `startMs` (by `clock.now`), to explain a closed connection.
+   * Returns the failure that the tunnel has reported since `startMs` (a value of `clock.now()`), to explain a closed
+   * connection.
    */
   findFailureSince?(startMs: number): Promise<string | undefined>
 }
 
-/** How changes may affect the user that rmqctl logs in as. */
+/** The settings that control how changes may affect the user that rmqctl logs in as. */
 export interface AccountSettings {
   /** Whether the user keeps the permissions that the API gives it in the virtual hosts that it creates. */
   keepsCreatorPermissions?: boolean
@@ -89,7 +90,7 @@ export interface Target extends AccountSettings {
   /** An HTTP proxy. A target has at most one of `proxy` and `tunnel`. */
   proxy?: ForwardProxy
   tunnel?: Tunnel
-  /** Headers for a gateway, by lowercase name. They may be secrets. */
+  /** Additional HTTP headers, such as the API key of a gateway, by lowercase name. They may be secrets. */
   headers?: Record<string, string>
 }
 

@@ -8,12 +8,15 @@ import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
 /** The parsed body of a response. */
 export interface ParsedBody {
   value: unknown
-  /** Identifies the response in error messages; see `describeSource`. */
+  /** Identifies the response in error messages, as in `http://mq:15672 responded to GET /api/overview`. */
   source: string
 }
 
 interface ParseOptions {
-  /** Repeats the request for Erlang terms, which unlike the API's JSON distinguish null from the text `undefined`. */
+  /**
+   * Repeats the request to get the response as Erlang terms, which unlike the API's JSON distinguish null from the text
+   * `undefined`.
+   */
   fetchTerms: () => Promise<HttpResponse>
   warn: (warning: string) => void
 }

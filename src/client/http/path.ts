@@ -11,7 +11,7 @@ export function path(strings: TemplateStringsArray, ...segments: string[]): stri
   return String.raw({raw: strings}, ...segments.map(encodeSegment))
 }
 
-/** Whether `path` accepts the name of an object on the broker. */
+/** Whether the name of an object can be a segment of an API path. The empty name, `.` and `..` cannot. */
 export const isAddressable = (name: string): boolean => !/^\.{0,2}$/.test(name)
 
 function encodeSegment(segment: string): string {

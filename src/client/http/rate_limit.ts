@@ -4,9 +4,14 @@ import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
 /** The first wait after a 429. It doubles with each further one. */
 const minWaitMs = 100
-/** The shortest wait that counts as a retry. A shorter wait only adapts to the permitted rate. */
+/**
+ * The shortest wait after a 429 that uses up one of a request's retries. A shorter wait only adapts to the permitted rate.
+ */
 const countedWaitMs = 1000
-/** How long a request may hold up the queue. A rate limiter rejects at once, so a slower request has been admitted. */
+/**
+ * How long a request may hold up the others that are waiting to be sent after a 429. A rate limiter rejects at once, so a
+ * slower request has been admitted.
+ */
 const admissionMs = 1000
 
 interface RetryLimits {
@@ -24,7 +29,7 @@ const isRejected = ({response}: RequestAttempt) => response?.status === 429
  */
 export class RateLimitQueue {
   readonly #delays: RetryDelays
-  /** The turn of the last request in the queue. It resolves to whether that request was still rejected in the end. */
+  /** Resolves when the last waiting request has had its turn, to whether it was still rejected with 429 in the end. */
   #lastTurn: Promise<boolean> | undefined
   #resumesAt = Number.NEGATIVE_INFINITY
 

@@ -10,7 +10,7 @@ import type {Sender} from './sender.js'
 import type {StatisticsWait} from './statistics_wait.js'
 
 /**
- * The listings that can fail briefly with an empty 500 on a healthy node:
+ * Matches the paths of the listings that can fail briefly with an empty 500 on a healthy node:
  * - when the node's first two requests race to start its cache (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19)
  * - while a stream is being declared and has no process yet (rabbit_amqqueue_process:format/1; seen on 3.10.8)
  * - while a user or virtual host is being deleted (seen on 4.2.5 for users)
@@ -21,7 +21,10 @@ const listingPattern = /^\/(queues|exchanges|connections|channels|consumers|vhos
 const listingBackoffMs = 250
 
 export interface ReaderOptions {
-  /** The wait of the setting `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
+  /**
+   * The wait for fresh statistics, if `wait_for_statistics` is set. The clients of one command share it, so that the
+   * command waits once.
+   */
   statisticsWait?: StatisticsWait | undefined
   responseTimeoutMs?: HttpRequest['responseTimeoutMs']
 }
@@ -73,7 +76,7 @@ export class Reader {
   /**
    * Joins the wait for statistics, if a parallel request has started it.
    *
-   * @returns whether there was a wait. An earlier response is then stale by the time that the caller has both.
+   * @returns whether there was a wait. If so, a response from before the wait is stale.
    */
   async #joinParallelWait(wait: StatisticsWait): Promise<boolean> {
     return wait.hasStarted && (wait.isOver || this.#client.awaitStatistics())

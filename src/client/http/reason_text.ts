@@ -15,7 +15,7 @@ export function decodeReason(value: unknown): unknown {
 
 /**
  * Removes the fragments of a password from the broker's reason for rejecting a URI. The broker splits a password at a
- * delimiter that is not encoded, and quotes the parts, which no redactor recognizes.
+ * delimiter that is not encoded, and quotes the parts, which no redactor recognises.
  */
 const withoutPasswordParts = (reason: string) =>
   reason.replace(
@@ -60,6 +60,6 @@ const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [
   ['internalError', /(^|: )541 /],
 ]
 
-/** Recognizes the cause in the reason of an error response. */
+/** Recognises the cause in the reason of an error response. */
 export const parseCause = (reason: string): BrokerCause | undefined =>
   causePatterns.find(([, pattern]) => pattern.test(reason))?.[0]

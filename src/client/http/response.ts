@@ -121,7 +121,10 @@ export function isFailedLogin(response: HttpResponse): boolean {
     : failedLoginPattern.test(formatReason(reason))
 }
 
-/** Classifies a 401 or 403 by the reason of RabbitMQ (rabbit_web_dispatch_access_control.erl, rabbit_mgmt_util.erl). */
+/**
+ * Tells from RabbitMQ's reason for a 401 or 403 whether it has refused the login or a permission
+ * (rabbit_web_dispatch_access_control.erl, rabbit_mgmt_util.erl).
+ */
 export function readDenial(response: HttpResponse): Denial | undefined {
   if (response.status !== 401 && response.status !== 403) return undefined
   const reason = formatReason(readErrorBody(response)?.reason ?? '')

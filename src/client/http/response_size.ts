@@ -5,7 +5,7 @@ import {getHeapStatistics, setFlagsFromString} from 'node:v8'
  * separately, because each costs more memory than a value.
  */
 const maxCounts = {values: 8_000_000, names: 2000}
-/** The memory for a parsed value, its JSON source and its line of output. */
+/** The estimated memory in bytes that one value of a response takes, including its JSON source and its line of output. */
 const bytesPerValue = 150
 const sampleCount = 100
 const sampleLength = 2000

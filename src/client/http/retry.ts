@@ -10,7 +10,7 @@ interface RetryOptions {
 }
 
 /**
- * Retries a request with exponential backoff and jitter, starting at 50 to 100 ms. Honors the `Retry-After` header.
+ * Retries a request with exponential backoff and jitter, starting at 50 to 100 ms. Honours the `Retry-After` header.
  *
  * @param attempt the first attempt, which failed
  * @returns the first attempt that is not retryable, or the last one

@@ -21,7 +21,7 @@ const maxToleranceMs = 15_000
  * much delay as the last two repetitions have both had, and 1.5 seconds more.
  *
  * @param check must send no write that has such a guard itself
- * @param checkedAt when the caller began to check, by `clock.now`
+ * @param checkedAt when the caller began to check, as returned by `clock.now()`
  */
 export function repeatAfterDelay(client: Client, check: () => Promise<unknown>, checkedAt: number): Guard {
   let startedAt = checkedAt
@@ -51,7 +51,10 @@ export function repeatAfterDelay(client: Client, check: () => Promise<unknown>, 
   }
 }
 
-/** Runs a check, and returns the guard of `repeatAfterDelay` for it. */
+/**
+ * Checks the precondition of a write, and returns a guard for `HttpClient.withGuard`. The guard has the check repeated if
+ * retries delay the write; see `repeatAfterDelay`.
+ */
 export async function runCheck(client: Client, check: () => Promise<unknown>): Promise<Guard> {
   const guard = repeatAfterDelay(client, check, clock.now())
   await check()
@@ -59,8 +62,8 @@ export async function runCheck(client: Client, check: () => Promise<unknown>): P
 }
 
 /**
- * Limits a guard to the first write. Use it if the check would mistake the effect of that write for a change by another
- * client.
+ * Limits a guard, which is a check before each write of a client, to the first write. Use it if the check would mistake
+ * the effect of that write for a change by another client.
  */
 export const untilWritten =
   (guard: Guard): Guard =>
@@ -68,7 +71,8 @@ export const untilWritten =
     hasWritten ? undefined : guard(hasWritten)
 
 /**
- * Writes if a condition holds. The condition is tested again after a delay; see `repeatAfterDelay`.
+ * Sends a write only if a condition holds. The condition is tested again if retries delay the write; see
+ * `repeatAfterDelay`.
  *
  * @param write must use the client that it is given
  * @returns whether the condition has held

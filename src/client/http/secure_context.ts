@@ -8,7 +8,7 @@ type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'che
 /** Loads `node:tls` on first use. A static import would slow down every command that uses plain HTTP. */
 const loadTlsModule = () => process.getBuiltinModule('node:tls')
 
-/** The secure contexts without a client certificate, by their CA certificates. */
+/** The cache of the TLS contexts without a client certificate, by their CA certificates. */
 const cache = new WeakMap<string[], SecureContext>()
 
 /**
@@ -31,7 +31,7 @@ export function toConnectionOptions({
   return {...options, secureContext}
 }
 
-/** Returns the error of Node.js for `host`, unless the certificate is for one of the two names. */
+/** Returns Node.js's hostname mismatch error, or `undefined` if the certificate is valid for `host` or `alternativeName`. */
 export function findNameMismatch(
   certificate: PeerCertificate,
   host: string,

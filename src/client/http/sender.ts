@@ -51,7 +51,7 @@ export class Sender {
     return response
   }
 
-  /** Like `send`, but bypasses the cache. */
+  /** Sends a request without using the cache. Returns a successful response, and throws for any other. */
   async sendUncached(request: HttpRequest): Promise<HttpResponse> {
     const failover = this.#failover
     if (request.method !== 'GET') failover.hooks.onWrite?.()

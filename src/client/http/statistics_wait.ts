@@ -7,7 +7,9 @@ interface WaitingClient {
   pause(subject: string, durationMs: number): Promise<void>
 }
 
-/** The single wait of a command with `wait_for_statistics`. */
+/**
+ * Waits for the management statistics to refresh, at most once per command. The setting `wait_for_statistics` enables it.
+ */
 export class StatisticsWait {
   isOver = false
   #promise: Promise<void> | undefined

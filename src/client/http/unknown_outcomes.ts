@@ -31,8 +31,8 @@ export function toUnknownOutcome(error: unknown, request: RequestLine, isSettled
 }
 
 /**
- * The delay before each attempt to recover a change. A stopping node needs time to hand over its work, and a reverse
- * proxy needs time to notice that the node is down.
+ * The delay before each attempt to recover a write whose response was lost. A stopping node needs time to hand over its
+ * work, and a reverse proxy needs time to notice that the node is down.
  */
 const backoffDelaysMs = [100, 200, 400, 800, 1600]
 
@@ -70,7 +70,10 @@ export async function recoverChange(error: UnknownOutcome, options: RecoveryOpti
   throw error
 }
 
-/** The result of one attempt to recover a change. A number is the status of the change, which has then taken effect. */
+/**
+ * The result of one attempt to recover a write whose response was lost. A number is the HTTP status of the write, which
+ * has then taken effect.
+ */
 type RecoveryResult = number | 'unknown' | 'tryAgain'
 
 /** Waits, determines the outcome of a change, and sends the change again if it has not taken effect. */
@@ -84,7 +87,8 @@ async function attemptRecovery(delayMs: number, options: RecoveryOptions): Promi
 }
 
 /**
- * Returns what an error of `attemptRecovery` means for the change.
+ * Interprets an error during the recovery of a write whose response was lost: success, another attempt, or an unknown
+ * outcome.
  *
  * @throws the same error, if the broker has rejected the retry
  */
@@ -113,7 +117,7 @@ const describeLostResponse = ({method, path}: RequestLine) =>
  * every change whose outcome is unknown.
  *
  * @param progress says what was done, and ends with its punctuation
- * @returns the failure itself, if it is the only one with an effect and nothing was done
+ * @returns the failure itself, if no change has succeeded and at most one has an unknown outcome
  */
 export function toPartialFailure(progress: string, doneCount: number, failures: readonly ToolError[]): ToolError {
   const unknown = failures.filter((failure) => UnknownOutcome.findInCauses(failure))

@@ -76,7 +76,7 @@ function describeType(value: unknown): string {
   return type ? typeDescriptions[type] : String(value)
 }
 
-/** Removes the fields that the `columns` query parameter does not request. */
+/** Removes from an expected response shape the fields that the `columns` query parameter does not request. */
 export function omitUnrequestedFields<T>(
   shape: ResponseShape<T>,
   query: Record<string, string> = {},

@@ -1,6 +1,9 @@
 import {cachedDataVersionTag, setFlagsFromString} from 'node:v8'
 
-/** V8 optimises a WebAssembly function after it has run about this many bytes of code. The flag is a 32-bit integer. */
+/**
+ * The value of `--wasm-tiering-budget` that postpones optimisation. V8 optimises a WebAssembly function after it has run
+ * about this many bytes of code. The flag is a 32-bit integer.
+ */
 const maxBudget = 2_000_000_000
 
 /**

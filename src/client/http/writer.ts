@@ -19,11 +19,14 @@ export interface ChangeOptions {
 }
 
 export interface WriterOptions {
-  /** The guards that are called before each attempt of a write. See `HttpClient.withGuard`. */
+  /** The checks that run before each attempt of a write. See `HttpClient.withGuard`. */
   guards?: readonly GuardState[]
 }
 
-/** Sends the writes of one HttpClient: calls their guards, counts them as changes, and recovers lost responses. */
+/**
+ * Sends the writes of one HttpClient: runs their guards (precondition checks), counts them as changes, and recovers lost
+ * responses.
+ */
 export class Writer {
   readonly #failover: Failover
   readonly #sender: Sender
@@ -51,7 +54,10 @@ export class Writer {
     return this.#failover.changes.track(request, () => this.#sendAndParse(request))
   }
 
-  /** Sends a POST without side effects, and parses the response. The request is guarded, but not counted as a change. */
+  /**
+   * Sends a POST without side effects, and parses the response. The client's checks before a write still run, but it is
+   * not counted as a change.
+   */
   async sendReadOnly(original: HttpRequest): Promise<ParsedBody> {
     try {
       return await this.#sendAndParse(observeAttempts(original, {delays: this.#failover.delays, guards: this.#guards}))
@@ -60,7 +66,10 @@ export class Writer {
     }
   }
 
-  /** Returns a copy of a change that calls the guards before each attempt, and is tracked while it is in flight. */
+  /**
+   * Returns a copy of a write request that runs the guards (precondition checks) before each attempt, and is tracked while
+   * it is in flight.
+   */
   #observeChange(request: HttpRequest, guards: readonly GuardState[]): HttpRequest {
     const {delays, changes} = this.#failover
     return observeAttempts(request, {delays, guards, inFlight: changes.inFlight})

@@ -7,7 +7,7 @@ import {type Span, scanStatements, type TomlStatement} from './statements.js'
 
 export type ProfileValue = string | number | boolean | readonly string[]
 
-/** New values by key. `undefined` removes a key. */
+/** The changes to a profile, as new values by key. `undefined` removes a key. */
 export type ProfileChanges = ReadonlyMap<string, ProfileValue | undefined>
 
 type Tables = Record<string, unknown>

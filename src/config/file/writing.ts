@@ -13,11 +13,11 @@ import type {Shutdown} from '../../output/signals.js'
 type Edit = (text: string) => string | Promise<string>
 
 const defaultLockTimeoutMs = 10_000
-/** A writer that has not touched its file for this long is presumed dead. */
+/** The age at which the lock on a file counts as stale. A live writer updates the lock's timestamp more often. */
 const staleLockMs = 5000
 
 /**
- * Replaces a file atomically. The new file is readable only by its owner. Concurrent writers are serialized.
+ * Replaces a file atomically. The new file is readable only by its owner. Concurrent writers are serialised.
  *
  * A writer acquires the lock by creating the directory `FILE.lock`, writes the new content to a uniquely named file in
  * it, and renames that file over the target. A writer that finds a stale file removes it. If its owner is in fact still
@@ -138,7 +138,7 @@ const falseOnErrorCodes =
     throw error
   }
 
-/** Makes the rename durable across a power failure. Not every file system supports this. */
+/** Syncs a directory to disk, so that a rename in it survives a power failure. Not every file system supports this. */
 async function syncDirectory(directory: string): Promise<void> {
   const handle = await open(directory, 'r').catch(() => undefined)
   await handle?.sync().catch(() => {})

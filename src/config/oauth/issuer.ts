@@ -20,7 +20,7 @@ import type {OAuthSettings} from './settings.js'
 
 export type TokenResponse = openid.TokenEndpointResponse
 
-/** The limit for each request, in seconds. */
+/** The default and maximum timeout of each request to the issuer, in seconds. */
 const maxTimeout = 30
 /** How long the device flow waits for the user, in seconds. */
 const maxCodeLifetime = 3600
@@ -36,7 +36,7 @@ export class Issuer {
   readonly #layers: readonly SettingsLayer[]
   readonly #settings: OAuthSettings
   readonly #timeout: number
-  /** Knows the secrets that were sent, which an issuer may quote in an error. */
+  /** Redacts the secrets that were sent, which an issuer may quote in an error. */
   readonly #redactor = new Redactor()
   /**
    * The configurations of openid-client, one for each way to authenticate the client, in the order in which to try
@@ -68,7 +68,7 @@ export class Issuer {
     })
   }
 
-  /** Uses the client credentials grant (RFC 6749, section 4.4). */
+  /** Requests a token with the client credentials grant (RFC 6749, section 4.4). */
   authorizeClient(): Promise<TokenResponse> {
     const {clientId, parameters} = this.#settings
     return this.#request(`the client ${JSON.stringify(clientId)}`, (configuration) =>
@@ -76,7 +76,7 @@ export class Issuer {
     )
   }
 
-  /** Uses a refresh token (RFC 6749, section 6). The response may replace it. */
+  /** Requests a new access token with a refresh token (RFC 6749, section 6). The response may replace the refresh token. */
   refresh(refreshToken: string): Promise<TokenResponse> {
     const {scope: _, ...parameters} = this.#settings.parameters
     return this.#request('to renew the login', (configuration) =>

@@ -30,8 +30,8 @@ export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
 }
 
 /**
- * Collects the OAuth settings. A layer that names another issuer is skipped, so that a secret reaches only its own
- * issuer.
+ * Collects the OAuth settings. A source of settings, such as a profile, that names another issuer is skipped, so that a
+ * secret reaches only its own issuer.
  *
  * @returns `undefined` if no issuer is set
  * @throws ConfigError (78) if the issuer is invalid, or the client ID is missing

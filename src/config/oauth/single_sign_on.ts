@@ -35,7 +35,7 @@ export class SingleSignOn {
   /**
    * Creates the instance for the broker that the settings select.
    *
-   * @param layers the result of `readLayers`
+   * @param layers the sources of settings in order of precedence, from `readLayers`
    */
   static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<SingleSignOn> {
     const urls = findUrls(layers).map(({address}) => address.url)
@@ -54,7 +54,7 @@ export class SingleSignOn {
   /**
    * Gets new tokens from the issuer, and stores them.
    *
-   * @param onCode is called unless there is a client secret; see `Issuer.authorizeDevice`
+   * @param onCode shows the URL and the code of the device flow to the user. It is not called if there is a client secret.
    */
   async logIn(onCode: (url: string, code: string) => void): Promise<StoredLogin> {
     const issuer = await this.#getIssuer()

@@ -9,7 +9,7 @@ import {readTextFile} from '../../output/input.js'
 import {rewriteFile} from '../file/writing.js'
 import {locateXdgDirectory} from '../profiles.js'
 
-/** What `login` stores. */
+/** The OAuth 2 tokens that `rmqctl login` stores on disk. */
 export interface StoredLogin {
   /** Identifies the broker, the issuer and the client for which alone the tokens may be used. */
   binding: string
@@ -56,7 +56,10 @@ export class TokenFile {
     return parse(text ?? '')
   }
 
-  /** Replaces the login while other processes wait, since an issuer may accept a refresh token only once. */
+  /**
+   * Replaces the stored tokens with the result of `renew`. The file is locked meanwhile, since an issuer may accept a
+   * refresh token only once.
+   */
   async update(renew: (current: StoredLogin | undefined) => Promise<StoredLogin>): Promise<StoredLogin> {
     let login: StoredLogin | undefined
     await this.#rewrite(async (text) => {
@@ -67,7 +70,7 @@ export class TokenFile {
   }
 
   /**
-   * Removes the login after any renewal in flight, which would restore it.
+   * Deletes the stored tokens. It first waits for any renewal in flight, which would write them again.
    *
    * @returns the removed login
    */

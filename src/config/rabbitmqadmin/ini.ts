@@ -1,9 +1,9 @@
 import {getOrCompute} from '../../lib/collections.js'
 
-/** Options by section. The options of `DEFAULT` apply to all sections. */
+/** A parsed INI file, with its options by section. The options of `DEFAULT` apply to all sections. */
 export type IniDocument = ReadonlyMap<string, ReadonlyMap<string, string>>
 
-/** Input that Python's ConfigParser would reject. */
+/** Thrown for INI input that Python's ConfigParser would reject. */
 export class IniError extends Error {
   override name = 'IniError'
 

@@ -96,7 +96,7 @@ export class KubernetesCluster {
   readonly #context: Context
   readonly #target: KubernetesTarget
   readonly #program: TunnelProgram
-  /** The `kube_cluster` settings that were saved for this context. */
+  /** The `kube_cluster` settings, which name the Kubernetes cluster to which kubectl's context must lead. */
   readonly #pins: readonly SourcedValue<string>[]
 
   private constructor(
@@ -174,7 +174,7 @@ export class KubernetesCluster {
   /**
    * Reads the username and the password from the Secret of the cluster.
    *
-   * @param username overrides its key `username`
+   * @param username replaces the username in the Secret
    */
   async readCredentials(username: string | undefined): Promise<Credentials> {
     const {namespace, secret, passwordKey} = this.#target

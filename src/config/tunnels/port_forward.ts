@@ -19,7 +19,7 @@ export class PortForward implements Tunnel {
   #forwarding: Forwarding | undefined
   #isClosed = false
 
-  /** @param start throws ToolError if the ports cannot be forwarded */
+  /** @param start starts the program. It throws ToolError if the ports cannot be forwarded */
   constructor(
     {shutdown}: Context,
     readonly label: string,

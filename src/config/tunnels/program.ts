@@ -33,7 +33,7 @@ export interface RunOptions {
 }
 
 const maxTimeout = 60
-/** After this time, a program may be waiting for the user, so a terminal shows what it has written. */
+/** How long a program runs before its stderr is shown on a terminal. By then, it may be waiting for the user. */
 const showOutputAfterMs = 2000
 /** How long a program gets to exit after SIGTERM, and its own children to close its pipes. */
 const graceMs = 1000
@@ -123,7 +123,7 @@ export class ProgramRun {
     throw this.#createError(outcome === 'timeout' ? seconds : undefined)
   }
 
-  /** Returns the first line that the program has written to stderr since a time of `clock.now`. */
+  /** Returns the first line that the program has written to stderr since `startMs`, a value of `clock.now()`. */
   async findLineSince(startMs: number): Promise<string | undefined> {
     // The program logs a failure before it closes the socket, but Node.js may read the socket first.
     await new Promise((resolve) => setImmediate(resolve))

@@ -45,5 +45,8 @@ function compressIpv6(groups: readonly number[]): string {
   return new URL(`http://[${address}]`).hostname.slice(1, -1)
 }
 
-/** Like `parseAddress`, for a response field. Returns `null` if the value is not a string. */
+/**
+ * Converts an IP address in a response to an Erlang tuple, such as `{127,0,0,1}`. Other strings are unchanged. Returns
+ * `null` if the value is not a string.
+ */
 export const toAddressTerm = (value: unknown): Term => (typeof value === 'string' ? parseAddress(value) : null)

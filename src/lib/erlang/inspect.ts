@@ -2,7 +2,7 @@ import {escapeString, formatAtomName, isAsciiPrintable, isElixirPrintable} from 
 import {atomName, Bytes, Float, getPairs, isFloat, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
 import {formatFloat} from './text.js'
 
-/** Elixir checks and prints only this many characters of a string. */
+/** The most characters of a string that Elixir's `inspect` checks for printability and prints. */
 const printableLimit = 4096
 
 /**

@@ -16,7 +16,7 @@ const endOfLine = Number.POSITIVE_INFINITY
 
 class TooDeep extends Error {}
 
-/** Renders a node on a single line. */
+/** Renders an Erlang term on a single line. */
 export function renderFlat(node: LayoutNode): string {
   switch (node.kind) {
     case 'text':
@@ -31,8 +31,8 @@ export function renderFlat(node: LayoutNode): string {
 }
 
 /**
- * Renders a node in lines of 80 columns. Tagged tuples are indented by the width of their tag; if that reaches too far
- * to the right, by 4, and as a last resort by 1.
+ * Renders an Erlang term in lines of 80 columns. Tagged tuples, such as `{error,…}`, are indented by the width of their
+ * tag; if that reaches too far to the right, by 4, and as a last resort by 1.
  */
 export function renderWrapped(root: LayoutNode, column = 0): string {
   for (const indentStep of [undefined, 4]) {

@@ -73,8 +73,8 @@ const characterClasses: Partial<Record<string, string>> = {
 }
 
 /**
- * Accepts the escapes that mean the same in both dialects. Other letters, and all digits, have a different meaning in
- * JavaScript, or none.
+ * Returns an escape sequence if it means the same in PCRE and JavaScript, and otherwise throws UnsupportedPattern. Other
+ * letters, and all digits, have a different meaning in JavaScript, or none.
  */
 function validateEscape(text: string): string {
   if (/^\\(?:[\W_bBdDfnrtw]|x.+)$/s.test(text)) return text

@@ -48,7 +48,7 @@ function escapeCharacter(character: string, encoding: TermEncoding): string {
 export const isPrintable = (code: number) =>
   (code >= 32 && code <= 126) || (code >= 160 && code <= 255) || (code >= 8 && code <= 13) || code === 27
 
-/** Like `isPrintable`, for nodes that treat all of Unicode as printable. */
+/** Whether a character is printable on an Erlang node whose printable range is all of Unicode, as on the broker. */
 export const isPrintableWide = (code: number) =>
   isPrintable(code) || (code > 255 && code < 0xd800) || (code > 0xdfff && code < 0xfffe) || code > 0xffff
 

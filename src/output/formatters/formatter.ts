@@ -1,7 +1,7 @@
 import type {Row, Term} from '../../lib/erlang/term.js'
 import type {Columns} from '../columns.js'
 
-/** Where some rows belong in a list that is printed in several parts. */
+/** The position of a batch of rows in a list that is printed in several parts. */
 export interface ListPart {
   /** Whether rows have been printed before. */
   isContinued?: boolean
@@ -43,6 +43,9 @@ export interface AlignedListOptions {
 export interface Formatter {
   /** Formats one result, such as a sentence, a term, or an empty list if rabbitmqctl fetches all rows in one call. */
   formatValue(term: Term, options: FormatOptions): string
-  /** Formats rows that rabbitmqctl streams, even if there are none. The rows may be generated lazily to save memory. */
+  /**
+   * Formats the rows of a list, which may be empty, as rabbitmqctl formats a streamed result. The rows may be generated
+   * lazily to save memory.
+   */
   formatRows(rows: Iterable<Row>, options: FormatOptions): string
 }

@@ -33,7 +33,7 @@ function fetchBindings<T extends Binding>(client: HttpClient, requestPath: strin
   return client.list<T>(requestPath, {columns: fields.join()}, shape)
 }
 
-/** Above this number of exchanges, one request for all bindings is cheaper than one request per exchange. */
+/** The most exchanges whose bindings are requested one by one. Beyond it, one request for all bindings is cheaper. */
 const maxPerExchangeRequests = 10
 
 /**
@@ -152,7 +152,8 @@ export async function assertSourceAndDestinationExist(
 /**
  * Binds a queue or an exchange to an exchange: `POST /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. Idempotent.
  *
- * @param outcomeIfLost by default, the request is sent again if its response is lost
+ * @param outcomeIfLost tells whether the request took effect if its response is lost. By default, the request is sent
+ *   again.
  * @throws InvalidName (65) if a name contains a newline
  * @throws ToolError (65) if an argument is null or binary
  */

@@ -49,13 +49,13 @@ export interface Connection extends TrackedConnection {
   send_pend?: number
   /** Whether another node has a connection of the same name. Added by `listWithSharedNames`. */
   isShared?: boolean
-  /** For a connection without statistics, the protocol that its port implies, such as `AMQP`. */
+  /** The protocol that the connection's port implies, such as `AMQP`. Set only while the connection has no statistics. */
   inferredProtocol?: string
 }
 
 const connectionShape = {protocol: 'string?'} as const
 
-/** Sets `isShared` on items whose connection name also exists on another node. */
+/** Sets `isShared` on the connections or channels whose connection name also exists on another node. */
 export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf: (item: T) => string | undefined): T[] {
   const shared = groupValues(items, nameOf).filter((group) => group.some(({node}) => node !== group[0].node))
   const duplicates = new Set(shared.map(([first]) => nameOf(first)))
@@ -123,8 +123,8 @@ interface ConnectionRequest {
 const hasStatisticsFields = (fields: string[]) => selectFields('connections', fields, 'tracking').length < fields.length
 
 /**
- * Like `listKnown`, but waits for the first statistics of the connections that are already open, which takes up to five
- * seconds. A connection whose port tells the caller enough gets an `inferredProtocol` instead.
+ * Lists the open connections, and waits about five seconds for the first statistics of new ones. If the caller needs only
+ * the protocol of a new connection and its port reveals that, the connection gets an `inferredProtocol` without a wait.
  */
 async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
   const {fields, vhost, protocol, needsStatistics, needsState} = request
@@ -223,8 +223,9 @@ export async function list(client: HttpClient, fields: string[], vhost?: string)
 const isAmqpClient = ({protocol, type}: Connection) => type === 'network' && protocol?.startsWith('AMQP')
 
 /**
- * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones.
- * Where `listTracked` cannot find them, waits until `GET /api/connections` has them.
+ * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones. If
+ * the broker's connection tracking cannot be read (see `listTracked`), waits until new connections appear in the
+ * statistics of `GET /api/connections`.
  *
  * @throws StatisticsDisabled (69) if the statistics are needed but disabled
  */
@@ -241,7 +242,10 @@ export async function listOpen(client: HttpClient, scope: {vhost: string} | {nod
   return connections.filter(isInScope).map(({name}) => name)
 }
 
-/** Adds the client-provided name of each item's connection, which only `listAllProtocols` reports. */
+/**
+ * Adds the client-provided name of its connection to each item, such as a channel or consumer: `GET /api/connections` or
+ * `GET /api/vhosts/{vhost}/connections`.
+ */
 export async function withClientNames<T extends {user_provided_name?: string}>(
   client: HttpClient,
   items: readonly T[],

@@ -3,7 +3,7 @@ import type {HttpClient} from '../../http/client.js'
 import {findListeners} from '../cluster.js'
 import {type TrackedConnection, withAddresses} from './tracked.js'
 
-/** The protocols that have a list of connections, as the statistics name them, without the version. */
+/** The protocols by which connections can be listed, spelt as in a connection's `protocol` field but without the version. */
 export type ProtocolName = 'AMQP' | 'MQTT' | 'Web MQTT' | 'STOMP'
 
 const listenerProtocols = new Map<string, ProtocolName>([
@@ -29,7 +29,8 @@ const toListenerKey = ({node, port}: Pick<TrackedConnection, 'node' | 'port'>) =
  * Finds the protocols of connections that have no statistics yet, from their node and port. If no other connection to
  * that port has statistics, it reads the listeners: `GET /api/overview`.
  *
- * @returns a function that gives a result of `toProtocolName`, or `undefined` if the port is unknown or ambiguous
+ * @returns a function that gives the protocol of a connection, such as `MQTT`, or `undefined` if the port is unknown or
+ *   ambiguous
  */
 export async function inferProtocols(
   client: HttpClient,

@@ -10,7 +10,10 @@ import {assertStatistics, hasStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 
-/** The most columns with which a list of several hundred thousand items still fits into one response. */
+/**
+ * The most columns with which the connections or channels of a large cluster are listed in one request. With more, several
+ * hundred thousand items would not fit into one response.
+ */
 const maxNarrowColumns = 7
 
 interface StatisticsRequest {
@@ -43,8 +46,8 @@ export async function assertFieldsReported(
 
 /**
  * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}` for
- * all virtual hosts. A wide list of a large cluster is split by virtual host. The broker builds the whole list for each
- * of those requests, but caches it unless there is `sampling`.
+ * all virtual hosts. In a large cluster, a list with many columns is split by virtual host. The broker builds the whole
+ * list for each of those requests, but caches it unless there is `sampling`.
  *
  * @throws StatisticsDisabled (69) for channels
  */

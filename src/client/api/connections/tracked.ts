@@ -11,7 +11,10 @@ import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
 
-/** A connection of any protocol, which the broker records as soon as it is open. The addresses are from its name. */
+/**
+ * An entry of the broker's connection tracking, which records a connection of any protocol as soon as it is open. The
+ * hosts and ports are parsed from the connection's name.
+ */
 export interface TrackedConnection {
   name: string
   node: string
@@ -34,7 +37,8 @@ const maxUserCount = 24
  * the statistics, so it sends `GET /api/connections/username/{username}` for each user instead, which omits the broker's
  * own connections.
  *
- * @param vhost restricts the list to client connections, and avoids the first request if it has few users
+ * @param vhost restricts the list to one virtual host. If few users have permissions in it, their connections may be
+ *   listed user by user before 4.3 too.
  * @returns `undefined` from 4.3 on, if the users are unknown or too many
  */
 export async function listTracked(client: HttpClient, vhost?: string): Promise<TrackedConnection[] | undefined> {
@@ -55,7 +59,10 @@ export async function listTracked(client: HttpClient, vhost?: string): Promise<T
   return listed?.filter((connection) => (vhost ?? connection.vhost) === connection.vhost).map(withAddresses)
 }
 
-/** Lists the owners of all connections that the user may see, if that is possible. */
+/**
+ * Lists the names of the users whose connections the caller may see, or returns `undefined` if they are unknown or too
+ * many.
+ */
 async function listUsernames(client: HttpClient, vhost: string | undefined): Promise<string[] | undefined> {
   const caller = await session.whoami(client)
   if (!session.canMonitor(caller)) return [caller.name]
@@ -77,7 +84,8 @@ async function listUsernames(client: HttpClient, vhost: string | undefined): Pro
 
 /**
  * Whether a connection is still open and has no statistics: `GET /api/connections/{name}`, and the list of `listTracked`
- * filtered by its name. For a user without the monitoring tag the first request would crash, so it filters that list too.
+ * filtered by its name. For a user without the monitoring tag the first request would crash, so a filtered
+ * `GET /api/connections` replaces it.
  */
 export async function lacksStatistics(client: HttpClient, {name, user}: TrackedConnection): Promise<boolean> {
   const isListed = async (listPath: string, query: object = {}) => {

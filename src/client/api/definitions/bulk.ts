@@ -7,8 +7,9 @@ import * as deletionMarks from '../exchanges/deletion_marks.js'
 import {noStatistics} from '../statistics.js'
 
 /**
- * Creates many objects of one category in a single request: `POST /api/definitions`. Existing objects are unchanged,
- * except parameters, which are replaced. The broker responds with 204 even if it skips objects; see `assertCreated`.
+ * Creates many objects of one category, such as `queues`, in a single request: `POST /api/definitions`. Existing objects
+ * are unchanged, except parameters, which are replaced. The broker responds with 204 even if it skips objects; see
+ * `assertCreated`.
  *
  * @throws HttpError (400) if the broker rejects an object; others may have been created
  */
@@ -16,15 +17,15 @@ export const create = (client: HttpClient, category: string, items: readonly Jso
   createAll(client, {[category]: items})
 
 /**
- * Like `create`, for several categories in one `POST /api/definitions`, so that objects that depend on an exchange are
- * created immediately after it.
+ * Creates objects of several categories, such as `exchanges` and `bindings`, in one `POST /api/definitions`. Objects that
+ * depend on an exchange are thus created immediately after it.
  */
 export async function createAll(client: HttpClient, definitions: Record<string, readonly JsonObject[]>): Promise<void> {
   await deletionMarks.clearBeforeImport(client, definitions.exchanges ?? [])
   await client.post('/definitions', definitions, {outcomeIfLost: 'undone'})
 }
 
-/** The broker has accepted an import and skipped its queues or bindings. */
+/** Thrown when the broker has accepted an import, but skipped its queues or bindings. */
 export class ImportSkippedError extends ToolError {}
 
 /**

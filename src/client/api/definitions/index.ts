@@ -29,7 +29,7 @@ import * as vhosts from '../vhosts.js'
 /** All definitions by category, such as `users` and `queues`, and the RabbitMQ version. */
 export type Definitions = Record<string, Json>
 
-/** The fields that identify an item of each category, in sort order. */
+/** The fields that identify an object in each list of a definitions file. Exports are sorted by them, in this order. */
 const identityFields: Record<string, string[]> = {
   users: ['name'],
   vhosts: ['name'],
@@ -43,7 +43,7 @@ const identityFields: Record<string, string[]> = {
   bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
 }
 
-/** The categories that belong to a virtual host. Users do not, and permissions are imported with users. */
+/** The lists of a definitions file that belong to a virtual host. Users do not, and permissions are imported with users. */
 const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges', 'bindings'] as const
 
 const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((category) => [category, 'list?' as const]))
@@ -107,8 +107,9 @@ async function fetchVhostExport(client: HttpClient, vhost: string): Promise<Expo
 }
 
 /**
- * Exports categories of one virtual host: `GET /api/definitions/{vhost}` (administrators only). Its items may lack
- * `vhost`. The broker goes through all queues and bindings of the virtual host, whatever the categories.
+ * Exports some categories of definitions, such as `queues`, from one virtual host: `GET /api/definitions/{vhost}`
+ * (administrators only). Its items may lack `vhost`. The broker goes through all queues and bindings of the virtual host,
+ * whatever the categories.
  *
  * @returns `undefined` if the broker cannot: 3.6 omits the parameters, and 4.x fails for some names that are not ASCII
  * @throws VhostNotFound (65)
@@ -143,7 +144,7 @@ export function warnOfUnwritable(client: HttpClient, definitions: Record<string,
   }
 }
 
-/** Serializes an export. As in RabbitMQ's own, a null argument becomes text, because null would fail the whole import. */
+/** Serialises an export. As in RabbitMQ's own, a null argument becomes text, because null would fail the whole import. */
 export function serializeExport(client: HttpClient, definitions: JsonObject): Promise<string> {
   warnOfUnwritable(client, definitions)
   return stringify(withNullsAsText(definitions))
@@ -317,7 +318,7 @@ export async function isAlreadyImported(client: HttpClient, definitions: JsonObj
   })
 }
 
-/** The values to which an import resets the fields that an item omits. */
+/** The values to which an import resets the omitted fields of a user, virtual host or policy. */
 const importDefaults: Record<string, JsonObject> = {
   users: {password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256'},
   vhosts: {description: '', tags: [], default_queue_type: 'classic'},
@@ -335,7 +336,10 @@ function matchesStored(category: string, item: JsonObject, stored: JsonObject): 
   return [...fields, ...defaultedFields].every(([name, value]) => name in current && isSameJson(value, current[name]))
 }
 
-/** Lists the fields of an item with those of its `metadata`. rabbitmqctl exports limits as a list of pairs. */
+/**
+ * Lists the fields of an object in a definitions file, including those nested in its `metadata`. Limits, which rabbitmqctl
+ * exports as a list of pairs, become an object.
+ */
 function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
   const entries = [...Object.entries(item), ...Object.entries(isObject(metadata) ? metadata : {metadata})]
   const isPairs = (value: Json) => Array.isArray(value) && value.every(Array.isArray)
@@ -355,7 +359,10 @@ function repairOperatorPolicy(parameter: JsonObject): JsonObject {
   return {...parameter, value: {...value, definition: Object.fromEntries(value.definition)}}
 }
 
-/** Returns a copy of definitions in which each object is converted by the function that `maps` has for its category. */
+/**
+ * Returns a copy of definitions in which each object is converted by the function that `maps` has for its category, such
+ * as `queues`.
+ */
 export const mapItems = (definitions: JsonObject, maps: Record<string, (item: JsonObject) => JsonObject>): JsonObject =>
   mapValues(definitions, (items, category) => {
     const map = Object.hasOwn(maps, category) && maps[category]

@@ -19,15 +19,15 @@ export interface DeletionMark {
 }
 
 /**
- * Lists the deletion marks in all virtual hosts visible to the user: `GET /api/parameters/exchange-delete-in-progress`.
- * Requires the policymaker tag.
+ * Lists the runtime parameters that mark exchanges as being deleted, in all virtual hosts visible to the user:
+ * `GET /api/parameters/exchange-delete-in-progress`. Requires the policymaker tag.
  */
 export const list = (client: HttpClient) =>
   client.list<DeletionMark>(path`/parameters/${component}`, {}, {name: 'string'})
 
 /**
- * Clears the matching marks, so that their exchanges can be declared again:
- * `GET /api/parameters/exchange-delete-in-progress`, then `DELETE …/{vhost}/{name}` for each.
+ * Clears the matching runtime parameters that mark exchanges as being deleted, so that their exchanges can be declared
+ * again: `GET /api/parameters/exchange-delete-in-progress`, then `DELETE …/{vhost}/{name}` for each.
  */
 export async function clear(client: HttpClient, predicate: (mark: DeletionMark) => boolean): Promise<void> {
   for (const {vhost, name} of (await list(client)).filter(predicate))
@@ -35,8 +35,9 @@ export async function clear(client: HttpClient, predicate: (mark: DeletionMark) 
 }
 
 /**
- * Clears the marks of the exchanges that an import is about to create, with the requests of `clear`. Does nothing if
- * the user may not list marks, since the broker rejects that user's import too.
+ * Clears the `exchange-delete-in-progress` marks (runtime parameters) of the exchanges that an import is about to create,
+ * with the requests of `clear`. Does nothing if the user may not list marks, since the broker rejects that user's import
+ * too.
  */
 export async function clearBeforeImport(client: HttpClient, exchanges: readonly JsonObject[]): Promise<void> {
   if (exchanges.length === 0) return
@@ -45,7 +46,7 @@ export async function clearBeforeImport(client: HttpClient, exchanges: readonly 
   await clear(client, isImported).catch(ignoreStatus(401, 403))
 }
 
-/** Returns the arguments of the `clear_parameter` command that clears a mark. */
+/** Returns the arguments of the `clear_parameter` command that clears an exchange's `exchange-delete-in-progress` mark. */
 export function toClearCommandArgs({vhost, name}: DeletionMark): string[] {
   return ['clear_parameter', '-p', vhost, '--', component, name]
 }

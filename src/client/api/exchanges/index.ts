@@ -74,13 +74,17 @@ export async function find(client: HttpClient, vhost: string, name: string): Pro
   return exchange
 }
 
-/** Like `find`, for a virtual host that the caller has already read: only `GET /api/exchanges/{vhost}/{name}`. */
+/**
+ * Fetches an exchange in a virtual host that is known to exist: `GET /api/exchanges/{vhost}/{name}`. Returns `undefined`
+ * if the exchange does not exist.
+ */
 export function findInKnownVhost(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
   return ignoreNotFound(client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'}))
 }
 
 /**
- * Like `find`, for an exchange that must exist. The error suggests a similar name: `GET /api/exchanges/{vhost}`.
+ * Fetches an exchange that must exist: `GET /api/exchanges/{vhost}/{name}`. Otherwise the error suggests a similar name
+ * from `GET /api/exchanges/{vhost}`.
  *
  * @throws ToolError (65) if the exchange does not exist
  */
@@ -120,11 +124,11 @@ export async function declare(
 }
 
 /**
- * Like `declare`, for a caller that builds the request itself. Verifies a creation with
+ * Declares an exchange with a request that the caller builds. Verifies a creation with
  * `GET /api/exchanges/{vhost}/{name}`.
  *
- * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again after a deletion mark is
- *   cleared
+ * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again if the mark of an interrupted
+ *   deletion had to be cleared first
  */
 export async function declareWith(
   client: HttpClient,

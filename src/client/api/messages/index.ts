@@ -23,9 +23,9 @@ export type Message = {
   /** The exchange that the message was published to; empty for the default exchange. */
   exchange: string
   routing_key: string
-  /** An empty array if the message has no properties. */
+  /** The properties of the message, or an empty array if it has none. */
   properties: MessageProperties | []
-  /** Text in UTF-8, or bytes in Base64. */
+  /** The body of the message: text in UTF-8, or bytes in Base64. */
   payload: string
   payload_encoding: 'string' | 'base64'
 }
@@ -126,8 +126,8 @@ export type AckMode = 'keep' | 'remove' | 'reject'
 const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
 /**
- * A request to fetch messages has failed with an empty 500. The broker settles the messages before it encodes them as
- * JSON, which fails for a property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
+ * Thrown when a request to fetch messages has failed with an empty 500. The broker settles the messages before it encodes
+ * them as JSON, which fails for a property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
  */
 export class UnreadableMessages extends HttpError {
   /** Converts an empty 500 to UnreadableMessages. Returns any other error unchanged. */

@@ -48,7 +48,7 @@ function findProblem(value: Json, check: ValueCheck): string | undefined {
 export const findBinaryHeader = (headers: JsonObject): string | undefined =>
   Object.entries(headers).find(([, value]) => findProblem(value, describeBinary))?.[0]
 
-/** Returns the names of the headers that `omitUnpublishable` changes or omits. */
+/** Returns the names of the headers with a value that the management API cannot publish, such as null or binary data. */
 export const listUnpublishableHeaders = (headers: JsonObject): string[] =>
   Object.entries(headers).flatMap(([name, value]) => (findProblem(value, describeUnpublishable) ? name : []))
 
@@ -103,8 +103,9 @@ export const getProperties = ({properties}: Pick<Message, 'properties'>): Messag
   Array.isArray(properties) ? {} : (properties as MessageProperties)
 
 /**
- * Returns a function that warns, once, about a header that may be null in messages that are saved or leave their queue.
- * The API shows null as the text `undefined`, and a message cannot be read again to tell the two apart.
+ * Returns a function that warns once if a header of the given messages may be null. It is for messages that are saved or
+ * removed from their queue. The API shows null as the text `undefined`, and a message cannot be read again to tell the two
+ * apart.
  */
 export function createNullHeaderWarner(warn: (warning: string) => void): (messages: readonly Message[]) => void {
   let name: string | undefined

@@ -12,7 +12,8 @@ import type {HttpClient} from '../../http/client.js'
 export const getText = (client: HttpClient): Promise<string> => client.getText('/config/effective')
 
 /**
- * Like `getText`, but returns `undefined` if `GET /api/config/effective` does not exist or the user may not read it.
+ * Fetches the application environment of the serving node as printed Erlang terms: `GET /api/config/effective`. Returns
+ * `undefined` if the endpoint does not exist or the user may not read it.
  */
 export const findText = (client: HttpClient): Promise<string | undefined> =>
   getText(client)
@@ -29,7 +30,7 @@ export async function findSetting(client: HttpClient, name: string): Promise<Ter
   return text === undefined ? undefined : getProplistValue(parseTerm(text), 'rabbit', name)
 }
 
-/** Lists the running applications, including plugins, in the result of `findText`. */
+/** Lists the running Erlang applications, including plugins, in a response of `GET /api/config/effective`. */
 export function listApplications(text: string | undefined): string[] | undefined {
   const entries = text === undefined ? undefined : parseTerm(text)
   if (!Array.isArray(entries)) return undefined

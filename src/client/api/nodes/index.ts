@@ -87,7 +87,10 @@ export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpC
   return isLive ? request() : awaitStatistics(client, request, (members) => !members.some(lacksStatistics))
 }
 
-/** After this uptime, an enabled plugin that is not running is taken to have been enabled offline. */
+/**
+ * How long a node is assumed to need to start its plugins. After this uptime, an enabled plugin that is not running is
+ * taken to have been enabled offline.
+ */
 const maxBootMs = 120_000
 
 /**
@@ -103,7 +106,7 @@ function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBoo
  * Fetches one cluster member: `GET /api/nodes/{name}`. If it has just started, waits up to 15 seconds for its
  * statistics.
  *
- * @param query its `columns` must include `running`
+ * @param query the query parameters, whose `columns` must include `running`
  * @param requiredFields the fields to wait for. Several collectors supply them, so they need not appear together.
  * @param runningApplications if known, it also waits until the statistics have exactly these `applications`
  */
@@ -214,7 +217,10 @@ export async function listLogFiles(client: HttpClient, name: string): Promise<st
   throw new ToolError(`node ${name} does not report its log files: check that it is running.`, 'unavailable')
 }
 
-/** Memory in bytes by category. Use the largest of the totals, not their sum. */
+/**
+ * The memory use of a node in bytes, by category. `total` has one value for each calculation strategy: use the largest,
+ * not their sum.
+ */
 export interface MemoryBreakdown {
   strategy: string
   total: Record<string, number>

@@ -11,7 +11,7 @@ export interface Plugin {
   name: string
   /** Whether the plugin is in the node's enabled plugins file, which `rabbitmq-plugins enable` writes. */
   isExplicit: boolean
-  /** Absent if the plugin is not running. */
+  /** The version of the plugin. Absent if it is not running. */
   version?: string
   description?: string
 }
@@ -38,8 +38,8 @@ export async function listActive(client: HttpClient, node: string): Promise<Plug
 }
 
 /**
- * Like `listActive`, but reflects a change of the last seconds. Unless `GET /api/config/effective` can verify the node's
- * statistics, it waits up to five seconds for the next ones.
+ * Lists the enabled plugins of a node and their dependencies, reflecting even a change made in the last few seconds.
+ * Unless `GET /api/config/effective` can verify the node's statistics, it waits up to five seconds for the next ones.
  */
 export async function listCurrent(client: HttpClient, node: string): Promise<Plugin[]> {
   if ((await findEnvironment(client, node)) === undefined) await nodes.awaitNextStatistics(client, node)
@@ -77,8 +77,8 @@ export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
 
 /**
- * For each plugin, a pattern of the plugins that depend on it, besides those named after it. The API does not report
- * dependencies.
+ * Maps a plugin to a pattern that matches the plugins that depend on it. `NAME_management` and `NAME_examples` need no
+ * entry. The API does not report dependencies.
  */
 const dependents = new Map([
   ['rabbitmq_management', /_management$|^rabbitmq_(top|tracing)$/],

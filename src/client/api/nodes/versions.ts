@@ -25,7 +25,7 @@ export async function list(client: HttpClient): Promise<NodeVersion[]> {
 }
 
 /**
- * Like `list`, for a decision that needs the versions of all nodes.
+ * Lists the RabbitMQ version of each cluster member (`GET /api/nodes`), and fails if disabled statistics hide a version.
  *
  * @throws StatisticsDisabled (69) in a cluster without statistics
  */

@@ -12,7 +12,7 @@ import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
 
-/** The virtual hosts were created, but their creator may still have all permissions in them (exit code 3). */
+/** Thrown when virtual hosts were created, but their creator may still have all permissions in them (exit code 3). */
 export class PermissionCleanupError extends ToolError {
   constructor(
     readonly vhosts: readonly string[],

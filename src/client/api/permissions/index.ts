@@ -173,7 +173,7 @@ async function toInvalidRegexp(
   return new InvalidRegexp(formatPattern(pattern), formatCharlist(problem), position)
 }
 
-/** Elixir prints a charlist as `~c"text"` in the CLI tools from 3.12 on, and as `'text'` before. */
+/** Formats text as the Elixir charlist `~c"text"`, as the CLI tools do from 3.12 on. Earlier versions print `'text'`. */
 const formatSigilCharlist = (text: string) => `~c${quote(text, '"')}`
 const formatLegacyCharlist = (text: string) => quote(text, "'")
 

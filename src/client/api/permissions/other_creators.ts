@@ -5,9 +5,10 @@ import {grantTimeoutMs, isFullAccess} from './creators.js'
 import {find, list} from './index.js'
 
 /**
- * Waits up to five seconds while another rmqctl process may be creating one of the virtual hosts:
- * `GET /api/vhosts/{name}` and `GET /api/permissions/{vhost}/{user}`. The broker lists a virtual host while it starts,
- * and only then overwrites the creator's permissions with its grant, which that process then removes.
+ * Waits up to five seconds while another rmqctl process may be creating one of the virtual hosts: `GET /api/vhosts/{name}`
+ * and `GET /api/permissions/{vhost}/{user}`. The broker lists a virtual host while it is still starting, and grants its
+ * creator all permissions only afterwards. The other process then removes them, so permissions that are set too early
+ * would be lost.
  */
 export async function waitForOtherCreators(
   client: HttpClient,

@@ -12,7 +12,7 @@ import * as session from '../session/index.js'
 import {assertSupported} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 
-/** Policies and operator policies have the same endpoints under different paths. */
+/** Selects policies or operator policies. The value is the path segment of their otherwise identical endpoints. */
 export type PolicyKind = 'policies' | 'operator-policies'
 
 const policyShape = {name: 'string', pattern: 'string', definition: 'object'} as const
@@ -71,7 +71,7 @@ export async function removeMirroring(client: HttpClient, kind: PolicyKind): Pro
 export const listInVhost = (client: HttpClient, kind: PolicyKind, vhost: string | undefined) =>
   vhosts.listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
 
-/** The broker's validation error (69). Like rabbitmqctl, it prints the reason below `Error:`. */
+/** Thrown when the broker rejects a policy as invalid (69). Like rabbitmqctl, it prints the reason below `Error:`. */
 export class PolicyRejected extends ToolError {
   constructor(reason: string) {
     super(reason, 'unavailable', {layout: 'block'})

@@ -27,8 +27,8 @@ export async function listForQueue(client: HttpClient, vhost: string, name: stri
 }
 
 /**
- * Like `listForQueue`, for an exchange: `GET /api/policies/{vhost}` and `GET /api/exchanges/{vhost}/{name}`. The
- * exchange need not exist. Returns an empty array for an unknown virtual host.
+ * Lists the policies that match an exchange, the effective one first: `GET /api/policies/{vhost}` and
+ * `GET /api/exchanges/{vhost}/{name}`. The exchange need not exist. Returns an empty array for an unknown virtual host.
  */
 export async function listForExchange(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
   const vhostPolicies = await policies.listInVhost(client, 'policies', vhost).catch(ignoreError(VhostNotFound))

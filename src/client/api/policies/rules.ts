@@ -25,11 +25,11 @@ export async function fetchPolicyRules(client: HttpClient, vhost: string | undef
 }
 
 /**
- * Adds `operator_policy` and `effective_policy_definition`, which before 4.2.5 only the statistics have, from
- * `GET /api/policies/{vhost}` and `GET /api/operator-policies/{vhost}`. A queue is returned unchanged if the result
- * would be uncertain.
+ * Adds `operator_policy` and `effective_policy_definition` to queues. Before 4.2.5 only the statistics have these fields,
+ * so they are derived from `GET /api/policies/{vhost}` and `GET /api/operator-policies/{vhost}`. A queue is returned
+ * unchanged if the result would be uncertain.
  *
- * @param queues with `vhost`, `name`, `type` and `policy`
+ * @param queues must have the fields `vhost`, `name`, `type` and `policy`
  */
 export async function withEffectivePolicies(client: HttpClient, queues: Queue[]): Promise<Queue[]> {
   const isUnresolved = (queue: Queue) => queue.effective_policy_definition === undefined

@@ -72,7 +72,10 @@ export async function find(
   return (await findElsewhere?.()) ?? (await list(client, vhost, columns, {name, source: 'queue'}))[0]
 }
 
-/** Like `find`, for fields from the metadata store or the statistics, for which the queue itself is not asked. */
+/**
+ * Fetches fields of one queue from the metadata store or the statistics, without querying the queue itself. Returns
+ * `undefined` if the queue does not exist.
+ */
 async function findByQuery(client: HttpClient, vhost: string, name: string, query: Record<string, string>) {
   const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).then(normalizeQueue, ignoreStatus(404))
   if (queue) return queue
@@ -91,7 +94,11 @@ const findAfterNotFound = async (client: HttpClient, vhost: string, name: string
 const findRecord = async (client: HttpClient, vhost: string, name: string) =>
   (await list(client, vhost, ['vhost', 'name', ...availabilityFields], {name, source: 'metadata'}))[0]
 
-/** Like `find` (`GET /api/queues/{vhost}/{name}`), for a queue that must exist. @throws QueueNotFound (64) */
+/**
+ * Fetches fields of a queue that must exist, as `find` does: `GET /api/queues/{vhost}/{name}`.
+ *
+ * @throws QueueNotFound (64)
+ */
 export async function get(client: HttpClient, vhost: string, name: string, fields: readonly string[]): Promise<Queue> {
   const queue = await find(client, vhost, name, fields)
   if (!queue) throw new QueueNotFound(name)
@@ -159,20 +166,21 @@ export async function explainNotFound(client: HttpClient, vhost: string, name: s
   return queue ? new QueueUnavailable(queue) : new QueueNotFound(name)
 }
 
-/** For `catch`: replaces QueueNotFound with the error that the CLI tools of the node's version print. */
+/** Creates a `catch` callback that replaces QueueNotFound with the error that the CLI tools of the node's version print. */
 export const translateNotFound = (client: HttpClient) => async (error: unknown) => {
   if (!(error instanceof QueueNotFound)) throw error
   if (await nodeSupports(client, 'cliObjectNotFound')) throw objectNotFoundError()
   throw new NoSuchObject('not_found', 'unavailable', {layout: 'block'})
 }
 
-/** Creates the error (65) that extension commands report for a queue that does not exist. */
+/** Creates the error (65) for a queue that does not exist, for the commands that RabbitMQ's CLI tools do not have. */
 export const notFoundError = (vhost: string, name: string, advice = '.') =>
   new ToolError(`there is no queue '${name}' in vhost '${vhost}'${advice}`, 'dataError')
 
 /**
- * Like `notFoundError`, and names other virtual hosts that have the queue, or else suggests a similar name:
- * `GET /api/queues` filtered by name, and `GET /api/queues/{vhost}`. Both read only the metadata store.
+ * Creates the error (65) for a queue that does not exist. It names other virtual hosts that have the queue, or else
+ * suggests a similar name: `GET /api/queues` filtered by name, and `GET /api/queues/{vhost}`. Both read only the metadata
+ * store.
  */
 export async function notFoundErrorWithHint(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
   const namesakes = await list(client, undefined, ['vhost', 'name'], {name, source: 'metadata'})

@@ -15,7 +15,7 @@ export interface LeaderCounts {
 }
 
 const pollIntervalMs = 300
-/** Rebalancing is considered finished when no leader has moved for this long. */
+/** How long no leader must have moved for rebalancing to count as finished. */
 const settleTimeMs = 2000
 
 /**

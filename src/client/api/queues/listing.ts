@@ -21,7 +21,7 @@ import {awaitCounts, listWithTotals} from './totals.js'
 
 interface ListOptions extends NameFilter {
   /**
-   * The slowest source to read. Fields that it lacks are absent.
+   * The slowest data source that the listing may read. Fields that need a slower one are absent.
    * - `metadata`: no queue is queried, so `state` tells only whether its node is down.
    * - `queue`: adds the counts, except those of streams. See `hasStaleCounts` for their age.
    * - `statistics` (default): adds all other fields, and waits about ten seconds for those of a new queue.
@@ -66,7 +66,7 @@ export async function list(
 }
 
 /**
- * Like `list`, for a few named queues, omitting any that does not exist: `GET /api/queues/{vhost}/{name}` for each.
+ * Fetches a few named queues, omitting any that does not exist: `GET /api/queues/{vhost}/{name}` for each.
  *
  * @returns `undefined` if only a listing has the counts of one of them; see `hasOwnCounts`
  * @throws InvalidName (65) if a name is not a valid path segment
@@ -105,7 +105,7 @@ async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'na
   return listWithStatistics(client, request, fields, {})
 }
 
-/** Like `list`, but leaves a 404 of `GET /api/queues/{vhost}` to the caller. */
+/** Lists the queues at a path: `GET /api/queues[/{vhost}]`. Unlike `list`, it throws the 404 for an unknown virtual host. */
 export function listAtPath(client: HttpClient, path: string, fields: readonly string[], options: ListOptions = {}) {
   const request = createRequest(client, path, options)
   if (options.source === 'metadata') return request(fields, noStatistics)

@@ -15,8 +15,8 @@ import {normalizeQueue} from './single.js'
 import {listWithTotals} from './totals.js'
 
 /**
- * Returns the availability fields, which are added to every request for a count. They need no statistics, and may be
- * absent.
+ * Returns the fields that show whether a queue is available, such as `state`, if a message count is requested. They need
+ * no statistics, and may be absent.
  */
 export const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
 
@@ -27,18 +27,24 @@ const pollIntervalMs = 500
 
 const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
 
-/** Adds the fields from which `withEffectivePolicies` derives the requested policy fields. */
+/**
+ * Adds the fields from which a queue's operator policy and effective policy definition are derived, if either is
+ * requested.
+ */
 export const addPolicyFields = (fields: readonly string[]) =>
   hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
 
 interface SourceOptions {
-  /** Whether the list is only printed. See `ListOptions` in listing.ts. */
+  /**
+   * Whether the list is only printed, so that it may omit a crashed classic queue to save a request. See `ListOptions` in
+   * listing.ts.
+   */
   isForDisplay?: boolean
   /** The path of the listing, such as `/queues`. It is absent if the request is for a single queue. */
   listPath?: string
 }
 
-/** The statistics of queues, indexed by `keyOf`. */
+/** The statistics of queues, keyed by virtual host and name (`keyOf`). */
 type StatisticsByKey = Map<string, Queue>
 
 /**
@@ -79,11 +85,16 @@ export async function listWithStatistics(
 /** Whether a queue has statistics yet. As soon as it does, it has a consumer count. */
 const hasFirstStatistics = ({consumers}: Queue) => consumers !== undefined
 
-/** The two sources of the requested fields of some queues: their current values, and their statistics. */
+/**
+ * Fetches the requested fields of queues from two sources: their current values, and the management statistics, which lag.
+ */
 class QueueSources {
   /** The first requested field that only the statistics have, if any. */
   readonly statisticsField: string | undefined
-  /** Whether a queue needs the statistics for a field that is usually current; see `createCompletenessTest`. */
+  /**
+   * Whether a queue lacks a requested field that other queues have without statistics, such as the message count of a
+   * stream.
+   */
   readonly isIncomplete: (queue: Queue) => boolean
   readonly #client: HttpClient
   readonly #request: QueueRequest
@@ -127,7 +138,10 @@ class QueueSources {
     )
   }
 
-  /** Waits for the statistics of the pending queues, and then lists the queues of `current` again with all fields. */
+  /**
+   * Waits for the statistics of the queues that still lack them, and then lists the queues of `current` again with all
+   * fields.
+   */
   async awaitPending(current: readonly Queue[], initial: StatisticsByKey): Promise<Queue[]> {
     const statistics = await awaitNewObjects({
       initial,

@@ -54,7 +54,7 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
 /**
  * Fetches the current end of the leader's Raft log: `GET /api/queues/quorum/{vhost}/{name}/status`.
  *
- * @returns a `position` to compare with another, and whether the queue has applied all entries. The result is
+ * @returns a `position` that changes whenever the log does, and whether the queue has applied all entries. The result is
  *   `undefined` before 3.13.7, if the queue does not have exactly one leader, and while the node of a member is dead
  *   (4.2.5).
  */

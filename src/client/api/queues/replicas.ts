@@ -23,7 +23,7 @@ export interface ReplicaChange extends QueueRef {
 }
 
 export interface GrowOptions {
-  /** All matching queues, or only those with an even number of replicas. */
+  /** Which queues get a replica: all matching queues, or only those with an even number of replicas. */
   strategy: 'all' | 'even'
   isMatch: (vhost: string, queue: string) => boolean
   membership?: string | undefined
@@ -31,7 +31,7 @@ export interface GrowOptions {
 
 type ReplicaAction = 'add' | 'delete'
 
-/** After a leader election, the broker needs this long before it accepts the next membership change. */
+/** How long the broker needs after a leader election before it accepts the next membership change. */
 const electionDelayMs = 500
 /** How long `growToCount` waits for the new replicas of one round to catch up. */
 const catchUpTimeoutMs = 60_000
@@ -228,7 +228,9 @@ async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueu
   }
 }
 
-/** Like rabbitmq-queues, retries once if a leader election was too recent. */
+/**
+ * Runs a change of replicas. Like rabbitmq-queues, retries it once if it is rejected because of a recent leader election.
+ */
 async function retryAfterElection(change: () => Promise<void>): Promise<void> {
   try {
     await change()

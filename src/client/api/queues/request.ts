@@ -44,13 +44,13 @@ export const createRequest =
       .map(normalizeQueue)
   }
 
-/** What is validated in each queue of a response. */
+/** The fields and JSON types that are validated in each queue of a response. */
 export const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 
-/** The fields that `isTiedToClient` reads. */
+/** The fields that show whether a queue is deleted when its client leaves. */
 export const lifetimeFields = ['exclusive', 'auto_delete']
 
-/** Maps queues by `keyOf`. */
+/** Indexes queues by virtual host and name (`keyOf`). */
 export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 
 /** Whether an item of `GET /api/queues` is deleted when its client leaves. */

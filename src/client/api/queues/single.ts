@@ -9,10 +9,13 @@ import {noStatistics, queueTotalsOnly} from '../statistics.js'
 import {clusterSupports, countNodes} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 
-/** Beyond this number of queues or exchanges, a listing is cheaper than a request for each. */
+/** The most objects, such as queues or exchanges, that are requested one by one. Beyond it, a listing is cheaper. */
 export const maxNamedObjects = 20
 
-/** The default of `rabbitmqctl list_unresponsive_queues --queue-timeout`. */
+/**
+ * How long to wait for a queue before it counts as unresponsive: the default of
+ * `rabbitmqctl list_unresponsive_queues --queue-timeout`.
+ */
 export const queueTimeoutMs = 15_000
 
 /** How long a request waits for a queue that has already failed to respond to the same client. */
@@ -70,8 +73,9 @@ export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): 
 }
 
 /**
- * Whether a result of `queryQueue` has reliable counts: `GET /api/nodes` (cached), unless it is a classic queue. Any node
- * but the leader reports 0 for a quorum queue, or the count from when it last led (3.13.7, 4.2.5).
+ * Whether the message counts in the response for a single queue are reliable. They are only for a classic queue, or if
+ * `GET /api/nodes` (cached) shows a single node. Any node but the leader reports 0 for a quorum queue, or the count from
+ * when it last led (3.13.7, 4.2.5).
  */
 export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
   countOf(queue, field) !== 'unknown' && (queue.type === 'classic' || (await countNodes(client)) === 1)

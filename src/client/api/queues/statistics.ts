@@ -68,8 +68,8 @@ export async function listFirstPage(
 }
 
 /**
- * Lists the queues of a selection that are down: `GET /api/queues[/{vhost}]`. They may not be on the first page. The
- * request is not paginated, so send it only while a node is down.
+ * Lists the unavailable queues that match a virtual host and a name filter: `GET /api/queues[/{vhost}]`. `listFirstPage`
+ * may miss them. The request is not paginated, so send it only while a node is down.
  */
 export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
   const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
@@ -79,7 +79,10 @@ export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueS
     .filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))
 }
 
-/** Fetches the columns and samples of a queue that a query selects: `GET /api/queues/{vhost}/{name}`. */
+/**
+ * Fetches the statistics of one queue, with the fields and the metric history that `query` selects:
+ * `GET /api/queues/{vhost}/{name}`.
+ */
 export const getStatistics = <T>(
   client: HttpClient,
   queue: Pick<Queue, 'vhost' | 'name'>,

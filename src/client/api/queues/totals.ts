@@ -44,9 +44,9 @@ export async function listWithTotals(
 }
 
 /**
- * Corrects the states of queues that are in the metadata store, but missing from the listing with totals. The record of
- * a classic queue stays `running` when its process has crashed for good (seen on 4.2.5). Only
- * `GET /api/queues/{vhost}/{name}` tells such a queue from a new queue.
+ * Corrects the states of queues that are in the metadata store, but missing from the listing with message counts
+ * (`enable_queue_totals`). The record of a classic queue stays `running` when its process has crashed for good (seen on
+ * 4.2.5). Only `GET /api/queues/{vhost}/{name}` tells such a queue from a new queue.
  */
 async function correctStates(client: HttpClient, request: QueueRequest, records: readonly Queue[]): Promise<Queue[]> {
   const suspects = records.filter((record) => record.type === 'classic' && isAvailable(record))
@@ -64,8 +64,8 @@ async function correctStates(client: HttpClient, request: QueueRequest, records:
 }
 
 /**
- * Returns how much longer a listing with totals may take than one of the metadata store, besides a millisecond per
- * queue. That is ten seconds, or less if --timeout is short or a queue is already known to be unresponsive.
+ * Returns how much longer a listing of queues may take with message counts than without, besides a millisecond per queue.
+ * That is ten seconds, or less if --timeout is short or a queue is already known to be unresponsive.
  */
 const getListingTimeoutMs = (client: HttpClient) =>
   Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
@@ -128,8 +128,8 @@ export async function listWithAndWithoutTotals(
 }
 
 /**
- * Returns the listing with totals if it arrives in time, all its queues are running, and `GET /api/nodes` has only one
- * node.
+ * Returns the listing with message counts if it needs no second listing to find omitted queues, or else `undefined`. That
+ * requires that it arrives in time, all its queues are running, and `GET /api/nodes` has only one node.
  */
 async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
   // A reverse proxy may block this request. Any other failure recurs in the listings.
@@ -151,8 +151,8 @@ async function findCompleteReports(client: HttpClient, response: Promise<Queue[]
 const maxUnresponsiveQueues = 16
 
 /**
- * The most queues that are queried a second time. Querying more queues would take so long that the first counts are old
- * again.
+ * The most queues that are queried again one by one, to update their counts or states. Querying more would take so long
+ * that the first results are stale again.
  */
 const maxRequeriedQueues = 200
 
@@ -189,7 +189,8 @@ async function queryEach(client: HttpClient, queues: readonly Queue[], fields: r
 }
 
 /**
- * Applies `wait_for_statistics` to the counts in a response to `GET /api/queues`, whose age depends on the queue type.
+ * Waits for the statistics to refresh, if the setting `wait_for_statistics` is on and a requested count in a response to
+ * `GET /api/queues` may be stale. That depends on the queue type.
  *
  * @returns whether it has waited, so that the request must be repeated
  */

@@ -21,7 +21,7 @@ const fields = ['vhost', 'name', ...availabilityFields]
  * requests `GET /api/queues/{vhost}` with and without totals, since each reports some of them as running.
  *
  * @param names defaults to all queues
- * @param isSuspect selects further queues of a listing
+ * @param isSuspect selects queues to return although they seem available. It applies only if the virtual host is listed.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listUnavailable(

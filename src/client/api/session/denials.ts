@@ -3,7 +3,8 @@ import type {HttpClient} from '../../http/client.js'
 import {parseTags, whoami} from './index.js'
 
 /**
- * Tells why the broker has denied access, with `GET /api/whoami` (cached) if its reason is ambiguous.
+ * Tells whether an error means that the broker has refused the login or a permission, with `GET /api/whoami` (cached) if
+ * its reason is ambiguous.
  *
  * @returns `undefined` for a missing tag, for a refusal by rmqctl, a gateway or a tunnel, and for any other error
  */

@@ -5,7 +5,7 @@ import {find as findGrant} from '../permissions/grant.js'
 
 export interface CurrentUser {
   name: string
-  /** An array since 3.9, a comma-separated string before. */
+  /** The tags of the user: an array since 3.9, a comma-separated string before. */
   tags: string[] | string
   /** Whether the internal database has authenticated the user. Absent on 3.x. */
   is_internal_user?: boolean
@@ -60,7 +60,7 @@ export async function assertAdministrator(client: HttpClient, resource: string):
   )
 }
 
-/** Normalizes tags, which the API returns as an array or as a comma-separated string. */
+/** Normalises tags, which the API returns as an array or as a comma-separated string. */
 export function parseTags(tags: string[] | string): string[] {
   if (typeof tags !== 'string') return tags
   return tags.split(',').flatMap((tag) => tag.trim() || [])
@@ -92,7 +92,7 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
   return explained
 }
 
-/** Tells a user how to get permissions in a virtual host, as a sentence without its full stop. */
+/** Returns advice on how to get permissions in a virtual host, as a sentence without its full stop. */
 export const formatPermissionAdvice = (client: HttpClient, vhost: string, username: string): string =>
   `Grant them with: rmqctl ${formatGrantCommand(client, vhost, username)}`
 

@@ -10,7 +10,7 @@ export interface PartitionOptions {
 }
 
 /**
- * Validates the partition flags.
+ * Validates the flags that define the partitions of a super stream.
  *
  * @throws UsageError (64) with the message of rabbitmq-streams
  */
@@ -30,7 +30,7 @@ export function getBindingKeys(options: PartitionOptions): string[] {
   return keys?.map((key) => key.trim()) ?? Array.from({length: partitions}, (_, i) => String(i))
 }
 
-/** The flags that apply to each partition. */
+/** The flags that apply to each partition of a super stream. */
 export interface StreamOptions {
   'max-length-bytes'?: string | undefined
   'max-age'?: string | undefined
@@ -40,7 +40,7 @@ export interface StreamOptions {
 }
 
 /**
- * Validates the flags that apply to each partition.
+ * Validates the flags that apply to each partition of a super stream.
  *
  * @throws UsageError (64) with the message of rabbitmq-streams
  */
@@ -62,7 +62,7 @@ export function assertValidStreamOptions(options: StreamOptions): void {
     throw new UsageError('Invalid value for --initial-cluster-size, the value must be positive.')
 }
 
-/** Returns the queue arguments of each partition, with the defaults of a RabbitMQ version. */
+/** Returns the queue arguments of each partition of a super stream, with the defaults of a RabbitMQ version. */
 export function toStreamArguments(options: StreamOptions, version: string): Record<string, string | number> {
   const isDecimal = supports(version, 'decimalSizeUnits')
   const isBalanced = supports(version, 'balancedStreamLeaders')

@@ -50,7 +50,7 @@ export interface StreamTracking {
 /**
  * Lists the stream protocol connections: `GET /api/stream/connections[/{vhost}]`.
  *
- * @param vhost the result may include connections of other virtual hosts
+ * @param vhost the virtual host to list. The result may still include connections of other virtual hosts
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
 export const listConnections = async (client: HttpClient, fields: string[], vhost?: string) =>

@@ -1,4 +1,8 @@
-/** @see https://www.rabbitmq.com/docs/passwords#credential-validation */
+/**
+ * Explains why the broker's credential validator has rejected a password.
+ *
+ * @see https://www.rabbitmq.com/docs/passwords#credential-validation
+ */
 
 import {getProplistValue} from '../../../lib/erlang/parse.js'
 import {Atom} from '../../../lib/erlang/term.js'

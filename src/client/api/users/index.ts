@@ -66,7 +66,11 @@ export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]
     : (await listExported(client)).map(requireKnownHash)
 }
 
-/** Like `listWithHashes`, for one user: `GET /api/users/{name}`. @throws UserNotFound (69) */
+/**
+ * Fetches a user with its password hash: `GET /api/users/{name}`, and `GET /api/definitions` if that omits the hash.
+ *
+ * @throws UserNotFound (69)
+ */
 export async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
   const userWithHash = withKnownHash(await get(client, name), minHashBytes)
   if (userWithHash) return userWithHash
@@ -164,7 +168,10 @@ export async function put(client: HttpClient, name: string, password: Password, 
   await client.put(path`/users/${name}`, {...password, tags}).catch(explainRejectedPassword(client))
 }
 
-/** Gives a password that `credential_validator` rejects the exit code (69) and, if possible, the text of rabbitmqctl. */
+/**
+ * Creates a `catch` callback for a password that `credential_validator` rejects. It throws an error with the exit code
+ * (69) and, if possible, the message of rabbitmqctl.
+ */
 const explainRejectedPassword =
   (client: HttpClient) =>
   async (error: unknown): Promise<never> => {

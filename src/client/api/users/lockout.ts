@@ -45,7 +45,10 @@ function predictUsers(listed: readonly JsonObject[], changes: UserChanges) {
   return users
 }
 
-/** Like `checkLockout`, for a write to `/api/users/{name}`, `/api/users/bulk-delete`, or `/api/definitions` and its alias. */
+/**
+ * Checks whether a request would lock out the user that rmqctl logs in as; see `checkLockout`. The request is a write to
+ * `/api/users/{name}`, `/api/users/bulk-delete`, `/api/definitions` or `/api/all-configuration`.
+ */
 export async function checkRequest(client: HttpClient, {method, path, body}: ChangeRequest) {
   const fields = isObject(body) ? body : {}
   if (path === '/users/bulk-delete')
