@@ -296,7 +296,7 @@ describe('with a crashed shovel supervisor', () => {
       /^PUT \/api\/queues\/midway\/orders/,
       crashSupervisor,
     )
-    expect(output).toMatch(/noproc.*restart the nodes.*is in 'rmqctl-queue-/)
+    expect(output).toMatch(/noproc.*restart the nodes.*are in 'rmqctl-queue-/)
     expect([exitCode, await getConnectionLimit(broker, 'midway'), await listBoundQueues('midway')]).toEqual([
       3,
       7,
