@@ -54,19 +54,21 @@ export async function findForwardedMessages(load: Loader, shovel: Shovel): Promi
  * Finds the risks of a shovel's destination that need `--allow-data-loss`, and the queues that may get its messages.
  * The broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. A
  * destination whose URI has a host is unknown, so both lists are empty.
+ *
+ * @param findDefaultType returns the default queue type of a virtual host; called only if the destination queue is missing
  */
 export async function findDestinationRisks(
   load: Loader,
   shovel: Shovel,
+  findDefaultType: (vhost: string) => Promise<unknown>,
 ): Promise<{risks: Risk[]; receivers: string[]}> {
   const {localVhost: vhost, queue, exchange = ''} = toEnd(shovel, 'dest')
   if (vhost === undefined) return {risks: [], receivers: []}
   const messages = queue === undefined ? await findForwardedMessages(load, shovel) : {routingKey: queue}
   const queues = exchange === '' && messages.routingKey ? [messages.routingKey] : []
   const loaded = await load(vhost, {queues, exchanges: [exchange]})
-  // The shovel declares a queue that is missing.
-  const declaration = {name: queue ?? '', type: 'classic', durable: true, auto_delete: false, arguments: {}}
-  const state = queue && !loaded.findQueue(queue) ? loaded.withChanges({declaredQueues: [declaration]}) : loaded
+  const declared = queue && !loaded.findQueue(queue) && toDeclaredQueue(shovel, queue, await findDefaultType(vhost))
+  const state = declared ? loaded.withChanges({declaredQueues: [declared]}) : loaded
   const receivers = state.findReceivers(exchange, messages)
   const routed = state.routing.reachesQueue(exchange, messages, (name) => receivers.includes(name))
   const detail = `${routed === 'never' ? 'would drop all' : 'may drop some'} messages as unroutable (see describe_exchange)`
@@ -77,6 +79,14 @@ export async function findDestinationRisks(
     .filter((risk) => !isExempt('move', risk))
     .map((risk) => (risk.cause === 'rejection' ? {...risk, detail: rejectionDetail} : risk))
   return {risks: routed === 'certainly' ? risks : [unroutable, ...risks], receivers}
+}
+
+/** Returns the queue that a shovel declares if its destination is missing. */
+function toDeclaredQueue({value}: Shovel, name: string, defaultType: unknown) {
+  const args = isObject(value) && isObject(value['dest-queue-args']) ? value['dest-queue-args'] : {}
+  const requestedType = args['x-queue-type'] ?? defaultType
+  const type = requestedType === 'quorum' || requestedType === 'stream' ? requestedType : 'classic'
+  return {name, type, durable: true, auto_delete: false, arguments: args}
 }
 
 const rejectionDetail =

@@ -16,6 +16,7 @@ import * as kinds from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
 import {type Change, vhostNameOf} from './plan.js'
 import {predictState} from './prediction.js'
+import {predictDefaultType} from './untyped_queues.js'
 
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
@@ -90,7 +91,8 @@ async function fetchBacklogRisks(
   const state = await predict(vhost, {queues: queue ? [queue] : [], exchanges: [exchange ?? '']})
   // A shovel cannot publish to a missing exchange.
   if (exchange && !state.routing.findExchange(exchange)) return []
-  const {risks} = await findDestinationRisks(predict, shovel)
+  const changesInVhost = changes.filter((each) => vhostNameOf(each) === vhost)
+  const {risks} = await findDestinationRisks(predict, shovel, () => predictDefaultType(client, vhost, changesInVhost))
   if (risks.length === 0) return []
   const skipsWait = sourceState?.findQueue(source)?.type === 'quorum' && risks.every(isAccepted)
   if (

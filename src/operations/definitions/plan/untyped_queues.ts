@@ -1,7 +1,6 @@
-import {listNamedVhosts} from '../../../client/api/lookup.js'
+import {findVhostDefaultType} from '../../../client/api/lookup.js'
 import {findDefaultQueueType} from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ignoreStatus} from '../../../lib/errors.js'
 import {classicArguments} from '../../../model/queue_arguments.js'
 import {queue, vhost} from '../kinds/index.js'
 import type {Change} from './plan.js'
@@ -32,10 +31,10 @@ export async function withDefaultTypeBlockers(
   })
 }
 
-async function predictDefaultType(client: HttpClient, name: string, changes: readonly Change[]) {
+/** Returns the default queue type that a virtual host will have after its `changes`, or `undefined` if it is unknown. */
+export async function predictDefaultType(client: HttpClient, name: string, changes: readonly Change[]) {
   const change = changes.find(({kind}) => kind === vhost)
   if (change?.item.default_queue_type) return change.item.default_queue_type
   if (change?.action === 'create') return findDefaultQueueType(client)
-  const live = await listNamedVhosts(client, [name], ['default_queue_type']).catch(ignoreStatus(401, 403))
-  return live?.find((each) => each.name === name)?.default_queue_type
+  return findVhostDefaultType(client, name)
 }
