@@ -36,7 +36,7 @@ export async function prepareSecretCommand(
   await assertTrusted(file, `${source} is not run`)
   const path = resolveProgram(program, file)
   const run = () =>
-    runSecretCommand(context, path, args, source, Math.min(timeout, maxTimeout)).catch((error) => {
+    runSecretCommand(context, path, args, source, Math.min(timeout || maxTimeout, maxTimeout)).catch((error) => {
       const {code} = error as NodeJS.ErrnoException
       if (code === undefined) throw error
       const hint = program.startsWith('.') ? ' Its path is relative to the configuration file.' : ''

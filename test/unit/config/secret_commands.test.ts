@@ -128,6 +128,11 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
     })
   }
 
+  it('still runs with a timeout of 0, with which await_startup checks once', async () => {
+    const path = script('slow', 'sleep 0.1; echo s3cret')
+    expect(await login(`timeout = 0\npassword_command = "${path}"`)).toMatchObject({password: 's3cret'})
+  })
+
   it('times out if it does not exit', async () => {
     const path = script('hangs', 'echo s3cret; sleep 60')
     const error = await login(`timeout = 1\npassword_command = "${path}"`).catch((thrown: unknown) => thrown)
