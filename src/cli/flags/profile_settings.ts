@@ -141,7 +141,11 @@ function getSaved({tables}: Profiles, profile: string): TomlTable {
   return isTable(table) ? table : {}
 }
 
-/** Returns the findings for a profile with changes applied. @throws UsageError (64) if the result must not be saved */
+/**
+ * Validates a profile as it would be after `changes`, and returns the problems that do not prevent saving it.
+ *
+ * @throws UsageError (64) if a changed value is malformed, or if settings conflict
+ */
 async function checkChangedProfile(
   context: Context,
   changes: ProfileChanges,

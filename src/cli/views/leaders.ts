@@ -18,7 +18,7 @@ export async function rebalanceAndPrint({client, printer, node}: ConnectedComman
   await printer.printValue(await node.wrapResult(toLeaderTerms(toLeaderRows(await rebalance(client, type)), version)))
 }
 
-/** The number of leaders on each node, by queue type. From 4.0 on, a type that no node has is omitted. */
+/** Converts the leader counts to one row for each node. The column for streams is omitted if there are none. */
 function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
   const types = Object.keys(leaderCounts[0]?.counts ?? {}).filter(
     (type) => type !== 'stream' || leaderCounts.some(({counts}) => counts[type]),
