@@ -43,29 +43,6 @@ describe('declare_shovel', () => {
     })
   })
 
-  it.each([
-    ['quorum', 2],
-    ['classic', 0],
-  ])('applies the policies of the default type %s to a missing destination', async (type, exitCode) => {
-    const vhost = {name: '/', default_queue_type: type}
-    broker.on(/^GET \/vhosts$/, () => [200, vhost])
-    const policy = {vhost: '/', name: 'cap', pattern: '', priority: 0, definition: {'max-length': 5}}
-    broker.policies.set('cap', {...policy, 'apply-to': 'quorum_queues'})
-    expect(await declare('--src-queue a --dest-queue missing')).toMatchObject({exitCode})
-  })
-
-  it.each([
-    ['missing', expect.stringContaining('at most 5')],
-    ['b', undefined],
-  ])('applies dest-queue-args to the destination %s only if the shovel declares it', async (queue, risk) => {
-    const link = {
-      vhost: '/',
-      name: 'mover',
-      value: {...value, 'dest-queue': queue, 'dest-queue-args': {'x-max-length': 5}},
-    }
-    expect(await shovel.check(connectToMock(), link, undefined)).toEqual(risk)
-  })
-
   it('does not restart an equivalent shovel', async () => {
     broker.shovels.set('mover', {...value, 'src-uri': [local], 'src-protocol': 'amqp091', 'prefetch-count': 5})
     expect((await declare('-q --src-queue a --dest-queue b --src-prefetch-count 5')).stdout).toBe(

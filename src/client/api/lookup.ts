@@ -85,9 +85,3 @@ export async function listInVhostOrAll<T>(
     throw error
   }
 }
-
-/** Reads the default queue type of a virtual host. Returns `undefined` if it has none, or if the user may not see it. */
-export async function findVhostDefaultType(client: HttpClient, name: string) {
-  const live = await listNamedVhosts(client, [name], ['default_queue_type']).catch(ignoreStatus(401, 403))
-  return live?.find((each) => each.name === name)?.default_queue_type
-}

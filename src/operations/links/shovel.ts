@@ -1,7 +1,6 @@
 import {isDeepStrictEqual} from 'node:util'
 import {fetchRouting} from '../../client/api/bindings/topology.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
-import {findVhostDefaultType} from '../../client/api/lookup.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as queues from '../../client/api/queues/index.js'
 import {assertAvailable} from '../../client/api/queues/unavailable.js'
@@ -40,9 +39,7 @@ export const shovel: LinkKind = {
   async check(client, link, liveValue) {
     for (const side of ['src', 'dest'] as const) await assertUsable(client, toEnd(link, side), side)
     await assertNoLoop(client, link)
-    const {risks, receivers} = await findDestinationRisks(loadVhost.bind(null, client), link, (vhost) =>
-      findVhostDefaultType(client, vhost),
-    )
+    const {risks, receivers} = await findDestinationRisks(loadVhost.bind(null, client), link)
     await assertAvailable(client, toEnd(link, 'dest').localVhost ?? link.vhost, receivers)
     const [risk] = [...risks, ...findBufferRisks({...link, value: liveValue ?? null})]
     return risk && describeRisk(risk)

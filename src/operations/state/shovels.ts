@@ -55,19 +55,19 @@ export async function findForwardedMessages(load: Loader, shovel: Shovel): Promi
  * The broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. A
  * destination whose URI has a host is unknown, so both lists are empty.
  *
- * @param findDefaultType returns the default queue type of a virtual host; called only if the destination queue is missing
+ * @param findDefaultType returns the default queue type at the destination; needed only if its queue may be missing
  */
 export async function findDestinationRisks(
   load: Loader,
   shovel: Shovel,
-  findDefaultType: (vhost: string) => Promise<unknown>,
+  findDefaultType?: () => Promise<unknown>,
 ): Promise<{risks: Risk[]; receivers: string[]}> {
   const {localVhost: vhost, queue, exchange = ''} = toEnd(shovel, 'dest')
   if (vhost === undefined) return {risks: [], receivers: []}
   const messages = queue === undefined ? await findForwardedMessages(load, shovel) : {routingKey: queue}
   const queues = exchange === '' && messages.routingKey ? [messages.routingKey] : []
   const loaded = await load(vhost, {queues, exchanges: [exchange]})
-  const declared = queue && !loaded.findQueue(queue) && toDeclaredQueue(shovel, queue, await findDefaultType(vhost))
+  const declared = queue && !loaded.findQueue(queue) && toDeclaredQueue(shovel, queue, await findDefaultType?.())
   const state = declared ? loaded.withChanges({declaredQueues: [declared]}) : loaded
   const receivers = state.findReceivers(exchange, messages)
   const routed = state.routing.reachesQueue(exchange, messages, (name) => receivers.includes(name))

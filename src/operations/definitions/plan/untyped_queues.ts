@@ -1,6 +1,7 @@
-import {findVhostDefaultType} from '../../../client/api/lookup.js'
+import {listNamedVhosts} from '../../../client/api/lookup.js'
 import {findDefaultQueueType} from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ignoreStatus} from '../../../lib/errors.js'
 import {classicArguments} from '../../../model/queue_arguments.js'
 import {queue, vhost} from '../kinds/index.js'
 import type {Change} from './plan.js'
@@ -36,5 +37,6 @@ export async function predictDefaultType(client: HttpClient, name: string, chang
   const change = changes.find(({kind}) => kind === vhost)
   if (change?.item.default_queue_type) return change.item.default_queue_type
   if (change?.action === 'create') return findDefaultQueueType(client)
-  return findVhostDefaultType(client, name)
+  const live = await listNamedVhosts(client, [name], ['default_queue_type']).catch(ignoreStatus(401, 403))
+  return live?.find((each) => each.name === name)?.default_queue_type
 }

@@ -278,6 +278,20 @@ describe('a new shovel', () => {
     expect(broker.requests.filter((each) => /^GET \/(queues|exchanges|bindings)$/.test(each))).toEqual([])
   })
 
+  it.each([
+    ['the limit in dest-queue-args', 'classic', '{x-max-length: 2}', 2],
+    ['the policy of the type in dest-queue-args', 'classic', '{x-queue-type: quorum}', 2],
+    ['the policy of the default queue type', 'quorum', '{}', 2],
+    ['no policy of another type', 'classic', '{}', 0],
+  ])('would declare its destination with %s', async (_, defaultType, args, exitCode) => {
+    broker.addQueue('a', createMessages(3))
+    broker.on(/^GET \/vhosts$/, () => [200, {name: '/', default_queue_type: defaultType}])
+    const policy = {vhost: '/', name: 'cap', pattern: '^c', priority: 0, definition: {'max-length': 2}}
+    broker.policies.set('cap', {...policy, 'apply-to': 'quorum_queues'})
+    const file = writeDefinitionsFile(toFile('c').replace('dest-queue:', `dest-queue-args: ${args}, dest-queue:`))
+    expect(await run('apply', '-p', '/', '--dry-run', file)).toMatchObject({exitCode})
+  })
+
   it('has the risks of the queue that it would declare, whose name may be a secret', async () => {
     broker.addQueue('a', createMessages(3))
     const reference = ['$', '{env:DESTINATION}'].join('')
