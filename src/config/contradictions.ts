@@ -22,10 +22,10 @@ export function assertConsistentProfile(table: TomlTable, profile: string, file:
   const [login] = logins
   const overridingPart = login && tokenKeys.includes(login) ? 'username' : 'password'
   if (login && addresses.every((address) => address[overridingPart] !== undefined))
-    throw layer.createError(`The credentials in url take precedence over ${login}.`)
+    throw layer.createError(`The url contains credentials, so ${login} would be ignored.`)
   const {username} = layer.values
   if (username !== undefined && addresses.every((address) => (address.username ?? username) !== username))
-    throw layer.createError('The credentials in url take precedence over username.')
+    throw layer.createError('The url contains another user name, so username would be ignored.')
   if (layer.values.tls_server_name !== undefined && addresses.every(({url}) => url.protocol === 'http:'))
     throw layer.createError('tls_server_name requires an https:// URL.')
 }

@@ -91,7 +91,8 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
   const explicitLayers = layers.filter(({kind}) => kind !== 'environment')
   for (const key of ['kube_context', 'kube_cluster', 'kube_service', 'kube_secret'] as const) {
     const setting = findSetting(explicitLayers, key)
-    if (setting) throw setting.layer.createError(`${setting.source} applies only to a cluster of --kubernetes.`)
+    if (setting)
+      throw setting.layer.createError(`${setting.source} requires --kubernetes, or kubernetes in the profile.`)
   }
 }
 

@@ -53,7 +53,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     const [foreignVhost] = await listVhostsLinkedElsewhere(clients, stored, explicitVhost)
     if (foreignVhost !== undefined)
       throw this.#createRefusalError(
-        `vhost '${foreignVhost}' has migration exchanges only on ${old.name}: check --to, select another virtual host with --vhost, or run migrate start again`,
+        `vhost '${foreignVhost}' is prepared for a migration only on ${old.name}, so it may be migrating to another cluster: check --to, select another virtual host with --vhost, or run migrate start again`,
       )
     await this.#assertNoClients()
     const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)

@@ -91,7 +91,7 @@ describe('a profile that would contradict itself', () => {
     [{url, password: 's3cret'}, '--prompt token --dry-run', 'password and token'],
     [{url: 'https://alice:s3cret@mq.example'}, 'password=hunter2', 'credentials in url'],
     [{url: 'https://alice@mq.example'}, 'token=hunter2', 'credentials in url'],
-    [{url: 'https://alice@mq.example'}, 'username=bob', 'precedence over username'],
+    [{url: 'https://alice@mq.example'}, 'username=bob', 'username would be ignored'],
     [{url, ssh: 'bastion'}, 'proxy=http://proxy', 'ssh and proxy'],
     [{url}, 'kube_service=mq', 'kube_service applies only'],
     [{url, tls_server_name: 'mq'}, 'url=http://mq', 'requires an https:// URL'],

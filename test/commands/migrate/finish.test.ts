@@ -44,7 +44,7 @@ describe('migrate finish', () => {
       'a migration to a third cluster',
       [],
       {'/api/exchanges': [{vhost: 'web', name: 'rmqctl-migrate-marker', type: 'fanout'}]},
-      "vhost 'web' has migration exchanges only on http://blue:15672: check --to, select another virtual host with --vhost, or run migrate start again",
+      "vhost 'web' is prepared for a migration only on http://blue:15672, so it may be migrating to another cluster: check --to, select another virtual host with --vhost, or run migrate start again",
     ],
     [
       'a client',

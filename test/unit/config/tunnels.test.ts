@@ -163,7 +163,7 @@ describe.skipIf(process.platform === 'win32')('a tunnel', () => {
     ['--kubernetes a/b --url http://a --url http://b', 'takes one URL'],
     ['--kubernetes a/b --ssh c', 'Only one of --kubernetes and --ssh'],
     ['--ssh a --proxy http://b', 'Only one of --ssh and --proxy'],
-    ['--kube-context a', 'applies only to a cluster of --kubernetes'],
+    ['--kube-context a', 'requires --kubernetes, or kubernetes in the profile'],
   ])('is refused for %s', async (options, message) => {
     expect(await rmqctl(`${options} list_users`)).toMatchObject({
       exitCode: 64,

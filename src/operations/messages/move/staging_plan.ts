@@ -92,5 +92,8 @@ async function assertQueuesKeepMessages(
   const reason = hasDeliveryLimit
     ? "they may drop messages at that policy's delivery limit"
     : findRefusal('hold', await measureArrivalRisks(client, state, [name], incoming), {previousTtlMs})
-  if (reason !== undefined) throw dataLossError(`an operator policy applies to the staging queues, and ${reason}`)
+  if (reason !== undefined)
+    throw dataLossError(
+      `an operator policy applies to the temporary queues of this move (rmqctl-move-*), and ${reason}`,
+    )
 }
