@@ -32,7 +32,8 @@ const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): 
       )?.[0]
 
 /**
- * Whether an entry is the queue type `undefined`. A queue type is always a string, so that value never stands for null.
+ * Whether an entry of an AMQP table is `x-queue-type: "undefined"`. Elsewhere, the API's `undefined` may stand for null, but
+ * a queue type is always a string.
  */
 const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
 
@@ -45,7 +46,10 @@ export const findNullEntry = (table: Json | undefined) => findEntry(table, (valu
 /** Whether a value is the API's description of bytes that are not UTF-8. */
 export const isBinary = (value: Json) => typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
 
-/** Returns, as a clause, why the API cannot write a table, or `undefined` if it can. */
+/**
+ * Returns, as a clause, why the management API cannot write an AMQP table: it has a null or a binary, or is nested too
+ * deeply. Returns `undefined` if the table can be written.
+ */
 export function describeUnwritable(table: Json | undefined, noun = 'argument'): string | undefined {
   if (isTableTooDeep(table)) return `the ${noun}s are nested more than ${maxDepth} levels deep`
   const nullName = findNullEntry(table)
@@ -71,7 +75,10 @@ export function replaceValue(value: Json, from: Json, to: Json): Json {
   return mapValues(value, (item) => replaceValue(item, from, to))
 }
 
-/** Returns a copy of a response in which `replace` has replaced each AMQP table. Runtime parameters are skipped. */
+/**
+ * Returns a copy of a response in which each AMQP table, such as `arguments`, is replaced with the result of `replace`.
+ * Runtime parameters are skipped, because their values are plain JSON.
+ */
 export function mapTables(value: Json, replace: (table: Json, owner: JsonObject) => Json): Json {
   if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))
   if (!isObject(value) || 'value' in value) return value
@@ -82,7 +89,10 @@ export function mapTables(value: Json, replace: (table: Json, owner: JsonObject)
   return mapValues(value, mapField)
 }
 
-/** Whether a response has an AMQP table with the string `undefined`, which may stand for null. */
+/**
+ * Whether an AMQP table in a response, such as `arguments`, has the string `undefined`, which is also how the API shows
+ * null.
+ */
 export const hasAmbiguousTable = (body: Json): boolean =>
   isObject(body)
     ? !('value' in body) &&

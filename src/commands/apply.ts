@@ -70,8 +70,8 @@ export default class Apply extends ApiCommand<typeof Apply> {
   }
 
   /**
-   * Compares the files with the broker. They are loaded only once, because a recovery plans again, and standard input
-   * cannot be read twice.
+   * Compares the definitions files with the broker. The files are loaded only once, because PlanRunner may call this again,
+   * and standard input cannot be read twice.
    */
   async #compare(options: AnalysisOptions) {
     const scope = toScopeOptions(this.flags)
@@ -80,8 +80,8 @@ export default class Apply extends ApiCommand<typeof Apply> {
   }
 
   /**
-   * Rolls back interrupted replacements: those that involve an object in the files or, without files, all in --vhost or in
-   * the cluster.
+   * Implements --abort: rolls back the replacements of queues and exchanges that an interrupted `apply --replace` has left
+   * unfinished. Covers the objects in the definitions files or, without files, all in --vhost or in the cluster.
    */
   async #abort() {
     const {file: files} = this.args

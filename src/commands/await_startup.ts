@@ -21,8 +21,8 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   #blocker: string | undefined
 
   /**
-   * Whether to wait for the API. The command does not if a local CLI tool can take over, because a script on the broker's
-   * host may enable the management plugin only after this command.
+   * Whether to wait for an unreachable management API. False if rmqctl is called as rabbitmqctl with `via = "local"`: the
+   * real rabbitmqctl then takes over, because a script may enable the management plugin only after `await_startup`.
    */
   protected override get waitsForApi() {
     return !this.hidesLocalTool
@@ -32,7 +32,8 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   protected override assertTimeLeft() {}
 
   /**
-   * Prefers the URL of the node in -n, but leaves checking the node to `perform`, because the broker may not respond yet.
+   * If several URLs are configured, selects the one that the node in -n serves. Whether that node exists is checked later,
+   * in `perform`, because the broker may not respond yet.
    */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)

@@ -25,8 +25,8 @@ const fail = (summary: string): CheckResult => ({
 })
 
 /**
- * Whether a queue may be the unresponsive one that keeps the broker from listing current counts. Before 3.13.1, no request
- * queries a single classic queue, so none can be ruled out.
+ * Whether a queue is classic, and its counts come from the statistics because some unresponsive queue has blocked the
+ * listing of live counts. It may be that queue itself: before 3.13.1, the API cannot query a single classic queue to tell.
  */
 const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
 
@@ -71,7 +71,10 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     this.#warning = parseLimits(warnMin, warnMax)
   }
 
-  /** How long the conditions must hold for `await`, since a quorum queue reports its counts only every five seconds. */
+  /**
+   * How long `rmqctl await check_queue` requires the check to keep passing: 6 seconds if a critical condition compares a
+   * number, since a quorum queue reports its counts only every five seconds.
+   */
   override get stableSeconds() {
     return this.#critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }
@@ -116,7 +119,8 @@ function parseLimits(min: string[] = [], max: string[] = [], conditions: string[
 }
 
 /**
- * The performance data of `check_queue`: the message counts, and each column that is compared with a number.
+ * Returns the Nagios performance data of `check_queue`: the message counts, and each column that a warning or critical
+ * condition compares with a number.
  *
  * @param queue has the fields that the conditions read
  * @param totals has the message counts

@@ -71,7 +71,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       throw new UsageError(`unknown RabbitMQ version ${version}. Known series: ${formatList(knownSeries)}.`)
   }
 
-  /** Runs without a broker if --file is given. */
+  /** Chooses where the command runs: `local`, without a broker, if --file supplies the definitions to check. */
   protected override async route() {
     return this.flags.file === undefined ? super.route() : 'local'
   }
@@ -123,7 +123,8 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   }
 
   /**
-   * Returns a line that suggests checking the upgrade to the newest version, if by default only the next step was checked.
+   * Returns a line that suggests `check_upgrade NEWEST_VERSION`. Returns none if the user has named a version, or if the
+   * newest is at most one upgrade away from the version `from`.
    */
   #formatFullPathAdvice(from: string): string[] {
     const newest = String(knownSeries.at(-1))

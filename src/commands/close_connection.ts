@@ -16,7 +16,10 @@ import {ToolError} from '../lib/errors.js'
  */
 const pidPattern = /^<.*>$/s
 
-/** Matches a name that has both ends of the connection, or a process id. */
+/**
+ * Matches a full connection name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`, or an Erlang pid, but not a client's address
+ * alone.
+ */
 const fullNamePattern = /->|^</
 
 /**
@@ -45,8 +48,8 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
   /**
-   * The flags --match, --where and --yes. There is no --if-exists, because a connection that is not found may be too new for
-   * the statistics.
+   * The flags --match, --where and --yes. There is no --if-exists, because a connection that is not found may still exist:
+   * the API lists a new one only after a delay.
    */
   static override flags = bulkFlags
   static override errorTexts: ErrorTexts = {
@@ -92,7 +95,8 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   }
 
   /**
-   * Returns the name of the connection whose client the argument identifies.
+   * Treats the command's argument as a client, such as `10.0.0.5:50123`, and returns the full name of its connection, if
+   * any.
    *
    * @throws ToolError (65) if the client has several connections
    */

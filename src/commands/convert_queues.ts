@@ -74,8 +74,8 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   /**
-   * What the broker must offer before a conversion can be planned. The plan declares the further requirements of its
-   * replacements.
+   * What planning a conversion requires: quorum queues, the `policymaker` tag and management statistics. --abort requires
+   * none of them. The plan later adds what replacing each queue requires.
    */
   protected override get requirements(): Requirements | undefined {
     const purpose = 'convert queues'

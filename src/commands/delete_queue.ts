@@ -34,12 +34,12 @@ const conditionTexts = {
 }
 
 /**
- * Deletes one queue, or all that match. With a name, `perform` counts the ready messages, and `queues.remove` checks the
- * conditions and sends `DELETE /api/queues/VHOST/NAME`. With --if-exists, `ApiCommand.run` turns the error for a missing
- * queue into success.
+ * Deletes one queue, or all that match. With a name, `perform` counts the ready messages, and `queues.remove` checks
+ * --if-empty and --if-unused and sends `DELETE /api/queues/VHOST/NAME`. With --if-exists, `ApiCommand.run` turns the error
+ * for a missing queue into success.
  *
- * With --match or --where, `BulkRemoval` lists the queues of `targets`. With --yes, it calls `#removeSelected` for each one
- * that still matches.
+ * With --match or --where, `BulkRemoval` lists the matching queues. With --yes, it calls `#removeSelected` for each one that
+ * still matches.
  */
 export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queues.Queue> {
   static override summary = 'Delete a queue'
@@ -152,7 +152,10 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     )
   }
 
-  /** Deletes a queue that --match or --where has selected. The broker can recheck only a classic queue. */
+  /**
+   * Deletes a queue that --match or --where has selected. If it was selected for having no messages or no consumers, the
+   * DELETE carries `if-empty` or `if-unused`, but only for a classic queue: other types do not support them.
+   */
   async #removeSelected({name, type}: queues.Queue, client: HttpClient) {
     const conditions: queues.DeleteCondition[] = []
     if (this.#selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')

@@ -62,8 +62,8 @@ export default class Diff extends ApiCommand<typeof Diff> {
   }
 
   /**
-   * Compares the files, or the cluster of --from, with the target. With --from, objects that exist only on the target
-   * cluster are shown too.
+   * Compares the definitions files, or the cluster of --from, with the connected cluster. With --from, objects that exist
+   * only on the connected cluster are shown too.
    */
   async #compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this

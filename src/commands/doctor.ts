@@ -127,7 +127,10 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     return checks
   }
 
-  /** Runs the health rules on the cluster. Only --vhost narrows them; the default virtual host of a profile does not. */
+  /**
+   * Runs `healthRules` on the cluster, and returns the problems found and what the user may not see (`hidden`). Only --vhost
+   * limits this to one virtual host; the default virtual host of a profile does not.
+   */
   async #checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
     const client = connect(this.io, settings)
     try {
@@ -183,7 +186,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 /**
  * Fails the command if `doctor` has found an error.
  *
- * @throws ToolError (69) for a failed check or a finding that is an error; (77) if all failed checks were denied access
+ * @throws ToolError (69) if a test of the connection or the config file has failed (`failures`), or a problem of the cluster
+ *   (`findings`) has the severity `error`; (77) if all `failures` are due to denied access
  */
 function assertHealthy(failures: readonly Check[], findings: readonly Finding[]): void {
   const errorCount = findings.filter(isError).length
@@ -198,7 +202,10 @@ function assertHealthy(failures: readonly Check[], findings: readonly Finding[])
   if (errorCount > 0) throw new ToolError(`${pluralize(errorCount, 'error')} found.`, 'unavailable')
 }
 
-/** Runs the rules on a snapshot. The result does not refer to it, so that its memory can be freed. */
+/**
+ * Runs `healthRules`, and the rules that detect interrupted commands, on a Snapshot of the broker's objects. The result
+ * holds no reference to the snapshot, so that the snapshot can be garbage-collected.
+ */
 async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: string | undefined, ignores: IgnoreTest) {
   const cluster = new ClusterView(snapshot)
   // Another rmqctl may be moving messages at this moment.
@@ -235,7 +242,9 @@ const toFindingRow = (finding: Finding): Row => ({
   severity: finding.severity,
 })
 
-/** Formats a line for each check, grouped by endpoint. */
+/**
+ * Formats the results of the connection and config file tests, grouped by API URL. Passed tests appear only with `showsAll`.
+ */
 function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string[] {
   const color = stdout.hasColor ? colorizeCell : (text: string) => text
   const visible = checks.filter(({status}) => showsAll || status !== 'ok')

@@ -163,13 +163,17 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return queue
   }
 
-  /** Whether the last known count shows more ready messages than this. */
+  /** Whether the queue has more than `count` ready messages, according to the API's count, which may lag. */
   async #isLongerThan(count: number): Promise<boolean> {
     const queue = await queues.find(this.client, this.flags.vhost, this.args.queue, ['name', 'messages_ready'])
     return Number(queue?.messages_ready) > count
   }
 
-  /** Prints messages and requeues them. @returns the number of messages behind them */
+  /**
+   * Prints messages and requeues them.
+   *
+   * @returns the number of messages that were in the queue after the last one fetched
+   */
   async #inspect(queue: queues.Queue, {plan, peek, count}: Reading): Promise<number | undefined> {
     const {truncate} = this.flags
     // The response may be the only copy of a message that is at the delivery limit.
@@ -218,12 +222,16 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return this.flags.raw || this.#isText ? 'text' : this.printer.formatterName
   }
 
-  /** Whether the output can be written in several parts. */
+  /** Whether the output format lets messages be printed batch by batch, unlike a single JSON document. */
   get #isChunked() {
     return ['text', 'table', 'json_stream'].includes(this.#format)
   }
 
-  /** Prints messages and removes them. @returns the number of messages behind them */
+  /**
+   * Prints messages and removes them.
+   *
+   * @returns the number of messages that remain in the queue
+   */
   async #drain(client: HttpClient, ackMode: 'remove' | 'reject', reading: Reading): Promise<number | undefined> {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
     const isBackup = ackMode === 'remove' && this.#format.startsWith('json') && !isLossAllowed
@@ -245,7 +253,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 }
 
-/** Explains why a peek may not fetch more than `maxCount` messages, and what to do. */
+/**
+ * Explains how fetching and requeueing more than `maxCount` messages could lose some, and suggests --count or
+ * --allow-data-loss.
+ */
 function describeCap({risk, maxCount}: PeekPlan): string {
   const advice = maxCount === 0 ? 'The limit is 0. To fetch them anyway,' : `Use --count ${maxCount} or less, or`
   return `${risk && describeRisk(risk)}. ${advice} add --allow-data-loss.`

@@ -15,7 +15,7 @@ export default class Ping extends StatusCommand<typeof Ping> {
   static override defaultTimeout = 60
   static override supportsNagios = true
 
-  /** Skips the early check of -n. `work` checks the node, so that the banner precedes the error. */
+  /** Does nothing. `work` checks that the node in -n is running instead, so that "Will ping …" is printed before any error. */
   protected override async assertNode() {}
 
   protected override banner() {

@@ -58,7 +58,8 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   protected override reportInterruption() {}
 
   /**
-   * Checks for a dry run that no receiving queue is down, which a real run learns from the broker's response.
+   * In a dry run, checks that no queue to which the message would be routed is down. A real publish needs no such check,
+   * because the broker's response reveals it.
    *
    * @throws QueueUnavailable
    */

@@ -58,7 +58,10 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
     if (this.io.stdout.isInteractive && this.printer.showsBanner) await this.#noteStaleCount()
   }
 
-  /** Notes that the queue's message count lags, since the next list_queues would make the purge look as if it had failed. */
+  /**
+   * After the purge of a quorum queue, prints a note that its message count lags by up to five seconds. Otherwise, the next
+   * list_queues would suggest that the purge has failed.
+   */
   async #noteStaleCount() {
     const queue = await queues
       .find(this.client, this.flags.vhost, this.args.queue, ['type'])

@@ -73,8 +73,8 @@ export default class Report extends StatusCommand<typeof Report> {
   }
 
   /**
-   * Fetches the rows of one list of the report for all virtual hosts at once. If that fails, returns the part unchanged, so
-   * that each virtual host is listed separately and reports its own error.
+   * Runs one list command of the report, such as `list_queues`, with --all-vhosts, and returns `part` with the rows in
+   * `itemsByVhost`. On failure, returns `part` unchanged, so that each virtual host is listed separately with its own error.
    */
   async #withItems(part: ReportPart, warnings: Set<string>): Promise<ReportPart> {
     if (part.isGlobal) return part
@@ -121,17 +121,21 @@ interface ReportPart {
   /** The id of the command. */
   id: string
   columns?: string[]
-  /** Whether the part is the same for each virtual host. */
+  /** Whether the command's output does not depend on the virtual host, as with `list_global_parameters`. */
   isGlobal?: boolean
   /** The rows of the list by virtual host, if they were fetched in advance for the whole cluster. */
   itemsByVhost?: ReadonlyMap<string | undefined, object[]>
 }
 
-/** Formats the warning that a part is missing, entirely or for one virtual host. @param reason a sentence */
+/**
+ * Formats the warning that the report omits the output of a command, entirely or for one virtual host.
+ *
+ * @param reason a sentence
+ */
 const formatOmissionWarning = ({id}: ReportPart, reason: string, vhost?: string) =>
   `Warning: the report omits ${id}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
 
-/** The parts that only the node's CLI tools can run. */
+/** The commands of the report that the management API cannot serve, and that need RabbitMQ's CLI tools on the node (--via). */
 const nodeToolParts: ReportPart[] = [{id: 'command_line_arguments'}, {id: 'os_env'}]
 
 const listNodeParts = (version: string): ReportPart[] => [

@@ -79,9 +79,10 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   }
 
   /**
-   * Returns the messages to their queues of origin.
+   * Moves the messages of a dead-letter or error queue back to the queues that their headers name as their origin.
    *
-   * @returns an error if messages remain because their origin is unknown or unconfirmed
+   * @returns an error if messages remain in `source`, because their origin is unknown or the user has not confirmed it at
+   *   the prompt
    */
   async #requeue(source: MoveSource) {
     const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags

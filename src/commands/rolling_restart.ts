@@ -98,8 +98,8 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   }
 
   /**
-   * Connects without the timeout and the node of the settings: the timeout would limit the whole run, and the node may be
-   * down.
+   * Connects without the `timeout` and `node` settings: the timeout would limit the entire rolling restart, and that node
+   * may be down.
    */
   protected override async prepare() {
     const {timeout: _timeout, node: _node, ...settings} = this.connection.settings
@@ -145,7 +145,12 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     return this.printer.formatterName === 'string'
   }
 
-  /** Plans the rolling restart. @throws NothingChanged (2), after printing the plan, if the restart is not safe */
+  /**
+   * Plans the rolling restart.
+   *
+   * @throws NothingChanged (2) if another rolling restart is in progress, if planning times out or, after printing the plan,
+   *   if `listRefusals` returns a reason not to start
+   */
   async #plan(): Promise<RestartPlan> {
     const plan = await planRestart(this.client, this.#options).catch((error) => {
       if (error instanceof LeaseHeldError) throw new NothingChanged(`${error.message}.`)
@@ -159,7 +164,11 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     throw new NothingChanged(`${summarize(refusals)}.`)
   }
 
-  /** Shows the plan, and asks unless --yes is given. @throws NothingChanged (2) */
+  /**
+   * Shows the plan of the rolling restart, and asks for confirmation unless --yes is given.
+   *
+   * @throws NothingChanged (2) if the user declines or cannot be prompted
+   */
   async #assertConfirmed(plan: RestartPlan): Promise<void> {
     const {io, flags} = this
     if (!flags.yes && !io.canPrompt) {

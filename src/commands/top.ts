@@ -46,7 +46,7 @@ export default class Top extends ApiCommand<typeof Top> {
     await new TopApp(first, view, {...options, fetchSnapshot: (next, rows) => this.#refresh(next, rows)}).run()
   }
 
-  /** Fetches the data for one frame. Each refresh has the full --timeout. */
+  /** Fetches the data for one screen update of `top`. --timeout starts anew for each update. */
   #refresh(view: TopViewState, rows: number): Promise<TopSnapshot> {
     return fetchSnapshot(this.connection.withNewDeadline(this.io), view, rows)
   }

@@ -26,7 +26,7 @@ const pollMs = 250
 /** The time that is reserved for disabling tracing before a token expires. */
 const cleanupMs = 20_000
 
-/** Whether a traced event comes from an application, and is not a delivery to another `trace_tail`. */
+/** Whether a traced event is a publish, or a delivery from any queue but the temporary queue of a `trace_tail` command. */
 const isApplicationEvent = ({event, queues = []}: TraceEvent) =>
   event === 'published' || !queues[0]?.startsWith(tapPrefix)
 
@@ -145,7 +145,8 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   }
 
   /**
-   * Checks the remaining lifetime of the access token.
+   * If this command has to disable tracing when it ends, checks that the access token stays valid long enough for that (20
+   * seconds).
    *
    * @throws ToolError (77) if the token would expire before the command could disable tracing
    */
@@ -161,9 +162,9 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   }
 
   /**
-   * Checks that enough messages were traced.
+   * Checks that --count messages were traced, if that flag is given.
    *
-   * @throws ToolError (75) if fewer messages than --count have arrived within the timeout, in seconds
+   * @throws ToolError (75) if fewer messages than --count have arrived within `timeout` seconds
    */
   #assertCountReached(remaining: number, timeout: number): void {
     const {count} = this.flags

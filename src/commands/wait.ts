@@ -42,7 +42,10 @@ export default class Wait extends ApiCommand<typeof Wait> {
     await super.prepare()
   }
 
-  /** Prefers the URL of the node in -n, but leaves checking the node to `work`, because the broker may not respond yet. */
+  /**
+   * If several URLs are configured, selects the one that the node in -n serves. Whether that node exists is checked later,
+   * in `work`, because the broker may not respond yet.
+   */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)
   }
@@ -62,8 +65,8 @@ export default class Wait extends ApiCommand<typeof Wait> {
   }
 
   /**
-   * Waits for the node to start, and returns the PID if the process is local. A process that is absent from the start may
-   * run on another machine.
+   * Waits for the node to start, and returns `pid` if that process runs on this machine. Fails if it exits meanwhile. A PID
+   * that does not exist here at first is no error, because the node may be on another machine.
    */
   async #awaitProcess(pid: number): Promise<number | undefined> {
     const isLocal = isRunning(pid)
@@ -75,8 +78,8 @@ export default class Wait extends ApiCommand<typeof Wait> {
   }
 
   /**
-   * Waits for the node to start, and returns the PID in the file, if the file is readable here. Until the node has started,
-   * the PID may be left from an earlier run.
+   * Waits for the node to start, and returns the PID in its PID file, if the file is readable and that process runs on this
+   * machine. The file is read last, because until the node has started it may hold the PID of a previous start.
    */
   async #awaitFile(path: string): Promise<number | undefined> {
     await waitFor(this.io, () => startup.findBlocker(this.client, this.flags.node))

@@ -61,7 +61,10 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
   }
 }
 
-/** Names the virtual hosts with or without permissions, whichever are fewer. Returns `undefined` if the user has them in all. */
+/**
+ * Returns a clause such as `has permissions only in 'a'` or `has no permissions in 'b'`, whichever names fewer virtual
+ * hosts. Returns `undefined` if the user has permissions in all of `names`.
+ */
 function describeLimitedAccess(names: string[], permitted: Set<string> | undefined): string | undefined {
   if (!permitted) return 'its permissions in them are unknown'
   const quote = (name: string) => `'${name}'`

@@ -34,7 +34,7 @@ import {parseDestination} from './tunnels/ssh.js'
 import {parseUrl} from './urls.js'
 import {parseTemplate} from './via_template.js'
 
-/** The result of one check. A finding without `profile` applies to the whole file. */
+/** The result of validating one setting, one profile or, if `profile` is absent, the config file as a whole. */
 export interface ConfigFinding {
   profile?: string
   setting?: string
@@ -117,7 +117,10 @@ async function checkSetting(
   return {profile, setting, status: warning ? 'warning' : 'ok', message: warning ?? ''}
 }
 
-/** Returns a warning if a profile leaves the choice of its broker to a default or to kubectl's configuration. */
+/**
+ * Returns a warning if a profile does not determine its broker: it has credentials but no address, or `kubernetes` without
+ * both `kube_context` and `kube_cluster`.
+ */
 function findImplicitTargetWarning(layer: SettingsLayer, profile: string): string | undefined {
   const {values} = layer
   if (!hasAddress(layer) && credentialKeys.some((key) => values[key] !== undefined))
@@ -129,7 +132,10 @@ function findImplicitTargetWarning(layer: SettingsLayer, profile: string): strin
   return `Without a kube_cluster, the profile follows KUBECONFIG. Where kubectl has that context, pin its cluster with: ${command}`
 }
 
-/** Warns about the profiles that cannot use the API, because they do not inherit the URL of the default profile. */
+/**
+ * Warns about profiles that set `via` or `node` but no address. Such a profile does not inherit the URL of the profile
+ * `default`, and so cannot reach the management API.
+ */
 function checkInheritedUrl({tables}: Profiles): ConfigFinding[] {
   const defaults = tables.get('default')
   if (!isTable(defaults) || !Object.keys(defaults).some(isAddressKey)) return []
@@ -256,7 +262,7 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
   ]
 }
 
-/** Returns the message of the ToolError that `check` throws, or '' if it passes. */
+/** Calls `check`, and returns the message of the ToolError that it throws, or '' if it throws nothing. */
 async function findProblem(check: () => unknown): Promise<string> {
   try {
     await check()

@@ -58,7 +58,8 @@ const clusterSpecificFlags = settingKeys
 /**
  * Resolves the settings of the cluster that `--to` names by its profile or URL.
  *
- * @throws UsageError (64) for an address or credentials option, such as --username, which would apply to neither cluster
+ * @throws UsageError (64) for an address or credentials option, such as --username: the clusters of --from and --to take
+ *   those only from their own profile or URL
  */
 export function resolveDestination(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
   const unused = clusterSpecificFlags.find((flag) => flags[flag] !== undefined)
@@ -68,9 +69,10 @@ export function resolveDestination(name: string, flags: ConnectionFlags, context
 }
 
 /**
- * Checks that a profile has its own URL.
+ * Checks that a profile does not inherit its broker's address from the environment or the default profile. In a command for
+ * several clusters, two profiles could otherwise mean the same broker.
  *
- * @throws ConfigError (78) if a profile that stands for one of several clusters would inherit the URL of another
+ * @throws ConfigError (78) if the address would be inherited
  */
 export async function assertOwnUrl(profile: string, config: string | undefined, context: Context): Promise<void> {
   const layer = (await readLayers({profile: [profile], config}, context)).find(hasAddress)

@@ -29,8 +29,8 @@ export const toConnectionArgs = (options: ReadonlyMap<string, unknown>): string[
   })
 
 /**
- * Removes the credentials from the value of a connection flag. A URL or a proxy may lack its scheme. The `@` of a user
- * name, a context or a bastion is not a sign of a secret.
+ * Removes the credentials from the value of a connection flag: the userinfo of a URL (for --url and --proxy, even without a
+ * scheme), and a password in --ssh. Other values with an `@`, such as `--username me@example.com`, are unchanged.
  */
 function omitSecrets(name: string, value: string): string {
   if (name === 'ssh') return value.replace(/:.*@/s, '@')

@@ -32,7 +32,7 @@ export function assertConsistentProfile(table: TomlTable, profile: string, file:
 
 /**
  * Lists the keys of a profile that exclude each other, such as `password` and `token`: those whose removal resolves the
- * first conflict. `url` is never listed, because it identifies the broker.
+ * conflict that `assertConsistentProfile` reports. `url` is never listed, because it identifies the broker.
  */
 export function listContradictingKeys(table: TomlTable, profile: string, file: string): string[] {
   const findContradiction = (omittedKey?: string) => {

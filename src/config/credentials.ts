@@ -16,7 +16,7 @@ interface Secret {
   createLogin: (username: Username) => Login | Promise<Login>
 }
 
-/** The selected username and secret, with their sources. */
+/** The username and the password or token that take precedence for a URL, each with the setting that has supplied it. */
 export interface SelectedCredentials {
   /** The username, which is `guest` if no flag, variable or profile sets one. */
   username: Username
@@ -45,9 +45,9 @@ export class CredentialResolver {
    * Resolves the credentials for a URL.
    *
    * @param layers the sources of settings in order of precedence, from `readLayers`
-   * @returns a login that runs a command or prompts on first use, if necessary
-   * @throws ConfigError (78) if the user has no password and cannot be prompted, a file is unreadable, or a command
-   *   must not be run
+   * @returns a Login that runs `password_command` or `token_command`, or prompts, on first use if necessary
+   * @throws ConfigError (78) if the user has no password and cannot be prompted, a file is unreadable, or such a command
+   *   uses shell syntax or is in a config file that other users can modify
    */
   async resolve(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Login> {
     const {url, username, password} = urlSource.address
@@ -66,11 +66,12 @@ export class CredentialResolver {
   }
 
   /**
-   * Selects a username and a matching secret from the layers of settings (flags, variables and profiles). A layer's
-   * password is skipped if that layer sets a different username. A token is skipped if a layer with higher precedence sets
-   * a username. In Kubernetes, the default user of the cluster takes the place of `guest`.
+   * Selects a username and a matching secret from the layers of settings (flags, variables and profiles). A layer's password
+   * is skipped if that layer sets a different username. A token is skipped if a layer with higher precedence sets a
+   * username. In Kubernetes, the default user of the cluster takes the place of `guest`.
    *
-   * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or a command must not be run
+   * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or `password_command` or
+   *   `token_command` uses shell syntax or is in a config file that other users can modify
    */
   async select(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<SelectedCredentials> {
     const usernames = layers.map((layer) => findUsername(layer, urlSource))

@@ -6,7 +6,8 @@ import type {SourcedValue} from './layers.js'
 import {locateXdgDirectory} from './profiles.js'
 
 /**
- * Orders the endpoints as listed (`given`), randomly (`random`), or rotated by one on each run (`round-robin`).
+ * Orders the management API URLs for failover: as listed (`given`), randomly (`random`), or rotated by one on each
+ * invocation of rmqctl (`round-robin`).
  *
  * @throws UsageError (64) or ConfigError (78) if the order is unknown
  */

@@ -1,6 +1,9 @@
 import type {SourcedValue} from './layers.js'
 
-/** The headers that rmqctl sets itself, or that belong to the connection. */
+/**
+ * Matches the HTTP headers that the user may not set: those that rmqctl sets itself, and hop-by-hop ones such as
+ * `Connection`.
+ */
 const reservedNames =
   /^(authorization|host|accept(-encoding)?|content-.*|connection|keep-alive|te|transfer-encoding|upgrade|expect)$/
 

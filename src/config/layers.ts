@@ -4,12 +4,12 @@ import {isSecretName} from '../lib/redact.js'
 import type {TomlTable} from './toml.js'
 
 /**
- * The clusters that a setting applies to. A `general` setting applies to all. Any other belongs to the URLs of its own
- * layer (the flags, the environment variables or a profile). The scopes differ for a layer without a URL:
+ * The clusters that a setting applies to. A `general` setting applies to all. Any other belongs to the URLs of its own layer
+ * (the flags, the environment variables or a profile). The scopes differ for a layer without a URL:
  *
  * - `trust` applies to every URL, as the CA of an organisation does.
  * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
- * - `node` describes a cluster by itself, as on a broker's host, so a URL with higher precedence overrides it. A
+ * - `node` settings, such as `via`, identify a cluster without a URL, so they are ignored if a URL has higher precedence. A
  *   profile with `via` or `node` does not inherit a URL either.
  */
 export type SettingScope = 'general' | 'trust' | 'credentials' | 'node'
@@ -72,7 +72,10 @@ export type SettingValues = {[K in SettingKey]?: KindTypes[(typeof settingSpecs)
 export interface SettingsLayer {
   readonly kind: 'flags' | 'environment' | 'profile'
   readonly values: SettingValues
-  /** The settings that were removed from `values`, because they belong to another cluster. */
+  /**
+   * The settings that `restrictToTarget` has removed from `values`, because they are not for the cluster that the command
+   * uses.
+   */
   readonly ignoredKeys?: readonly SettingKey[]
   /** The profile name, if the layer is a profile. */
   readonly profile?: string
@@ -93,9 +96,9 @@ export interface SourcedValue<T> {
 
 export const settingKeys = Object.keys(settingSpecs) as SettingKey[]
 export const isSettingKey = (text: string): text is SettingKey => Object.hasOwn(settingSpecs, text)
-/** The keys whose values are secrets. */
+/** The names of the settings whose values are secrets, such as `password` and `token`. */
 export const secretKeys: readonly string[] = settingKeys.filter(isSecretName)
-/** The keys that make rmqctl run a program. */
+/** The names of the settings that make rmqctl run another program, such as ssh or a password manager. */
 export const commandKeys: ReadonlySet<string> = new Set<SettingKey>([
   'password_command',
   'token_command',
@@ -106,7 +109,10 @@ export const commandKeys: ReadonlySet<string> = new Set<SettingKey>([
 /** The keys whose values are paths. In a profile, they are relative to the config file. */
 export const pathKeys: ReadonlySet<SettingKey> = new Set(['password_file', 'cacert', 'cert', 'key'])
 
-/** Returns a setting from the first layer that defines it, or `undefined` if none does. */
+/**
+ * Returns a setting from the first of `layers` (flags, environment variables, profiles) that defines it, or else
+ * `undefined`.
+ */
 export function findSetting<K extends SettingKey>(
   layers: readonly SettingsLayer[],
   key: K,

@@ -9,11 +9,11 @@ import {parseUrl} from './urls.js'
 export const localVia = 'local'
 
 /**
- * Explains why the target is not a broker on this machine, as a clause.
+ * Explains why the settings select a broker that is not on this machine, in a clause such as `--ssh opens a tunnel`.
  *
- * @param layers only the settings that apply to the target
- * @returns `undefined` if the target may be a local broker. A loopback URL can still lead to a container or to a tunnel
- *   of another program.
+ * @param layers the sources of settings, from `readLayers`
+ * @returns `undefined` if the broker may be local. A loopback URL can still lead to a container or to a tunnel of another
+ *   program.
  */
 export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | undefined {
   const proxy = findSetting(layers, 'proxy')
@@ -36,8 +36,8 @@ export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | 
 /**
  * Checks that `via = "local"` is used only for a broker on this machine.
  *
- * @throws UsageError (64) or ConfigError (78) if `via` is `local`, and its tools would act on another broker than the
- *   API
+ * @throws UsageError (64) or ConfigError (78) if `via` is `local`, but the management API is on another host or behind a
+ *   tunnel
  */
 export function assertLocalViaMatchesTarget(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')

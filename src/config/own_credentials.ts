@@ -18,14 +18,18 @@ export interface OwnCredentials {
   usernames: string[]
 }
 
-/** Whether a variable may hold credentials of rmqctl or a tool that it replaces. Windows ignores the case of names. */
+/**
+ * Whether an environment variable may hold credentials: those of rmqctl, rabbitmqadmin or a proxy, or the Erlang cookie.
+ * Case is ignored, as on Windows.
+ */
 export const isOwnVariable = (name: string): boolean =>
   /^(?:RMQCTL_|RABBITMQADMIN_|RABBITMQ_ERLANG_COOKIE$|(?:HTTPS?|ALL)_PROXY$)/i.test(name)
 
 /**
  * Lists the credentials that rmqctl itself uses, and the files that hold them.
  *
- * @param settings absent for a command that uses no broker. Otherwise, this may run `password_command` or prompt.
+ * @param settings absent for a command that uses no broker. If present, their credentials are fetched, which may run
+ *   `password_command` or prompt.
  */
 export async function listOwnCredentials(
   flags: ConnectionFlags,

@@ -20,7 +20,10 @@ export class Profiles {
   readonly tables: ReadonlyMap<string, unknown>
   /** The name of the profile selected with `config use`. */
   readonly current?: string
-  /** The profile that applies without --profile: RMQCTL_PROFILE, then the current one, then `default`. */
+  /**
+   * The profile that applies without --profile: RMQCTL_PROFILE, then the one selected with `config use`, then the one named
+   * `default`.
+   */
   readonly defaultProfile?: ExplicitValue
 
   /** @param content the parsed TOML document */

@@ -31,7 +31,7 @@ export interface Settings extends ClientOptions {
   kubernetes?: KubernetesTarget
   /** The profile that supplied the URLs. */
   profile?: string
-  /** The target node. Defaults to the serving node. */
+  /** The node that the command acts on (--node). If absent, it is the node that responds to the API requests. */
   node?: TargetNode
   traceHttp: boolean
   /** Whether a client with these settings throws DryRunEnd instead of sending a write. */
@@ -46,15 +46,17 @@ export interface Settings extends ClientOptions {
     /** Whether the CLI tools run on this machine, and so see the same files as rmqctl. */
     isLocal: boolean
     /**
-     * Whether `via` is meant for the broker at the URL: it comes from the command line or from the same source as the URL,
-     * such as one profile, or no URL is set.
+     * Whether `via` can be assumed to reach the same broker as the management API URL. True if `via` is given on the command
+     * line, if both come from one source, such as a profile, or if no URL is set.
      */
     belongsToUrl: boolean
   }
 }
 
 export interface TargetNode {
-  /** The node name, such as `rabbit@mq1`. Until it is verified, it may lack the host, or name a pod. */
+  /**
+   * The node name, such as `rabbit@mq1`. Until `isVerified` is set, it may lack `@host`, or be the name of a Kubernetes pod.
+   */
   name: string
   /** The flag, environment variable or profile key that supplied the name. */
   source: string
@@ -101,7 +103,7 @@ export async function resolveSettings(
   }
 }
 
-/** Returns the settings that do not depend on the target, with their defaults. */
+/** Returns the settings that apply whichever broker is used, such as `timeout` and `retries`, with their defaults. */
 function findGeneralSettings(
   layers: readonly SettingsLayer[],
 ): Pick<Settings, 'timeout' | 'retries' | 'waitsForStatistics' | 'vhost' | 'hasVhost'> {
@@ -131,7 +133,7 @@ function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}:
 
 /**
  * Resolves the `node` setting (--node) to the node that a command targets. Returns `undefined` if no node is specified, or
- * if the name stands for the serving node.
+ * for the bare name `rabbit` together with a URL, which means whichever node responds at that URL.
  *
  * @throws ToolError (65) if the name is invalid
  */
@@ -198,7 +200,8 @@ async function resolveTargets(
 }
 
 /**
- * Makes the TLS options accept a certificate that names a Kubernetes Service with the default domain, `cluster.local`.
+ * For a Kubernetes Service such as `mq.prod.svc`, returns TLS options that also accept a certificate for
+ * `mq.prod.svc.cluster.local`.
  */
 function acceptClusterDomain(tls: TlsOptions, {hostname}: URL, tunnel: Tunnel | undefined): TlsOptions {
   const isService = tunnel?.isKubernetes && hostname.endsWith('.svc') && tls.servername === undefined

@@ -13,10 +13,11 @@ import {restrictToTarget} from './target.js'
 
 /**
  * Reads the sources of settings (layers) in order of precedence: flags, the profile named by --profile, environment
- * variables, the default profile. They contain only the settings that apply to the target.
+ * variables, the default profile. Settings that belong to another cluster than the selected one, such as the password of a
+ * profile with another URL, are removed.
  *
- * @throws UsageError (64) if several profiles are named. For commands that support this, a runner in `cli/runners/`
- *   splits them beforehand.
+ * @throws UsageError (64) if several profiles are named. A command that accepts several is run once for each profile by
+ *   `cli/runners/`.
  */
 export async function readLayers(flags: ConnectionFlags, context: Context): Promise<SettingsLayer[]> {
   if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')
@@ -39,8 +40,8 @@ export function readProfileFlag({profile}: ConnectionFlags): ExplicitValue | und
 }
 
 /**
- * Collects the TLS settings. A private key is skipped if its source, such as a profile, sets a certificate other than the
- * selected one.
+ * Collects the TLS settings. If the `cert` of a source, such as a profile, is overridden, its `key` is ignored too, because
+ * that key belongs to the overridden certificate.
  */
 export function findTlsFiles(layers: readonly SettingsLayer[]): TlsFiles {
   const cert = findSetting(layers, 'cert')

@@ -13,7 +13,10 @@ import {qualifyNodeName} from './node_name.js'
 import {isSocksProxy} from './proxies.js'
 import {type ParsedUrl, parseUrl} from './urls.js'
 
-/** A URL, and the layer and the setting that it comes from. The default URL has neither. */
+/**
+ * A management API URL, with the source (flags, environment or profile) and the setting that have supplied it. Both are
+ * absent for the default, `http://localhost:15672`.
+ */
 export interface UrlSource {
   address: ParsedUrl
   layer?: SettingsLayer | undefined
@@ -36,10 +39,11 @@ const namesCluster = (layer: SettingsLayer): boolean =>
   hasAddress(layer) || (layer.kind === 'profile' && (layer.values.via ?? layer.values.node) !== undefined)
 
 /**
- * Removes the settings that belong to another cluster than the target.
+ * Removes the settings that belong to another cluster than the one to connect to, such as the password of a profile whose
+ * URL --url overrides. `SettingScope` has the rules.
  *
  * @param layers in order of precedence
- * @throws UsageError (64) or ConfigError (78) if the remaining settings do not describe one way to one broker
+ * @throws UsageError (64) or ConfigError (78) if the remaining settings conflict, as --ssh and --kubernetes do
  */
 export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLayer[] {
   const addressLayer = findAddressLayer(layers)
@@ -80,8 +84,8 @@ function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | und
 }
 
 /**
- * Rejects more than one tunnel or proxy, and `kube_*` settings without `kubernetes`. Such settings are tolerated in
- * environment variables, which may be meant for other profiles.
+ * Rejects more than one tunnel or proxy, and `kube_*` settings without `kubernetes`. Unused `kube_*` settings are tolerated
+ * in environment variables, which may be meant for other profiles.
  */
 function assertOneRoute(layers: readonly SettingsLayer[]): void {
   const [kubernetes, ssh, proxy] = (['kubernetes', 'ssh', 'proxy'] as const).map((key) => findSetting(layers, key))
@@ -97,9 +101,9 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Rejects a tunnel that would send the credentials and commands of a profile, or of the environment, to another broker.
- * That can happen with a loopback URL or a Kubernetes Service, which are relative to the far end of the tunnel. If the
- * environment sets an address but no tunnel, an option may add one.
+ * Rejects a tunnel that would send the credentials and commands of a profile, or of the environment, to another broker. That
+ * can happen with a loopback URL or a Kubernetes Service, which mean a different broker behind each tunnel. If the
+ * environment sets an address but no tunnel, a flag such as --ssh may add a tunnel.
  */
 function assertSameBroker(layers: readonly SettingsLayer[]): void {
   const owner = layers.find(hasAddress)
@@ -118,8 +122,9 @@ function assertSameBroker(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Rejects a tunnel that leads to another broker than `via`, which does not use the tunnel. --via is taken to match the
- * effective tunnel, and RMQCTL_VIA the tunnel of the environment or of the default profile.
+ * Rejects settings with which API requests, which use the tunnel, and `via` commands, which do not, would reach different
+ * brokers, as when --ssh overrides the `ssh` of a profile with `via`. --via is always accepted. RMQCTL_VIA is assumed to
+ * match the tunnel set in the environment or the default profile.
  */
 function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')
@@ -134,7 +139,7 @@ function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
   }
 }
 
-/** Lists the settings that choose the far end of the target's tunnel. */
+/** Lists the settings that determine where the tunnel to the broker ends, such as `ssh` or `kube_context`. */
 function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
   const keys: SettingKey[] = findSetting(layers, 'kubernetes') ? ['kube_service', 'kube_context'] : ['ssh']
   return layers.some(({values}) => isSocksProxy(values.proxy)) ? [...keys, 'proxy'] : keys
@@ -146,7 +151,10 @@ function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
  */
 const ownHostPattern = /^(0\.0\.0\.0|\[::\]|\[::ffff:7f\w\w:\w+\])$/
 
-/** Whether the address means a different broker behind each tunnel, as a loopback URL and a Kubernetes Service do. */
+/**
+ * Whether the management API URL leads to a different broker depending on the tunnel, as `localhost` or a Kubernetes Service
+ * does.
+ */
 function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
   if (findSetting(layers, 'kubernetes')) return true
   return findUrls(layers)
@@ -158,7 +166,8 @@ function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
  * Returns the management API URLs to use: those of the first source of settings that has any, or else that of a Kubernetes
  * Service, or else a URL derived from the host of --node, or else the default URL.
  *
- * @throws ConfigError (78) if it is unclear whether a profile means the default URL or one with lower precedence
+ * @throws ConfigError (78) if a profile sets `via` or `node` but no URL, and so does not inherit the address that a source
+ *   with lower precedence sets
  */
 export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
   const urls = findSetting(layers, 'url')

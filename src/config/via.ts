@@ -30,8 +30,8 @@ export interface ViaSettings {
 }
 
 /**
- * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if no `via` setting applies to the target
- * broker.
+ * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if no `via` setting applies to the broker that
+ * the command connects to.
  *
  * @param kinds `explicit` accepts only a configured `via`. With `any`, a cluster in Kubernetes defaults to `kubectl exec`.
  * @throws UsageError (64) or ConfigError (78) if the template or the node name is unusable

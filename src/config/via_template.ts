@@ -28,15 +28,15 @@ const findPlaceholders = (template: ViaTemplate) =>
 /** Programs that join the arguments after the host with spaces and pass the result to a shell. */
 const remoteShells = new Set(['ssh', 'autossh', 'slogin', 'rsh'])
 
-/** Returns the token of a template that names ssh or a similar program. */
+/** Returns the argument of a --via command line that names a remote shell (ssh, autossh, slogin or rsh), if any. */
 export const findRemoteShell = (template: ViaTemplate): string | undefined =>
   template.find((token) => remoteShells.has(toProgramName(token)))
 
 /**
  * Parses the `via` setting, a command line such as `ssh {host} {command}`.
  *
- * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, names the
- *   tool, or runs ssh without {command}
+ * @throws UsageError (64) or ConfigError (78) if the template uses shell syntax or an unknown placeholder, ends in
+ *   `rabbitmqctl` (which rmqctl appends itself), or runs ssh without {command}
  */
 export function parseTemplate({value, source, layer}: SourcedValue<string>): ViaTemplate {
   const tokens = splitTemplate(value, [...nodePlaceholderNames, 'command'], (problem) =>
@@ -76,10 +76,10 @@ export function splitTemplate(
 }
 
 /**
- * Returns the values of the placeholders for a full node name. Their characters are restricted, so that the template's
- * program cannot interpret them as a flag or as several arguments.
+ * Returns the values of the --via placeholders {node}, {host} and {short_host} for a full node name. Their characters are
+ * restricted, so that the template's program cannot interpret them as a flag or as several arguments.
  *
- * @param createError gets the part that is unusable
+ * @param createError creates the error for the part of `name@host` that is empty or has a forbidden character
  */
 export function toPlaceholders(node: string, createError: (part: 'host' | 'name') => Error): NodePlaceholders {
   const [name = '', host = ''] = node.split(/@(.*)/s)

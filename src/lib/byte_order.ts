@@ -17,7 +17,10 @@ export function compareBytes(a: string, b: string): number {
 export const sortEntries = <T>(object: Readonly<Record<string, T>>): [string, T][] =>
   Object.entries(object).sort(([a], [b]) => compareBytes(a, b))
 
-/** Returns the faster code unit comparator if it orders these strings in the same way, otherwise `compareBytes`. */
+/**
+ * Returns a comparator that sorts `texts` by UTF-8 bytes: `compareBytes` if any has a surrogate pair, and otherwise the
+ * faster `compareCodeUnits`, which then gives the same order.
+ */
 export const selectByteComparator = (texts: readonly string[]) =>
   texts.some((text) => surrogatePattern.test(text)) ? compareBytes : compareCodeUnits
 

@@ -3,7 +3,7 @@ import {toClause} from './text.js'
 /** The exit codes, named after sysexits.h where possible. No other module uses the numbers. */
 export const exitCodes = {
   success: 0,
-  /** The broker's state differs from the desired state, and nothing was changed. */
+  /** Nothing was changed: a comparison such as `diff` has found differences, or a change was refused or not confirmed. */
   differs: 2,
   partial: 3,
   usage: 64,
@@ -42,7 +42,7 @@ export type Denial = 'login' | 'permission' | 'tagOrPermission'
 interface ToolErrorOptions extends ErrorOptions {
   denial?: Denial | undefined
   layout?: ErrorLayout
-  /** Overrides the code that `exit` maps to. */
+  /** The numeric exit code, instead of the one that `exitCodes` has for the error's `exit` name. */
   exitCode?: number
   /** The lines that follow the message, such as advice. A newline within a line of rmqctl's own prose is escaped. */
   notes?: readonly string[]
@@ -69,13 +69,15 @@ export class ToolError extends Error implements Explanation {
   readonly lines: readonly string[]
   readonly summary: string
   readonly detail: string | undefined
-  /** Whether the user lacks access to the virtual host `/`, which is the default. */
+  /**
+   * Whether the error is due to missing access to the default virtual host `/`, so that the user may have forgotten --vhost.
+   */
   deniesDefaultVhost: boolean
   /** Whether the message suggests the command that grants the user permissions in a virtual host. */
   suggestsGrant: boolean
   /**
-   * What the broker has refused, such as the login or a permission. It is unset if only a tag is missing, or if the
-   * refusal is not the broker's. It is inherited from `cause`.
+   * What the broker has refused, such as the login or a permission. It is unset if only a user tag is missing, or if
+   * something other than the broker has refused. It is inherited from `cause`.
    */
   denial: Denial | undefined
 
@@ -135,8 +137,8 @@ export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataErr
 export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'partial')
 
 /**
- * The error of a command that has stopped before its first change. If the client has sent a write nevertheless,
- * `explainError` reports that instead, so no other code may claim that nothing was changed.
+ * The error of a command that has stopped before its first change. Use it for every message that says "nothing was changed":
+ * `explainError` corrects that claim if the client has in fact sent a write.
  */
 export class NothingChanged extends ToolError {
   /** @param reason one or more sentences, starting in lower case */
@@ -227,7 +229,10 @@ export class UnsupportedFeature extends ToolError {
   }
 }
 
-/** Why the API has no statistics, as a clause. It does not tell which of the two settings is the cause. */
+/**
+ * Why the API has no statistics, as a clause. It names both broker settings that disable them, since the API does not tell
+ * which is set.
+ */
 export const statisticsDisabledReason =
   'statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats'
 
@@ -254,8 +259,8 @@ export class NoProfile extends ToolError {
 }
 
 /**
- * The error for a missing object, with the message and the exit code of a particular command. --if-exists turns it into
- * success.
+ * The error for a missing object, such as a queue, if the command chooses the message and exit code itself. --if-exists
+ * turns it into success.
  */
 export class NoSuchObject extends ToolError {}
 
@@ -381,7 +386,10 @@ export function onStatus<T>(statuses: number[], handle: (error: HttpError) => T)
 /** Creates a `catch` callback that returns `undefined` for an HttpError with one of the statuses. */
 export const ignoreStatus = (...statuses: number[]) => onStatus(statuses, () => undefined)
 
-/** Creates a `catch` callback that throws the error for an HttpError's status, or else the original error. */
+/**
+ * Creates a `catch` callback that replaces an HttpError with the error that `errors` creates for its status. Any other error
+ * is rethrown unchanged.
+ */
 export function translateStatus(errors: Record<number, (error: HttpError) => Error | Promise<Error>>) {
   return async (error: unknown): Promise<never> => {
     throw (error instanceof HttpError && (await errors[error.status]?.(error))) || error

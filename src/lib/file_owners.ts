@@ -4,7 +4,7 @@ import {join, resolve} from 'node:path'
 import {ConfigError} from './errors.js'
 import {shellJoin} from './shell_quote.js'
 
-/** Why a file is not trusted and how to fix that, each as a clause. */
+/** Why other users could have modified a file, and how to prevent that, each as a clause. */
 export interface OwnershipProblem {
   reason: string
   remedy: string

@@ -1,4 +1,4 @@
-/** The number of items that are processed at the same time. */
+/** The most calls, typically API requests, that helpers such as `mapConcurrently` run at the same time. */
 export const concurrency = 8
 
 /**
@@ -49,8 +49,8 @@ export async function* mapInOrder<T, U>(items: Iterable<T>, map: (item: T) => Pr
 }
 
 /**
- * Waits for all concurrent writes to settle. `Promise.all` would reject while others are still in flight, so that they
- * would race with cleanup and be missing from the report.
+ * Waits for all concurrent writes to settle. `Promise.all` would reject while others are still in flight, so that they would
+ * race with the caller's cleanup, and be missing from its account of what was changed.
  *
  * @throws the earliest error, after all promises have settled
  */
@@ -61,8 +61,8 @@ export async function awaitAll(writes: readonly Promise<unknown>[]): Promise<voi
 }
 
 /**
- * Lets a request run until its result is needed. Its error is thrown where it is awaited, and is ignored if an earlier step
- * has made the result needless.
+ * Marks a promise as handled, so that a request can be started early and awaited later. Its error is thrown where the
+ * promise is awaited, and is ignored if it never is.
  */
 export function prefetch<T>(request: Promise<T>): Promise<T> {
   request.catch(() => {})

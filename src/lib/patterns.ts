@@ -36,12 +36,15 @@ const matchTimeoutMs = 100
  */
 const maxStepsWithoutTimeout = 2e8
 /**
- * The highest estimate of backtracking steps at which the processor time of a match is not measured. Measuring it would
- * take longer than the match.
+ * A regular expression match of up to this many estimated backtracking steps is not charged to the MatchBudget, because
+ * measuring its processor time would take longer than the match.
  */
 const maxStepsWithoutBudget = 1e6
 
-/** The possible results of a match, with `undefined` for unknown. A result is stored as its index in this list. */
+/**
+ * The results of matching a pattern against a name; `undefined` means that the pattern was invalid or too slow. PatternSet
+ * stores each result as its index in this list.
+ */
 const outcomes = [undefined, false, true] as const
 
 /** Patterns that are matched against the same names, such as the policies of a virtual host. */
@@ -57,7 +60,10 @@ export class PatternSet {
     this.#patterns = patterns.map((pattern) => (pattern && isSafeToCompile(pattern) ? pattern : undefined))
   }
 
-  /** Returns a function that tells whether the pattern at an index matches a name, or `undefined` if that is unknown. */
+  /**
+   * Matches all patterns against `name`, and returns a function that gives the result for a pattern's index. The result is
+   * `undefined` if the pattern could not be compiled, or time has run out.
+   */
   match(name: string): (index: number) => boolean | undefined {
     const results = getOrCompute(this.#results, name, () => this.#evaluate(name))
     return (index) => outcomes[results[index] ?? 0]
@@ -108,8 +114,8 @@ export function createMatcher(pattern: RegExp, subject: string, budget?: MatchBu
 }
 
 /**
- * Tests a name, or returns `undefined` if the pattern is unusable. V8 compiles a pattern on first use, and throws if it
- * is too large.
+ * Whether a pattern matches a name, or `undefined` if the pattern is absent or throws. V8 compiles a pattern on first use,
+ * and throws then if it is too large.
  */
 function tryTest(pattern: RegExp | undefined, name: string): boolean | undefined {
   try {
@@ -177,7 +183,7 @@ function countPaths(source: string, maxRepeats: number): number {
   return group.count
 }
 
-/** How often a quantifier must and may repeat its atom. */
+/** The repetitions of a quantifier in a regular expression: `{2,5}` has 2 required and 3 optional ones. */
 interface Rounds {
   required: number
   optional: number
@@ -194,7 +200,10 @@ function countRounds({symbol, min, range}: Quantifier, maxRepeats: number): Roun
   return {required: Math.min(Number(min), 1000), optional: range ? Math.max(maxRepeats, 3) : 0}
 }
 
-/** Counts the backtracking paths through one group of a pattern while the group is being read. */
+/**
+ * Counts the ways in which a regular expression can backtrack through one `(…)` group, as `countPaths` scans the group's
+ * source.
+ */
 class GroupPaths {
   #beforeLastAtom = 1
   #lastAtom = 1
@@ -220,9 +229,9 @@ class GroupPaths {
  * Detects a pattern that matches every name or requires no character. An unset shell variable causes that in patterns such
  * as `^$PREFIX`, `a|$B` or `^$PREFIX[a-z]*$`. The patterns `.*` and `^$` are accepted as deliberate.
  *
- * @param compile returns the predicate for a pattern, in the dialect of its option
- * @returns the problem and its remedy, to follow the pattern in a sentence. It is `undefined` for an invalid pattern too,
- *   which its own parser reports.
+ * @param compile returns the predicate for a pattern, in the dialect (PCRE or JavaScript) of the flag that has supplied it
+ * @returns the problem and its remedy, to follow the pattern in a sentence. `undefined` if the pattern is acceptable, or
+ *   does not compile.
  */
 export function findCatchAllProblem(
   pattern: string,

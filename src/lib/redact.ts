@@ -90,8 +90,8 @@ function redactAssignment(text: string, replacer: SecretReplacer): string {
 }
 
 /**
- * Matches a bracket or a scalar, which is unquoted if a shell has removed its quotes. A field name is followed by a
- * colon.
+ * Matches one token of possibly malformed JSON: a bracket, or a scalar, even one whose quotes a shell has removed. Group 1
+ * captures the colon after a field name.
  */
 const jsonTokenPattern = /(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s"'[\]{},:]+(?::\/\/[^\s"'[\]{},]*)?)(\s*:)?|[[\]{}]/gs
 
@@ -177,7 +177,7 @@ function decodeToken(token: string): string {
   }
 }
 
-/** Programs whose password flag cannot be recognised by its name. */
+/** The flags that take a password although their names do not suggest a secret, by program, as in `sshpass -p`. */
 const passwordFlags = new Map([
   ['sshpass', '-p'],
   ['plink', '-pw'],

@@ -10,8 +10,9 @@ export const findUserNameError = (name: string): InvalidName | undefined =>
     : undefined
 
 /**
- * Adjusts a request for an object whose name collides with a fixed API route, such as a virtual host named `detailed`.
- * From 3.13 on, `/api/queues/detailed` lists the queues of all virtual hosts, unless a header selects one.
+ * Adjusts a request for an object whose name collides with a literal segment of another API path, such as a virtual host
+ * named `detailed`. From 3.13 on, `/api/queues/detailed` lists the queues of all virtual hosts, unless the `x-vhost` header
+ * selects one.
  *
  * @throws InvalidName (65) if no request can reach the object
  */

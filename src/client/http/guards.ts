@@ -10,29 +10,31 @@ import type {RetryDelays} from './delays.js'
  */
 export type Guard = (hasWritten: boolean) => Promise<void> | void
 
-/** Thrown just before a write if the check of its precondition is too old. The client calls `repeat`, and tries again. */
+/**
+ * Thrown just before a write if retries have delayed it since its precondition, such as an empty queue, was checked. The
+ * client calls `repeat` to check the precondition again, and then tries the write again.
+ */
 export class OutdatedCheck extends Error {
   constructor(readonly repeat: () => Promise<void>) {
     super()
   }
 }
 
-/** Thrown by the check before a write if the broker already has the state that the write would bring about. */
+/** Thrown by the precondition check of a write if the write is needless, as when the object to delete is already gone. */
 export class AlreadyApplied extends Error {}
 
-/** The maximum number of times that one check is repeated for one write. */
+/** How often the precondition of one write is checked again after delays (OutdatedCheck), before the write fails. */
 const maxRepetitions = 5
 
-/** How long after it has delayed a request a rate limiter is assumed to be still at its limit. */
+/** A rate limiter is assumed to be still at its limit if any request has waited for a retry within this many milliseconds. */
 const recentMs = 5000
 
 /**
- * Sends a request, and starts over whenever the check of a precondition is too old (OutdatedCheck), after repeating that
- * check. Behind a rate limiter, only one write at a time repeats its checks, because the checks of other writes would
- * delay it again.
+ * Sends a write. Whenever retries have delayed it since a precondition was checked (OutdatedCheck), checks that precondition
+ * again and starts over. Behind a rate limiter, writes take turns at this, so that their checks do not delay each other.
  *
  * @param url for the error message
- * @throws ToolError (75) if a check is outdated after each repetition
+ * @throws ToolError (75) if a check is outdated even after five repetitions
  */
 export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string, send: () => Promise<T>): Promise<T> {
   const repeated: unknown[] = []

@@ -20,8 +20,8 @@ const maxUnconfirmedRequests = 3
  */
 const confirmedForMs = 400
 /**
- * The longest that a request waits for earlier ones to confirm the credentials. The requests in flight may be waiting for
- * an unreachable node.
+ * The longest that a request is held back until earlier requests show that the broker accepts the credentials. The wait is
+ * limited, because those requests may be stuck on an unreachable node.
  */
 const maxQueueingMs = 1000
 
@@ -43,10 +43,15 @@ export class Login {
   /** When to renew the token. It is a value of `Date.now()`, because a token also expires while the machine is suspended. */
   #renewAt = Number.POSITIVE_INFINITY
   #acceptedAt = Number.NEGATIVE_INFINITY
-  /** When the renewal of a refused token began to fail. An accepted login ends that outage. */
+  /**
+   * The time of the first failure to renew a token that the broker has refused. It is reset when the broker accepts a login.
+   */
   #renewalFailedAt = Number.NEGATIVE_INFINITY
   readonly #inFlight = new Set<Promise<unknown>>()
-  /** The recovery from the latest failed login. All requests wait for it. */
+  /**
+   * The call of `#recover` for the latest failed login, which renews the token or retests the credentials. All requests wait
+   * for it.
+   */
   #recovery: Promise<void> | undefined
   #refusal: LoginRefused | undefined
   readonly #fetchCredentials: () => Promise<Credentials>
@@ -84,7 +89,8 @@ export class Login {
   }
 
   /**
-   * Runs work that must not be cut off by the expiry of a token that cannot be renewed.
+   * Runs `work` with a signal that tells it to stop before the access token expires. The signal is never aborted for a
+   * password or a renewable token.
    *
    * @param work its signal is aborted a minute before the expiry, or after half the remaining time if that is later
    */
@@ -97,13 +103,13 @@ export class Login {
   }
 
   /**
-   * Sends a request, and once more if its login fails for a temporary reason. That is safe for any method, because the
-   * broker authenticates a request before it acts.
+   * Sends a request with the credentials. If the broker refuses them only temporarily, as with a token that can be renewed,
+   * sends it once more. That cannot duplicate a write, because the broker authenticates a request before it acts.
    *
    * @param probe tests the credentials. It has its own timeout, because other requests depend on its result.
    * @param wasRefused whether the login of this request has failed before, so that this is its one repetition
    * @throws LoginRefused (77) if the broker refuses the credentials, or has done so before
-   * @throws ToolError if a refused token cannot be renewed, and LoginRefused once that has lasted a minute
+   * @throws ToolError if a refused token cannot be renewed, and LoginRefused once renewals have failed for a minute
    */
   async send(send: Send, probe: Send, wasRefused = false): Promise<RequestAttempt> {
     if (this.#isAtLimit) {
@@ -142,8 +148,8 @@ export class Login {
   }
 
   /**
-   * Handles a refused login: renews the token if possible, and decides with at most one more login whether the refusal is
-   * final.
+   * Handles a refused login. Credentials that have worked before, or a newly renewed token, are tested once with `probe`. If
+   * the broker refuses that too, or there is nothing to test, sets `#refusal`, which stops all further requests.
    */
   async #recover(probe: Send, refusal: HttpResponse): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)

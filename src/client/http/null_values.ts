@@ -20,8 +20,9 @@ const toKey = (table: Json, owner: JsonObject) =>
   toCanonicalJson(replaceValue([table, ...identityFields.map((field) => owner[field] ?? null)], null, 'undefined'))
 
 /**
- * Restores the nulls in the AMQP tables of a JSON response, which shows null as the text `undefined`. For a table that
- * `bert` lacks, null is assumed, because rmqctl refuses to copy a null.
+ * Restores the nulls in the AMQP tables of a JSON response, which shows null as the text `undefined`. If `bert` lacks a
+ * table, `undefined` is taken for null, with a warning: rmqctl then refuses to copy the value instead of possibly altering
+ * it.
  *
  * @param bert the same resource as `application/bert`, in which null is an atom and text a binary
  */

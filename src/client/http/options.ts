@@ -14,7 +14,7 @@ export interface TlsOptions {
   passphrase?: string
   /** The name for SNI and for hostname verification. Default: the host of the URL. */
   servername?: string
-  /** A second host name for which the certificate may be issued. */
+  /** A host name that is accepted in the server's certificate besides the URL's host, such as `mq.prod.svc.cluster.local`. */
   alternativeName?: string
   /** If set, disables hostname verification. The certificate chain is still verified. */
   checkServerIdentity?: () => undefined
@@ -73,21 +73,21 @@ export interface Tunnel {
 
 /** The settings that control how changes may affect the user that rmqctl logs in as. */
 export interface AccountSettings {
-  /** Whether the user keeps the permissions that the API gives it in the virtual hosts that it creates. */
+  /** Whether rmqctl's user keeps the full permissions that the management API grants to the creator of a virtual host. */
   keepsCreatorPermissions?: boolean
-  /** Whether a change may lock the user out although no other administrator can log in. */
+  /** Whether to allow a change that locks rmqctl's own user out, such as its deletion, if no other administrator can log in. */
   allowsLockout?: boolean
 }
 
 /** The connection settings for one management API endpoint. */
 export interface Target extends AccountSettings {
-  /** The options that have selected the endpoint, such as `--profile prod`, without secrets. */
+  /** The command-line flags that have selected this broker, such as `--profile prod`, without secrets. */
   connectionArgs?: readonly string[]
   /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
   url: URL
   login: Login
   tls: TlsOptions
-  /** An HTTP proxy. A target has at most one of `proxy` and `tunnel`. */
+  /** The HTTP proxy through which `url` is reached. It is never set together with `tunnel`. */
   proxy?: ForwardProxy
   tunnel?: Tunnel
   /** Additional HTTP headers, such as the API key of a gateway, by lowercase name. They may be secrets. */

@@ -4,13 +4,11 @@ import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
 /** The first wait after a 429. It doubles with each further one. */
 const minWaitMs = 100
-/**
- * The shortest wait after a 429 that uses up one of a request's retries. A shorter wait only adapts to the permitted rate.
- */
+/** A wait after a 429 counts against the request's --retries only if it lasts at least this long. */
 const countedWaitMs = 1000
 /**
- * How long a request may hold up the others that are waiting to be sent after a 429. A rate limiter rejects at once, so a
- * slower request has been admitted.
+ * After a 429, requests are sent one at a time. This is how long the next request waits for the response to the current one.
+ * A rate limiter rejects at once, so a request that takes longer must have passed it.
  */
 const admissionMs = 1000
 
@@ -29,7 +27,10 @@ const isRejected = ({response}: RequestAttempt) => response?.status === 429
  */
 export class RateLimitQueue {
   readonly #delays: RetryDelays
-  /** Resolves when the last waiting request has had its turn, to whether it was still rejected with 429 in the end. */
+  /**
+   * The end of the line of requests that are sent one at a time after a 429. Resolves when the last request's turn is over:
+   * to true if its final response was still 429.
+   */
   #lastTurn: Promise<boolean> | undefined
   #resumesAt = Number.NEGATIVE_INFINITY
 

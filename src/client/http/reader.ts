@@ -35,7 +35,10 @@ interface ReadingClient {
   warn(warning: string): void
 }
 
-/** Reads JSON for one HttpClient: waits for the statistics, retries crashed listings, and parses the responses. */
+/**
+ * Sends the GET requests of one HttpClient, and parses their JSON. It waits for fresh statistics if `wait_for_statistics` is
+ * set, and retries a listing that fails with an empty 500.
+ */
 export class Reader {
   readonly #failover: Failover
   readonly #sender: Sender
@@ -74,7 +77,7 @@ export class Reader {
   }
 
   /**
-   * Joins the wait for statistics, if a parallel request has started it.
+   * Waits for the management statistics to refresh (`wait_for_statistics`), but only if another request has begun that wait.
    *
    * @returns whether there was a wait. If so, a response from before the wait is stale.
    */

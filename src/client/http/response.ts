@@ -7,7 +7,7 @@ import {decodeReason, formatReason, parseCause} from './reason_text.js'
 
 /** A complete, decoded response from the broker or from a proxy in front of it. */
 export interface HttpResponse {
-  /** The URL of the endpoint, without userinfo. */
+  /** The base URL of the management API that has responded, without userinfo. */
   url: string
   /** The URL and any proxy, as shown in messages. */
   label: string
@@ -142,8 +142,9 @@ export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label
 })
 
 /**
- * Creates the error (77) for a write whose login has failed twice, although the credentials were not found to be wrong. It
- * is not an HttpError, so that no caller falls back to another write, as for a missing permission.
+ * Creates the error (77) for a write that was twice refused as a failed login although a test request with the same
+ * credentials was not, as behind a read-only gateway. It is not an HttpError, which a caller could take for a missing
+ * permission and answer with a different write.
  */
 export function refusedWriteError(request: RequestLine, response: HttpResponse): ToolError {
   const {summary, detail} = describeFailedLogin(response)
@@ -239,7 +240,7 @@ function describeMissingTag(
   return `that requires ${name('policymaker')}${path.startsWith('/api/global') ? '' : ', and permissions in the virtual host'}.`
 }
 
-/** Returns a hint for a response that has no reason. */
+/** Returns a likely cause or a remedy for an error response without a `reason` field, judging by its status. */
 function suggestCause(request: RequestLine, response: HttpResponse): string | undefined {
   const {status} = response
   if (status === 400 && !hasBrokerHeaders(response) && formatRequest(request).includes('%'))

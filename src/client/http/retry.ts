@@ -13,7 +13,7 @@ interface RetryOptions {
  * Retries a request with exponential backoff and jitter, starting at 50 to 100 ms. Honours the `Retry-After` header.
  *
  * @param attempt the first attempt, which failed
- * @returns the first attempt that is not retryable, or the last one
+ * @returns the first attempt for which `options.isRetryable` is false, or the last one when the retries end
  */
 export async function retryRequest(
   attempt: RequestAttempt,

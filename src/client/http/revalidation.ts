@@ -7,18 +7,25 @@ interface Client {
   readonly delays: Pick<RetryDelays, 'sumSince'>
 }
 
-/** The margin that is added to the tolerated delay between a check and its write. It covers one `Retry-After: 1`. */
+/**
+ * Behind a rate limiter, retries may delay a write by as much as they delayed its precondition check, plus this margin,
+ * before the check must be repeated. The margin covers one `Retry-After: 1`.
+ */
 const minToleranceMs = 1500
 
-/** The longest tolerated delay between a check and its write. An older check proves too little. */
+/**
+ * The longest that retries may delay a write after its precondition was checked, even behind a rate limiter. After that, the
+ * check is repeated, since the broker's state may have changed.
+ */
 const maxToleranceMs = 15_000
 
 /**
- * Creates a guard (see `HttpClient.withGuard`) for writes that are safe only right after a check. The guard has the
- * check repeated if any request has waited for a retry since the check began. Concurrent writes share a repetition.
+ * Creates a guard (see `HttpClient.withGuard`) for writes whose precondition can change at any time, such as a queue being
+ * empty. The guard makes the client repeat `check` if any request has waited for a retry since the check began. Concurrent
+ * writes share a repetition.
  *
- * A steady rate limiter delays the repetitions too, like a slow link. Once that has happened, the guard tolerates as
- * much delay as the last two repetitions have both had, and 1.5 seconds more.
+ * A rate limiter may delay every repetition too, so that the write would never be sent. After a delayed repetition, the
+ * guard therefore tolerates the shorter delay of the last two repetitions plus 1.5 seconds, up to 15 seconds.
  *
  * @param check must send no write that has such a guard itself
  * @param checkedAt when the caller began to check, as returned by `clock.now()`
@@ -71,11 +78,10 @@ export const untilWritten =
     hasWritten ? undefined : guard(hasWritten)
 
 /**
- * Sends a write only if a condition holds. The condition is tested again if retries delay the write; see
- * `repeatAfterDelay`.
+ * Sends a write only if a condition holds. The condition is tested again if retries delay the write; see `repeatAfterDelay`.
  *
  * @param write must use the client that it is given
- * @returns whether the condition has held
+ * @returns true if `write` has completed, false if the condition was false
  */
 export async function writeIf<C extends Client & {withGuard(guard: Guard): C}>(
   client: C,

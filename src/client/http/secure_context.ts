@@ -42,7 +42,10 @@ export function findNameMismatch(
   return checkServerIdentity(host, certificate)
 }
 
-/** Returns a clause to append to the advice about an untrusted certificate, or '' if Node.js can read the system's store. */
+/**
+ * Returns the advice to upgrade Node.js if it is too old to read the CAs of the Windows certificate store or the macOS
+ * keychain, and otherwise ''. The clause is appended to the error for an untrusted certificate.
+ */
 export function describeUnreadableStore(): string {
   const {platform} = process
   if ((platform !== 'win32' && platform !== 'darwin') || 'getCACertificates' in loadTlsModule()) return ''

@@ -23,7 +23,7 @@ import {toUnknownOutcome} from './unknown_outcomes.js'
 const overviewPath = '/api/overview?columns=node&disable_stats=true'
 
 export interface SenderOptions {
-  /** Overrides the credentials of all endpoints. */
+  /** Credentials to send instead of the configured ones, whichever URL a request goes to. */
   credentials?: Credentials
   /** The pattern of the paths to cache, and their responses. See `HttpClient.withCache`. */
   cache?: {paths: RegExp; responses: Map<string, Promise<HttpResponse>>}
@@ -42,7 +42,10 @@ export class Sender {
     this.#fetchVersion = fetchVersion
   }
 
-  /** Returns the successful response to a request, from the cache if it is a GET of a cached path. */
+  /**
+   * Sends a request, and throws unless it succeeds. A GET whose path matches `options.cache.paths` reuses an earlier
+   * response.
+   */
   send(request: HttpRequest): Promise<HttpResponse> {
     const {cache} = this.#options
     if (request.method !== 'GET' || !cache?.paths.test(request.path)) return this.sendUncached(request)
@@ -95,8 +98,9 @@ export class Sender {
   }
 
   /**
-   * Checks that a 404 has come from the management API, by requesting the overview. That request fails too if the path
-   * prefix is wrong or the node is stopping. If only the overview has the broker's headers, a proxy blocks the path.
+   * Checks that a 404 has come from the management API, by sending `GET /api/overview`, which also fails if the path prefix
+   * is wrong or the node is stopping. If the overview has RabbitMQ's usual headers and the 404 lacks them, reports that a
+   * reverse proxy blocks the path of `request`.
    *
    * @param error the error for the 404
    */
@@ -109,7 +113,10 @@ export class Sender {
       throw proxyBlockedError(request, response)
   }
 
-  /** Lists the version of the serving node, or none if that request fails, so that the original error is reported. */
+  /**
+   * Returns the RabbitMQ version of the serving node as a list of one, or `[]` if it cannot be fetched. It never throws,
+   * because the version serves only to explain the failure of another request.
+   */
   async #listKnownVersions(): Promise<string[]> {
     try {
       return [await this.#fetchVersion()]

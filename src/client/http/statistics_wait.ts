@@ -18,7 +18,12 @@ export class StatisticsWait {
     return this.#promise !== undefined
   }
 
-  /** Starts or joins the wait, unless it is over or the command has begun its changes. @returns whether it has waited */
+  /**
+   * Waits for the management statistics to refresh; concurrent callers share one wait. Returns at once if the command has
+   * already waited or has begun to write.
+   *
+   * @returns whether it has waited
+   */
   async run(client: WaitingClient): Promise<boolean> {
     if (this.isOver || client.changes.hasStarted) return false
     this.#promise ??= fetchDelayMs(client).then((delayMs) => client.pause('the statistics to refresh', delayMs))
@@ -29,8 +34,8 @@ export class StatisticsWait {
 }
 
 /**
- * Returns how long the statistics take to refresh: `GET /api/config/effective`. Only administrators may read the
- * broker's intervals; for other users, the defaults are assumed.
+ * Returns how long the management statistics take to refresh, from `collect_statistics_interval` and the tick intervals in
+ * `GET /api/config/effective`. Only administrators may read those; for other users, the defaults are assumed.
  */
 async function fetchDelayMs(client: WaitingClient): Promise<number> {
   const settings = await client.getText('/config/effective').catch(ignoreError(ToolError))

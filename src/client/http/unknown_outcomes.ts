@@ -12,16 +12,16 @@ import {AlreadyApplied} from './guards.js'
 import type {RequestLine} from './response.js'
 
 /**
- * The outcome of a change whose response was lost. `undone` means that it has not taken effect or is safe to repeat.
- * `unknown` means that another client may have made the same change.
+ * The outcome of a write whose response was lost. `done`: it has taken effect. `undone`: it has not, or is idempotent, so it
+ * is sent again. `unknown`: there is no telling, as when another client may have made the same change.
  */
 export type ChangeOutcome = 'done' | 'undone' | 'unknown'
 
 /**
- * Wraps the error of a change that was sent but got no response from the broker in an UnknownOutcome. Returns a
- * ConfigError, or anything other than a ToolError, unchanged.
+ * Converts the error of a write that was sent but got no response to an UnknownOutcome. A ConfigError, which occurs before
+ * sending, and anything other than a ToolError are returned unchanged.
  *
- * @param isSettled whether no server can still be processing the request
+ * @param isSettled false if the broker or a proxy may still be processing the request, as after a timeout
  */
 export function toUnknownOutcome(error: unknown, request: RequestLine, isSettled: boolean): unknown {
   // A certificate or configuration error stops a request before it is sent.
@@ -40,7 +40,8 @@ const backoffDelaysMs = [100, 200, 400, 800, 1600]
 export interface RecoveryOptions {
   method: string
   /**
-   * The outcome to assume, or a function that determines it. By default, PUT and DELETE are retried and POST is not.
+   * Whether the write whose response was lost has taken effect, or a function that finds out. Default: `undone` (send it
+   * again) for PUT and DELETE, and `unknown` (fail) for POST.
    */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>) | undefined
   /** Sends the change again and returns the status. */
@@ -50,11 +51,10 @@ export interface RecoveryOptions {
 }
 
 /**
- * Determines whether a change whose response was lost has taken effect, and retries it if not. Makes up to five
- * attempts with backoff, and none if a server may still be processing the first request.
+ * Determines whether a change whose response was lost has taken effect, and retries it if not. Makes up to five attempts
+ * with backoff, and none if the broker may still be processing the change, as after a timeout.
  *
- * @returns the status of the retry, 201 if the change had taken effect, or 204 if a retried DELETE finds nothing to
- *   delete
+ * @returns the status of the retry, 201 if the change had taken effect, or 204 if a retried DELETE finds nothing to delete
  * @throws UnknownOutcome if the outcome cannot be determined
  * @throws HttpError if the broker rejects the retry
  */
@@ -76,7 +76,10 @@ export async function recoverChange(error: UnknownOutcome, options: RecoveryOpti
  */
 type RecoveryResult = number | 'unknown' | 'tryAgain'
 
-/** Waits, determines the outcome of a change, and sends the change again if it has not taken effect. */
+/**
+ * Makes one attempt to recover a write whose response was lost: waits `delayMs`, consults `outcomeIfLost`, and sends the
+ * write again if it has not taken effect.
+ */
 async function attemptRecovery(delayMs: number, options: RecoveryOptions): Promise<RecoveryResult> {
   const {method, outcomeIfLost = method === 'POST' ? 'unknown' : 'undone', resend, backOff} = options
   await backOff(delayMs)
@@ -113,11 +116,11 @@ const describeLostResponse = ({method, path}: RequestLine) =>
   `${method} ${path} was sent but got no response, so it may have taken effect.`
 
 /**
- * Creates the error (3) for concurrent changes of which some have failed. Its message has the first failure, and names
- * every change whose outcome is unknown.
+ * Creates the error (3) for concurrent changes of which some have failed. Its message names every change whose response was
+ * lost or, if there is none, the first failure.
  *
  * @param progress says what was done, and ends with its punctuation
- * @returns the failure itself, if no change has succeeded and at most one has an unknown outcome
+ * @returns one of `failures` unchanged, if no change has succeeded and at most one has an unknown outcome
  */
 export function toPartialFailure(progress: string, doneCount: number, failures: readonly ToolError[]): ToolError {
   const unknown = failures.filter((failure) => UnknownOutcome.findInCauses(failure))

@@ -12,8 +12,8 @@ export interface ChangeOptions {
   /** Additional request headers. Values are sent as Latin-1, one byte per character. */
   headers?: Record<string, string>
   /**
-   * The outcome to assume if the response is lost, or a function that determines it. By default, PUT and DELETE are
-   * retried and POST is not.
+   * Whether the write counts as applied if its response is lost, or a function that finds out. Default: `undone` (send it
+   * again) for PUT and DELETE, and `unknown` (fail) for POST.
    */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
 }
@@ -24,8 +24,8 @@ export interface WriterOptions {
 }
 
 /**
- * Sends the writes of one HttpClient: runs their guards (precondition checks), counts them as changes, and recovers lost
- * responses.
+ * Sends the writes of one HttpClient. It checks their preconditions (`Guard`), records each write in the ChangeTracker, and
+ * decides whether to send a write again if its response is lost.
  */
 export class Writer {
   readonly #failover: Failover
@@ -39,9 +39,9 @@ export class Writer {
   }
 
   /**
-   * Sends a change, and returns its status. If the response is lost, `recoverChange` decides whether to send it again.
+   * Sends a change, and returns the HTTP status. If the response is lost, `recoverChange` decides whether to send it again.
    *
-   * @param guard called for this change only, after the guards of the client
+   * @param guard a precondition check for this change only, which runs after those added with `HttpClient.withGuard`
    */
   sendChange(original: HttpRequest, outcomeIfLost: ChangeOptions['outcomeIfLost'], guard?: Guard): Promise<number> {
     const request = this.#observeChange(original, guard ? [...this.#guards, {guard}] : this.#guards)
@@ -55,8 +55,8 @@ export class Writer {
   }
 
   /**
-   * Sends a POST without side effects, and parses the response. The client's checks before a write still run, but it is
-   * not counted as a change.
+   * Sends a POST without side effects, and parses the response. The precondition checks of `HttpClient.withGuard` run as for
+   * a write, but the POST is not recorded in the ChangeTracker.
    */
   async sendReadOnly(original: HttpRequest): Promise<ParsedBody> {
     try {

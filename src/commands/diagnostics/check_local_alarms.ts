@@ -14,8 +14,8 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   static override access = 'the management tag'
 
   /**
-   * Whether the check passes without checking, as that of rabbitmq-diagnostics does on this version. It never does so for
-   * a monitoring system.
+   * Whether to report success without reading the alarms, as rabbitmq-diagnostics does from 4.3 on. Always false with
+   * `--formatter nagios`.
    */
   async #isNoOp() {
     return !this.printer.isNagios && nodeSupports(this.client, 'cliNoLocalAlarms')

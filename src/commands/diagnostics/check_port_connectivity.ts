@@ -29,12 +29,15 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
   static override defaultTimeout = 30
 
-  /** Whether to print fewer details, as rabbitmqctl does up to 3.11. */
+  /**
+   * Whether to omit the connection attempts and the words "using hostname resolution", as rabbitmq-diagnostics does up to
+   * 3.11.
+   */
   #isTerse = false
 
   /**
-   * Whether to avoid the node's CLI tool, which prints text before its JSON. Only a script for rabbitmq-diagnostics expects
-   * that.
+   * Whether to avoid delegating to rabbitmq-diagnostics through --via. True for output such as JSON, which that tool
+   * precedes with plain text, unless rmqctl was called by the tool's name and so must print the same.
    */
   protected override get avoidsVia() {
     return this.printer.isObjectFormat && !this.invocation.tool.isCompatibilityMode
@@ -114,8 +117,9 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
 }
 
 /**
- * Whether the closed ports are those that a healthy container does not publish: the inter-node port, and possibly that of the
- * Prometheus plugin, which the official image enables, or that of the API, which has responded on the port of the URL.
+ * Whether the unreachable ports suggest a healthy container that does not publish them all. That is so if some listener is
+ * reachable, the inter-node port is not, and any other unreachable port is that of Prometheus (enabled in the official
+ * image) or of the management API (which may be published under another number).
  */
 function areUnpublishedPorts(closedPorts: readonly number[], listeners: readonly cluster.Listener[]): boolean {
   const protocols = closedPorts.map((port) => listeners.find((each) => each.port === port)?.protocol ?? 'unknown')

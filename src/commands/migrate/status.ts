@@ -14,10 +14,13 @@ import {
 } from '../../operations/migrate/status.js'
 import {fromJson} from '../../output/columns.js'
 
-/** The most queues that a terminal shows, and the most applications on stderr. JSON and YAML have all. */
+/**
+ * The most queues that `migrate status` lists on a terminal, and the most client applications that it warns about on stderr.
+ * JSON and YAML output is not truncated.
+ */
 const maxRows = 15
 
-/** Selects the fields of a migrating queue that are safe to print. The others contain the password of its shovel. */
+/** Selects the fields of a migrating queue to print. The whole LinkProgress would reveal the password of the queue's shovel. */
 const toQueueFields = ({vhost, name, active, old, new: newCount}: LinkProgress) => ({
   vhost,
   name,

@@ -90,9 +90,10 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /**
-   * Checks that the queues can be switched safely.
+   * Checks that each queue is running on the cluster to switch to (the old one with --rollback), and would keep the messages
+   * that are moved there.
    *
-   * @throws ToolError (2) if the other cluster would lose messages of one of these queues
+   * @throws ToolError (2) if a queue is down there, or would lose messages
    */
   #assertNoLoss(links: readonly MigrationLink[], pairs: readonly QueuePair[]) {
     const {rollback, gradual} = this.flags
@@ -115,7 +116,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   /**
    * Selects the migrating queues that the arguments and --match name.
    *
-   * @throws ToolError (65) for a queue that is not connected, or a virtual host without any
+   * @throws ToolError (65) if `migrate start` has not set up a named queue, or any queue of the virtual host
    */
   #selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
     const {queue: names = []} = this.args
@@ -134,9 +135,9 @@ export default class Switch extends MigrationCommand<typeof Switch> {
 }
 
 /**
- * Checks that the queues can be switched with --gradual.
+ * Checks that the queues tolerate consumers on both clusters at once, as --gradual requires.
  *
- * @throws ToolError (2) if a queue must not have active consumers on both clusters
+ * @throws ToolError (2) if a queue has a single active consumer or an exclusive consumer
  */
 function assertConsumersMayOverlap(pairs: readonly QueuePair[]): void {
   const pair = pairs.find(({old, new: target}) => old.hasSoleConsumer || target.hasSoleConsumer)

@@ -38,7 +38,10 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
     await replicas.assertRunningMember(this.client, this.args.node)
   }
 
-  /** Returns the banner of rabbitmq-queues, which says "quorum queues" up to 4.2. */
+  /**
+   * Returns the "Growing …" line that rabbitmq-queues prints. It says "quorum queues" up to RabbitMQ 4.2, and "queues"
+   * later.
+   */
   protected override async banner() {
     const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
     return `Growing ${this.args.strategy} ${queues} on ${this.args.node}...`

@@ -18,7 +18,10 @@ export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   static override flags = vhost
   static override defaultFormatter = 'pretty_table' as const
 
-  /** Returns the banner of rabbitmq-queues, which says "quorum queue" up to 4.2. */
+  /**
+   * Returns the "Status of …" line that rabbitmq-queues prints. It says "quorum queue" up to RabbitMQ 4.2, and "queue"
+   * later.
+   */
   protected override async banner() {
     const noun = (await supportsAllRaftTypes(this.client)) ? 'queue' : 'quorum queue'
     return `Status of ${noun} ${this.args.queue} on node ${this.flags.node} ...`
@@ -40,6 +43,9 @@ export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   }
 }
 
-/** Converts a cell of the status table. States are atoms; an empty string means that the broker could not reach the node. */
+/**
+ * Converts a cell of the `quorum_status` table to an Erlang term. Text, such as the Raft state `leader`, becomes an atom.
+ * The empty string, which the broker reports for an unreachable node, stays a string.
+ */
 const toStatusTerm = (value: string | number | bigint | null): Term =>
   typeof value === 'string' && value !== '' ? atom(value) : value

@@ -26,7 +26,10 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
 
   protected readonly listing = undefined
 
-  /** Returns the banner of rabbitmq-queues, which says "quorum queues" up to 4.2. */
+  /**
+   * Returns the "Shrinking …" line that rabbitmq-queues prints. It says "quorum queues" up to RabbitMQ 4.2, and "queues"
+   * later.
+   */
   protected override async banner() {
     const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
     return `Shrinking ${queues} on ${this.args.node}...`

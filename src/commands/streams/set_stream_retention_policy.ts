@@ -41,7 +41,10 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     throw new ToolError(`${reason}: ${this.#formatAdvice(policy)}`, 'unavailable')
   }
 
-  /** Explains how to set the retention without overriding the stream's effective policy. */
+  /**
+   * Returns the advice to set `max-age` in `policy`, the policy that applies to the stream, since a second one would
+   * override it. If no policy applies, returns a `set_policy` command instead.
+   */
   #formatAdvice(policy: string | undefined): string {
     const {name, policy: age} = this.args
     if (policy) return `set "max-age" to ${JSON.stringify(age)} in the policy '${policy}', which applies to it.`

@@ -16,7 +16,7 @@ type Tables = Record<string, unknown>
  * Updates or adds a profile in a TOML document, preserving comments and key order.
  *
  * @param location names what is being edited, for error messages
- * @throws ConfigError (78) if the profile uses TOML syntax that cannot be edited safely
+ * @throws ConfigError (78) if the edited text would not parse to the intended values, because of unusual TOML syntax
  */
 export function upsertProfile(text: string, name: string, changes: ProfileChanges, location: string): string {
   const document: Tables = parse(text)
@@ -30,9 +30,9 @@ export function upsertProfile(text: string, name: string, changes: ProfileChange
 }
 
 /**
- * Sets a top-level key, or removes it if `value` is `undefined`.
+ * Sets a top-level key of a TOML document, or removes it if `value` is `undefined`.
  *
- * @throws ConfigError (78) if the document uses TOML syntax that cannot be edited safely
+ * @throws ConfigError (78) if the edited text would not parse to the intended values, because of unusual TOML syntax
  */
 export function setTopLevelKey(text: string, key: string, value: string | undefined, location: string): string {
   const {[key]: _old, ...remaining} = parse(text)
@@ -48,7 +48,8 @@ export function setTopLevelKey(text: string, key: string, value: string | undefi
 /**
  * Removes a profile from a TOML document.
  *
- * @throws ConfigError (78) if the profile uses TOML syntax that cannot be edited safely
+ * @throws ConfigError (78) if the edited text would not parse to exactly the remaining values, because of unusual TOML
+ *   syntax
  */
 export function removeProfile(text: string, name: string, location: string): string {
   const {[name]: _removed, ...remaining} = parse(text)

@@ -17,11 +17,14 @@ export function readErrorReply(error: Error): ErrorReply | undefined {
   return error.cause instanceof Response && !error.cause.ok ? {status: error.cause.status} : undefined
 }
 
-/** Whether the issuer has declined the request. A bare 404, for example, may come from an ingress during an outage. */
+/**
+ * Whether the OAuth issuer has declined a request, as opposed to being unavailable. Without an OAuth error code, only 400,
+ * 401 and 403 count: a 404, for example, may come from an ingress during an outage.
+ */
 export const isRefusal = ({status, code}: ErrorReply): boolean =>
   code === undefined ? [400, 401, 403].includes(status) : !['server_error', 'temporarily_unavailable'].includes(code)
 
-/** Whether a refusal may be due to the way in which the client secret was sent. */
+/** Whether the OAuth issuer may have refused a request because of how the client secret was sent: HTTP Basic or form field. */
 export const mayRejectMethod = ({status, code}: ErrorReply): boolean =>
   status === 401 || code === undefined || ['invalid_client', 'unauthorized_client', 'invalid_request'].includes(code)
 

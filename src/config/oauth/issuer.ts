@@ -27,9 +27,9 @@ const maxCodeLifetime = 3600
 const maxResponseBytes = 1_000_000
 
 /**
- * An OpenID Connect provider, whose endpoints are found by discovery. Every method throws LoginRefused (77) if the
- * issuer refuses the client or the user, ConfigError (78) if it does not fit the settings, and 69 or 75 if it is
- * unavailable.
+ * An OpenID Connect provider, whose endpoints are found by discovery. Every method throws LoginRefused (77) if the issuer
+ * refuses the client or the user, ConfigError (78) if the OAuth settings are wrong for this issuer, and ToolError (69 or 75)
+ * if the issuer is unavailable.
  */
 export class Issuer {
   readonly #context: Context
@@ -98,10 +98,10 @@ export class Issuer {
   }
 
   /**
-   * Sends a request to the issuer. Discovery does not tell for which authentication method a client is registered, so
-   * the request is repeated with the next method if the issuer rejects the client.
+   * Sends a request to the issuer. OpenID discovery does not tell whether this client must send its secret with HTTP Basic
+   * or in the form body, so if the issuer rejects one way, the other is tried.
    *
-   * @param subject completes "refused …"
+   * @param subject what is requested, for the error message "ISSUER refused SUBJECT"
    */
   async #request<T>(subject: string, send: (configuration: openid.Configuration) => Promise<T>): Promise<T> {
     this.#configurations ??= await this.#discover()
@@ -140,8 +140,8 @@ export class Issuer {
   }
 
   /**
-   * Creates the error (77) for a refused request. It shows the reply to each authentication method, because only the
-   * reply to the registered method names the real problem.
+   * Creates the error (77) for a request that the issuer has refused. It shows the reply to each way of sending the client
+   * secret (HTTP Basic, form body), because only the way that the issuer expects yields the real reason.
    */
   #createRefusal(subject: string, replies: readonly ErrorReply[]): LoginRefused {
     const join = (texts: string[]) => [...new Set(texts)].join('; ')
@@ -164,8 +164,8 @@ export class Issuer {
   }
 
   /**
-   * Describes any error of openid-client without secrets. For some malformed responses, that is a TypeError or
-   * RangeError.
+   * Describes an error of openid-client without secrets: by the issuer's status and error code, or else by its message. The
+   * error may be a plain TypeError or RangeError, which the library throws for some malformed responses.
    */
   #describe(error: Error): string {
     const reply = readErrorReply(error)
@@ -235,8 +235,9 @@ export class Issuer {
 }
 
 /**
- * Orders the ways to send a client secret. HTTP Basic is the default of OpenID Connect, but the form comes first where the
- * issuer advertises it, because issuers disagree on how Basic credentials are encoded.
+ * Orders the ways to send a client secret. HTTP Basic is the default of OpenID Connect, but the form body
+ * (`client_secret_post`) comes first if the issuer advertises it, because issuers disagree on how Basic credentials are
+ * encoded.
  */
 function listSecretMethods({token_endpoint_auth_methods_supported: advertised}: openid.ServerMetadata) {
   const methods = [openid.ClientSecretBasic, openid.ClientSecretPost]

@@ -10,7 +10,10 @@ import type {Issuer, TokenResponse} from './issuer.js'
 import {findOAuthSettings, type OAuthSettings} from './settings.js'
 import {type StoredLogin, TokenFile} from './token_file.js'
 
-/** Gets, stores and renews the OAuth 2 tokens for one target. Its methods throw as those of `Issuer` and `TokenFile` do. */
+/**
+ * Gets, stores and renews the OAuth 2 tokens for one cluster. Its methods throw LoginRefused (77) if the issuer refuses,
+ * ToolError (69 or 75) if it is unavailable, and ConfigError (78) for wrong settings or an unusable token file.
+ */
 export class SingleSignOn {
   readonly file: TokenFile
   /** The OAuth settings, or `undefined` if no issuer is set. Without them, only `logOut` works. */
@@ -80,7 +83,8 @@ export class SingleSignOn {
   /**
    * Creates the Login that supplies the client with access tokens.
    *
-   * @param isUnattended whether to use only the stored token. An interrupted renewal could end the login.
+   * @param isUnattended whether to use the stored token without renewing it. An interrupted renewal could use up the refresh
+   *   token without storing the new one.
    */
   async createLogin(isUnattended: boolean): Promise<Login> {
     const stored = this.#select(await this.file.read())
@@ -94,8 +98,8 @@ export class SingleSignOn {
   }
 
   /**
-   * Returns the stored tokens, after renewing them if they are due or the access token is `usedToken`. With a client
-   * secret and no stored login, new tokens are returned without being stored.
+   * Returns the stored tokens, after renewing them if `renewAt` has passed or the access token is still `usedToken`, the one
+   * that the caller wants replaced. With a client secret and no stored login, new tokens are returned without being stored.
    */
   async #renew(usedToken: string | undefined): Promise<StoredLogin> {
     const isFresh = (login: StoredLogin) => login.accessToken !== usedToken && Date.now() < login.renewAt

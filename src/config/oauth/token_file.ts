@@ -11,7 +11,10 @@ import {locateXdgDirectory} from '../profiles.js'
 
 /** The OAuth 2 tokens that `rmqctl login` stores on disk. */
 export interface StoredLogin {
-  /** Identifies the broker, the issuer and the client for which alone the tokens may be used. */
+  /**
+   * The broker's address, the issuer and the client ID at login, as JSON. The tokens are used only while the settings match
+   * them.
+   */
   binding: string
   accessToken: string
   refreshToken?: string | undefined
@@ -39,7 +42,10 @@ export class TokenFile {
   readonly path: string
   readonly #context: Context
 
-  /** @param owner the configuration file and the name of the profile, or else the address of the broker */
+  /**
+   * @param owner what the tokens belong to, which is hashed into the file name: the configuration file and the name of the
+   *   profile, or else the address of the broker
+   */
   constructor(context: Context, owner: readonly unknown[]) {
     this.#context = context
     const name = createHash('sha256').update(JSON.stringify(owner)).digest('hex').slice(0, 32)

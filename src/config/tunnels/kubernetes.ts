@@ -56,9 +56,10 @@ export function readCurrentContext(context: Context, source: string, timeout?: n
 }
 
 /**
- * Identifies the Kubernetes cluster of a context without contacting it, as in `https://k8s.example:6443#0f3a9c1e5b7d2468`:
- * the URL of its API server, and a hash of its CA certificate and TLS server name. Either part alone can be the same for two
- * clusters, such as a loopback URL or the CA of a gateway. Source: https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
+ * Identifies the Kubernetes cluster of a kubectl context, from the kubeconfig alone, as in
+ * `https://k8s.example:6443#0f3a9c1e5b7d2468`: the URL of its API server, and a hash of its CA certificate and TLS server
+ * name. Either part alone can be the same for two clusters, such as a loopback URL or the CA of a gateway. Source:
+ * https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
  *
  * @param contextName `undefined` for the current context
  * @param source the setting that requires kubectl
@@ -91,7 +92,10 @@ export async function readClusterIdentity(
 
 const toContextArgs = (name: string | undefined) => (name === undefined ? [] : [`--context=${name}`])
 
-/** A RabbitMQ cluster in Kubernetes, which is reached with the user's kubectl. Its methods throw as `ProgramRun` does. */
+/**
+ * A RabbitMQ cluster in Kubernetes, which is reached with the user's kubectl. If kubectl fails, the methods throw
+ * LoginRefused (77), ConfigError (78), TimedOut (75) or ToolError (69).
+ */
 export class KubernetesCluster {
   readonly #context: Context
   readonly #target: KubernetesTarget
@@ -115,10 +119,10 @@ export class KubernetesCluster {
   }
 
   /**
-   * Returns the cluster that the settings name.
+   * Returns the RabbitMQ cluster that the `kubernetes` setting names.
    *
    * @param layers the result of `readLayers`, with a `kubernetes` setting
-   * @throws ConfigError (78) if the settings are pinned to another Kubernetes cluster
+   * @throws ConfigError (78) if kubectl's context leads to another Kubernetes cluster than the `kube_cluster` setting names
    */
   static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<KubernetesCluster> {
     const target = findKubernetesTarget(layers) as KubernetesTarget
@@ -190,10 +194,10 @@ export class KubernetesCluster {
   }
 
   /**
-   * Returns the `kubectl exec` command line for a node, to which the command is appended. Only the pods of the Service
-   * qualify, because a namespace may hold other clusters.
+   * Returns the `kubectl exec` command line for the pod of a node, up to the `--` that precedes the program to run there.
+   * Only the pods of the Service qualify, because a namespace may hold other clusters.
    *
-   * @param node the name of a pod, or of the node on it. A single pod needs none.
+   * @param node the name of a pod, or of the node on it. It may be omitted if the Service has only one pod.
    * @throws UsageError (64) if `node` does not identify a pod
    */
   async findExecCommand(node: string | undefined): Promise<string[]> {

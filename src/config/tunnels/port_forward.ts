@@ -12,14 +12,17 @@ export interface Forwarding {
   getPort(url: URL): number
 }
 
-/** A tunnel that a program keeps open. It starts on first use and after it has dropped, and ends with the command. */
+/**
+ * A tunnel that `ssh -L` or `kubectl port-forward` keeps open. The program is started on first use, restarted if the tunnel
+ * has dropped, and stopped when the rmqctl command ends.
+ */
 export class PortForward implements Tunnel {
   readonly #start: () => Promise<Forwarding>
   #opening: Promise<Forwarding> | undefined
   #forwarding: Forwarding | undefined
   #isClosed = false
 
-  /** @param start starts the program. It throws ToolError if the ports cannot be forwarded */
+  /** @param start starts ssh or kubectl, and throws ToolError if the ports cannot be forwarded */
   constructor(
     {shutdown}: Context,
     readonly label: string,

@@ -12,11 +12,14 @@ export interface TunnelProgram {
   name: string
   /** The setting that requires the program, such as `--ssh`. */
   source: string
-  /** How long to wait for the program, in seconds. Default and maximum: 60, which leaves time for a password prompt. */
+  /**
+   * How long to wait for ssh or kubectl to finish or to open its tunnel, in seconds. Default and maximum: 60, which leaves
+   * time for a password prompt.
+   */
   timeout: number | undefined
-  /** Matches a line that reports a refused login or a missing permission (77). */
+  /** Matches a stderr line of ssh or kubectl that reports a refused login or a missing permission (exit code 77). */
   denied: RegExp
-  /** Matches a line that reports a wrong setting (78). */
+  /** Matches a stderr line of ssh or kubectl that reports a configuration error (exit code 78). */
   misconfigured: RegExp
 }
 
@@ -53,7 +56,7 @@ terminate() {
 ({ read -r _ <&3; terminate $$; kill -TERM -$$; } >/dev/null 2>&1 &)
 exec "$@" 3<&-`
 
-/** One run of a program. It starts when it is created. */
+/** One child process of ssh or kubectl. The constructor starts it. */
 export class ProgramRun {
   isRunning = true
   /** Resolves to the exit code, or to `null` after a signal. */
@@ -63,7 +66,7 @@ export class ProgramRun {
   readonly #program: TunnelProgram
   readonly #options: RunOptions
   #stdout = ''
-  /** The latest lines on stderr. */
+  /** The latest lines that ssh or kubectl has written to stderr, each with its time of arrival. */
   #lines: Array<{text: string; atMs: number}> = []
   #onOutput: (() => void) | undefined
   #showsLines = false
@@ -130,7 +133,10 @@ export class ProgramRun {
     return this.#lines.find(({atMs}) => atMs >= startMs)?.text
   }
 
-  /** Continues the program if a signal has stopped it. Its port would accept connections, and forward nothing. */
+  /**
+   * Sends SIGCONT to ssh or kubectl, in case it is suspended. While it is, its local port accepts connections but forwards
+   * nothing.
+   */
   resume(): void {
     if (process.platform !== 'win32') this.#child.kill('SIGCONT')
   }

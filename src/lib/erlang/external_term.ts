@@ -1,8 +1,8 @@
 import {Atom, atomName, Bytes, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
 
 /**
- * The version byte of Erlang's external term format. `encodeTerm` writes only the newer of the tags below; the others
- * are needed to read terms from older Erlang versions.
+ * The version byte of Erlang's external term format. `encodeTerm` writes only the newer of the type tags in `tags`, such as
+ * `newFloat` instead of `float`; the others are needed to read terms from older Erlang versions.
  */
 const formatVersion = 131
 const tags = {

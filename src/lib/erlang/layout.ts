@@ -11,7 +11,7 @@ export type LayoutNode =
   | {kind: 'group'; isTagged: boolean; open: string; items: LayoutNode[]; close: string; width: number}
 
 const lineWidth = 80
-/** The end column of an item that must be the last on its line. */
+/** Stands in for the column at which a list or tuple element ends, to force the next element onto a new line. */
 const endOfLine = Number.POSITIVE_INFINITY
 
 class TooDeep extends Error {}
