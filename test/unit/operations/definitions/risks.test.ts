@@ -285,7 +285,10 @@ describe('a new shovel', () => {
     ['no policy of another type', 'classic', '{}', 0],
   ])('would declare its destination with %s', async (_, defaultType, args, exitCode) => {
     broker.addQueue('a', createMessages(3))
-    broker.on(/^GET \/vhosts$/, () => [200, {name: '/', default_queue_type: defaultType}])
+    broker.on(/^GET \/vhosts$/, () => [
+      200,
+      {name: '/', default_queue_type: defaultType, metadata: {default_queue_type: defaultType}},
+    ])
     const policy = {vhost: '/', name: 'cap', pattern: '^c', priority: 0, definition: {'max-length': 2}}
     broker.policies.set('cap', {...policy, 'apply-to': 'quorum_queues'})
     const file = writeDefinitionsFile(toFile('c').replace('dest-queue:', `dest-queue-args: ${args}, dest-queue:`))
