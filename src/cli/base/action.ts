@@ -15,7 +15,10 @@ export abstract class ActionCommand<T extends typeof Command> extends ApiCommand
   protected abstract perform(): Promise<Term | undefined> | Promise<void>
 }
 
-/** Prints the result of a change. Without one, only JSON and YAML report the success. */
+/**
+ * Prints the `result` of a write command. If it is `undefined`, the JSON and YAML formatters print `{node, result: 'ok'}`,
+ * and the others nothing.
+ */
 export async function printOutcome(
   {printer, node}: ApiCommand<typeof Command>,
   result: Term | undefined,

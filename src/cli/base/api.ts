@@ -44,7 +44,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   /** The connection to the broker. `route` creates it, and `prepare` opens it. */
   connection!: Connection
   readonly node: CommandNode = new CommandNode(this, () => this.flags.node)
-  /** The value of --vhost, without the default of the settings. */
+  /** The value of --vhost on the command line. Unlike `flags.vhost`, it does not fall back to RMQCTL_VHOST or the profile. */
   protected explicitVhost: string | undefined
 
   protected override get statics() {
@@ -55,12 +55,17 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.connection.client
   }
 
-  /** The connection limits of this run. Override the getter if they depend on the options. */
+  /**
+   * The timeouts and socket limits of the command's HTTP client: by default, the static `limits`. Override the getter if
+   * they depend on the flags.
+   */
   protected get limits(): Partial<ConnectionLimits> {
     return this.statics.limits
   }
 
-  /** Whether --vhost narrows the command, although the node's CLI tool ignores it. */
+  /**
+   * Whether rmqctl restricts this command to the virtual host of --vhost, whereas the node's CLI tool would ignore the flag.
+   */
   protected get extendsVhostFlag(): boolean {
     return false
   }
@@ -169,7 +174,12 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (this.statics.actsOnNode) this.flags.node = await this.node.getName()
   }
 
-  /** Finds the node of -n in the cluster, and prefers its URL. @throws NodeNotRunning */
+  /**
+   * Checks that the node of -n is running, and stores its full name in `flags.node`. If one of several configured URLs is
+   * that node's, further requests go there.
+   *
+   * @throws NodeNotRunning
+   */
   protected async verifyNode(node: TargetNode): Promise<void> {
     const name = await nodes.qualifyName(this.client, node.name)
     this.flags.node = name
@@ -193,9 +203,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Performs the dry run. A command that only rmqctl has does its work until the client refuses the first write. A command
-   * that RabbitMQ's CLI tools have only checks its input, since their dry run needs no broker. Commands that print a plan
-   * override this method.
+   * Performs the dry run of a write command. An extension (`isExtension`) runs `work` until the HTTP client throws
+   * `DryRunEnd` in place of the first write request. Any other command only checks its JSON arguments, since rabbitmqctl's
+   * dry run needs no broker. Commands that print a plan override this method.
    */
   protected override async preview(): Promise<void> {
     const {effect, isExtension} = this.statics
@@ -205,7 +215,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
       if (value instanceof JsonSource) await parseJsonArgument(this.io, value)
   }
 
-  /** Makes an interrupted command report its changes. Commands that know more about them override it. */
+  /**
+   * Arranges that the changes made so far are summarised on stderr if a signal such as Ctrl-C ends the command. Commands
+   * that track their own progress override this method.
+   */
   protected reportInterruption(): void {
     this.connection.reportChangesOnShutdown(this.context, this.statics.verifyWith)
   }

@@ -105,7 +105,10 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return this.flags['dry-run'] && !this.statics.ignoresDryRun
   }
 
-  /** Whether the node's CLI tool reads stdin for this command line. By default, it does if a secret is omitted. */
+  /**
+   * Whether the node's CLI tool reads stdin for this command line. By default, that is so if an argument marked with
+   * `secret`, such as the password of `add_user`, is omitted, because the tool then asks for it.
+   */
   protected get toolReadsStdin(): boolean {
     return Object.entries(this.ctor.args).some(([name, arg]) => 'secret' in arg && this.args[name] === undefined)
   }
@@ -179,7 +182,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return undefined
   }
 
-  /** Prints the banner. Base classes may change it. */
+  /**
+   * Prints the line that announces the operation, such as `Adding vhost "orders" ...`. `ApiCommand` adds the broker's name.
+   */
   protected announce(banner: string): void {
     this.printer.printBanner(banner)
   }
@@ -215,7 +220,10 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     throw error
   }
 
-  /** Prints a warning with its secrets redacted. A script in compatibility mode gets no warnings. */
+  /**
+   * Overrides oclif's `warn` to print through `io.warn`, which redacts secrets, and is silent when a script calls rmqctl
+   * under the name of one of RabbitMQ's CLI tools.
+   */
   override warn(input: Error | string): Error | string {
     this.io.warn(`Warning: ${input instanceof Error ? input.message : input}`)
     return input

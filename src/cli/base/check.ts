@@ -23,6 +23,6 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
     await this.printer.printCheck(await this.probe())
   }
 
-  /** Runs the check. @throws ToolError if there is no response, which must not count as success */
+  /** Runs the health check, and returns whether it has passed. @throws ToolError if the broker does not respond */
   protected abstract probe(): Promise<CheckResult>
 }

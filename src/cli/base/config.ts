@@ -47,7 +47,12 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
       await this.printer.printValue([])
   }
 
-  /** Reads the file to edit. @param assertEditable is called now, and again while the file is locked */
+  /**
+   * Reads the profiles of rmqctl's configuration file, and checks that the file can be rewritten. Call it before `saveEdit`.
+   *
+   * @param assertEditable throws if the profiles rule out the edit; called now, and again by `saveEdit` while the file is
+   *   locked
+   */
   protected async prepareEdit(assertEditable: ProfileCheck): Promise<Profiles> {
     const profiles = await this.profiles({mayBeMissing: true})
     this.file = profiles.file
@@ -57,7 +62,11 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     return profiles
   }
 
-  /** Rewrites the file. @param edit returns its new text; `location` names the profile in errors */
+  /**
+   * Rewrites rmqctl's configuration file under a lock, to change one profile.
+   *
+   * @param edit maps the file's current text to the new text; `location` is `The profile "NAME" in FILE`, for error messages
+   */
   protected async saveEdit(profile: string, edit: (text: string, location: string) => string): Promise<void> {
     const {context, file} = this
     await rewriteFile(context.shutdown, file, async (text) => {

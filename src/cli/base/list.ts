@@ -21,14 +21,16 @@ import {ApiCommand, type ApiFlags} from './api.js'
 /** The -V flag of the lists that plugins add: connections, publishers and consumers of other protocols. */
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 
-/** The columns that a RabbitMQ version prints with `-V`, and by default. */
+/** The columns of a plugin's list command on one RabbitMQ version: `all` are printed with -V, and `defaults` without it. */
 interface ColumnSet {
   all: readonly string[]
   defaults: readonly string[]
 }
 
 export interface PluginColumnSets {
-  /** The columns on RabbitMQ versions that lack the capability `without`. */
+  /**
+   * The columns for older RabbitMQ versions. They replace `current` if the node lacks the `Capability` that `without` names.
+   */
   legacy?: ColumnSet & {without: Capability}
   current: ColumnSet
 }
@@ -41,17 +43,17 @@ interface Listing {
   subject: string
   /** The noun in the sentence for an empty list, such as `No queues.`, if it differs from `subject`. */
   emptySubject?: string
-  /** The virtual host, in quotes if rabbitmqctl prints them. */
+  /** The virtual host as the banner shows it, including quotation marks if rabbitmqctl's banner has them. */
   vhost?: string
 }
 
-/**
- * The most items of a list to hold before printing them while the rest is still being read, if the order and the format
- * allow it.
- */
+/** How many rows of a long list are buffered before they are printed as one part; see `ListCommand.#fetchAndPrintEarly`. */
 const maxHeldItems = 10_000
 
-/** How long a list with --timeout waits for a slow reader of its output, such as a pager, before it continues. */
+/**
+ * With --timeout, how long to wait for a slow reader of stdout, such as a pager, before fetching the next part of a list. A
+ * longer wait could use up the time for the remaining requests.
+ */
 const maxDrainMs = 200
 
 /** A command that prints a table. Its class names the columns and fetches the items. */
@@ -60,8 +62,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   static override defaultFormatter: FormatterName = 'table'
   static override flags: FlagInput = timeout
   /**
-   * The flags of every list. A command that prints its changes as a table removes them: --match and --limit would narrow
-   * the table, but not the changes.
+   * The flags of every list. A write command that prints its results as a table, such as `queues grow`, overrides this with
+   * `{}`: --match and --limit would hide rows without restricting what the command changes.
    */
   static override baseFlags: FlagInput = listFlags
   static columns: Columns<never> = {}
@@ -74,7 +76,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /** The column that --match applies to. */
   static nameColumn = 'name'
   /**
-   * Whether rabbitmqctl prints row by row. If so, an empty list prints no output; otherwise it prints an empty result.
+   * Whether rabbitmqctl streams this list row by row. If so, a list without rows prints nothing; otherwise it prints the
+   * formatter's form of an empty list, such as `[]` in JSON.
    */
   static printsRowByRow = false
 
@@ -84,10 +87,16 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /** The default columns on a terminal, if `defaultColumns` include some that the API lacks or that never vary. */
   static interactiveColumns?: string[]
 
-  /** Receives the items instead of printing them, when the list is part of a larger one. */
+  /**
+   * If set, the fetched objects are passed to this callback and not printed. `report` and `runFleet` use it to combine
+   * lists.
+   */
   collect?: (items: R[]) => void
 
-  /** Items to print instead of fetching any. `report` reads a list once for all virtual hosts, and passes each its share. */
+  /**
+   * If set, these objects are printed and none are fetched. `report` fetches a list once for the whole cluster, and then
+   * sets this to the objects of one virtual host at a time.
+   */
   collected?: R[] | undefined
 
   declare protected flags: ApiFlags<T> & ListFlags
@@ -145,7 +154,12 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return this.query.vhostFilter !== undefined && !this.invocation.tool.isCompatibilityMode
   }
 
-  /** The columns to print. @param requested the columns on the command line, which are ignored with `-V` */
+  /**
+   * Returns the names of the columns to print.
+   *
+   * @param requested the columns on the command line. A list with `columnSets` ignores them under -V, which prints all
+   *   columns.
+   */
   protected async chooseColumns(requested?: string[]): Promise<string[]> {
     const isVerbose = this.invocation.options.has('verbose')
     if (this.columnSets && (isVerbose || !requested)) {
@@ -181,9 +195,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   /**
-   * Fetches and filters the items. The first parts of a long list are printed meanwhile, if its order and format allow that.
+   * Fetches and filters the objects to list. Meanwhile it prints them in parts of `maxHeldItems`, provided that the
+   * formatter is table, csv, json or json_stream, and none of --sort, --reverse, --limit and `collect` is set.
    *
-   * @returns the items that remain to be printed, and whether any were printed before them
+   * @returns the objects that remain to be printed, and whether any were printed before them
    */
   async #fetchAndPrintEarly(names: string[], fields: string[]): Promise<{unprinted: R[]; isContinued: boolean}> {
     const {query} = this

@@ -38,8 +38,8 @@ export const queueTypeFlag = {
 }
 
 /**
- * A command that involves two clusters; `client` is the new one. The state of the migration is stored on the new
- * cluster.
+ * The base of the `migrate` commands (blue-green migration). `this.old` is the old cluster. `this.client` connects to the
+ * new cluster, which also stores the state of the migration.
  */
 export abstract class MigrationCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
@@ -53,7 +53,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   declare protected flags: ApiFlags<T> & InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   protected old!: OldCluster
-  /** The migration's shovels (links) in the selected virtual hosts, as they were when the command started. */
+  /**
+   * The shovels that connect the queues of the old and the new cluster, as they were when the command started. It covers
+   * `selectedVhost`, or else all virtual hosts.
+   */
   protected stored!: StoredLinks
   protected readonly planRunner = new PlanRunner(this, {
     compare: (options) => this.compare(options),
@@ -118,26 +121,26 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   /**
-   * Runs a check that reads both clusters. Returns a guard for a later write, which repeats the check if a request to either
-   * cluster has been delayed since.
+   * Runs `check`, which tests the precondition of a later write on both clusters, and returns a guard for that write. The
+   * guard runs `check` again if a retry or a rate limiter has since delayed a request to either cluster.
    */
   protected runCheck(check: () => Promise<unknown>) {
     const sumSince = (ms: number) => this.client.delays.sumSince(ms) + this.old.client.delays.sumSince(ms)
     return runCheck({delays: {sumSince}}, check)
   }
 
-  /** Prints the closing sentence, to stderr if stdout is JSON. */
+  /** Prints the command's outcome, such as `Migration finished.`, to stdout, or to stderr with `--formatter json`. */
   protected printConclusion(sentence: string): void {
     if (this.printer.formatterName === 'json') this.io.warn(sentence)
     else this.io.log(sentence)
   }
 
   /**
-   * Compares the definitions of the old cluster with the new one, in all virtual hosts, unless --vhost names one. Objects
-   * that exist on the new cluster may have another owner and are left unchanged, except that a user whom an interrupted run
-   * has copied gets its missing limits.
+   * Plans the copying of the old cluster's definitions to the new cluster, in all virtual hosts, unless --vhost names one.
+   * Objects that already exist there are left unchanged, since other applications may use them. The exceptions: a
+   * half-copied user gets its missing limits, and with --queue-type, virtual hosts are updated.
    *
-   * @returns the comparison and `closingNotes`, the notes that still matter when the migration ends
+   * @returns the `Comparison`, and `closingNotes`, which name what is not copied or differs between the clusters
    */
   protected async compare(options: AnalysisOptions = {}) {
     const {'queue-type': type} = this.flags

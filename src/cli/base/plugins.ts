@@ -40,9 +40,9 @@ export abstract class PluginsCommand<T extends typeof Command> extends ApiComman
   }
 
   /**
-   * Reads the node's plugins through the API, to see whether they are already as requested.
+   * Reads the node's plugins through the API, to see whether they are already enabled or disabled as the command asks.
    *
-   * @throws ToolError (69) that asks for --via, unless there is nothing to change
+   * @throws ToolError (69) that asks for --via if a plugin would have to change, or if the API cannot tell
    */
   protected override async prepare(): Promise<void> {
     const {viaReason} = PluginsCommand

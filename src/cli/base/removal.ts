@@ -25,9 +25,9 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     differs: 'With --match or --where: nothing was changed, because --yes is missing',
     partial: 'With --match or --where: some objects failed',
   }
-  /** The columns that conditions can refer to. */
+  /** The columns that --where can test, such as `messages` in `--where messages=0`. */
   static columns: Columns<never> = {}
-  /** The columns that are always shown. --match applies to the first. */
+  /** The columns that the table of objects selected by --match and --where always has. --match tests the first column. */
   static defaultColumns = ['name']
   static wording: RemovalWording
 
@@ -56,7 +56,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     this.selection = parseSelection({match, where: conditions}, columns, defaultColumns[0] ?? 'name')
   }
 
-  /** The conditions that other flags of the command imply. */
+  /** Returns the extra --where conditions that the command's other flags stand for, such as `messages=0` for --if-empty. */
   protected impliedConditions(): string[] {
     return []
   }

@@ -10,7 +10,7 @@ export const columnNames = (...lines: string[]): Record<string, true> =>
 
 /** A command that the management API cannot serve. rmqctl checks the arguments, and the node's CLI tool runs it (--via). */
 export abstract class ViaCommand<T extends typeof Command> extends BaseCommand<T> {
-  /** Every such command counts as a write, because rmqctl cannot promise that the program in --via changes nothing. */
+  /** Every `ViaCommand` counts as a write, because rmqctl cannot promise that the program in --via changes nothing. */
   static override effect: Effect = 'write'
   static override viaReason: string
   static columns: Record<string, true> = {}

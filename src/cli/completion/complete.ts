@@ -11,7 +11,7 @@ import {refreshNames} from './live_names.js'
 import {escapeForBash, parseShellLine} from './shell_line.js'
 import type {CompletionCandidate, Completions} from './values.js'
 
-/** Directives for the shell, as in the completion protocol of the Go library Cobra. */
+/** The bit that tells the shell's completion script not to append a space, as in the protocol of the Go library Cobra. */
 const noSpaceDirective = 2
 const noFilesDirective = 4
 
@@ -54,8 +54,8 @@ async function completeTokens(tokens: string[], findCompletions: FindCompletions
 }
 
 /**
- * Completes the command line in bash's `COMP_LINE`. bash inserts candidates without quoting them, and replaces only part
- * of the token.
+ * Completes the command line in bash's `COMP_LINE`. The candidates are escaped, because bash inserts them verbatim. They are
+ * also cut to begin where `replacedText` does, because bash replaces only that end of the word, such as the part after `=`.
  */
 async function completeBashLine(
   [replacedText = '']: string[],

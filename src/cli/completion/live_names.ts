@@ -6,7 +6,9 @@ import {failureBackoffMs, type NameSource, refreshCache, withNameCache} from './
 
 /** The total time that a user waits after pressing Tab. `RMQCTL_TAB_MS` overrides it. */
 const defaultTimeoutMs = 500
-/** The minimum timeout for the request, however long startup has taken. */
+/**
+ * The least time that tab completion gives the broker to return names, even if rmqctl's startup has used up the time limit.
+ */
 const minTimeoutMs = 200
 
 interface NameQuery {
@@ -15,7 +17,10 @@ interface NameQuery {
   context: Context
 }
 
-/** The timeout of a background refresh. It is shorter than the backoff, so that two refreshes cannot overlap. */
+/**
+ * The timeout for refreshing the cache of names in the background. It is shorter than `failureBackoffMs`, during which no
+ * further refresh starts, so that two cannot overlap.
+ */
 const backgroundTimeoutMs = failureBackoffMs - 2000
 
 /**

@@ -18,20 +18,25 @@ interface CachedResponse {
 }
 
 interface CacheEntry {
-  /** The responses, by prefix. */
+  /** The object names that the broker has returned, keyed by the text that the user had typed before pressing Tab. */
   responses: Record<string, CachedResponse>
-  /** When a request last failed or was left to the background, in milliseconds since the epoch. */
+  /**
+   * When a request for names last failed or was handed to a background process, in milliseconds since the epoch. No further
+   * request is sent for `failureBackoffMs`.
+   */
   failedAt: number
   /** Whether the broker responds too slowly for tab completion, so that names are fetched in the background. */
   isSlow?: boolean
 }
 
-/** The number of responses cached for each kind of object. */
+/** The maximum number of typed prefixes for which one `CacheEntry` keeps the matching names. */
 const maxResponses = 50
 
 /** A request for the names of broker objects that begin with a prefix, and the key under which they are cached. */
 export interface NameSource {
-  /** Everything that the responses depend on, except the prefix. Only its hash is stored. */
+  /**
+   * Identifies the cached list by broker, user, virtual host and object type; see `buildCacheKey`. Only its hash is stored.
+   */
   cacheKey: string
   prefix: string
   /** Fetches the names from the broker. @throws ToolError (75) if it takes too long */
@@ -39,10 +44,11 @@ export interface NameSource {
 }
 
 /**
- * Returns names from a cache file that only the user can read. They are requested unless they are recent, or a request
- * has just failed.
+ * Returns the object names that begin with `prefix`, using a cache file that only the user can read. The broker is asked
+ * unless the cached names are younger than `ttlMs`, or a request has failed within `failureBackoffMs`.
  *
- * @param startRefresh runs `refreshCache` in another process, for a slow broker. The cached names are then returned.
+ * @param startRefresh runs `refreshCache` in the background if the broker is too slow; the outdated names are returned
+ *   meanwhile
  */
 export async function withNameCache(
   env: NodeJS.ProcessEnv,
@@ -66,7 +72,12 @@ export async function withNameCache(
   return findNames(entry, prefix)
 }
 
-/** Requests names and caches them. @param maxWaitMs the duration from which the broker counts as slow */
+/**
+ * Fetches object names from the broker, and stores them in the cache for tab completion.
+ *
+ * @param maxWaitMs if the request takes longer, the cache entry is marked `isSlow`, so that later requests run in the
+ *   background
+ */
 export async function refreshCache(env: NodeJS.ProcessEnv, {cacheKey, prefix, request}: NameSource, maxWaitMs: number) {
   const startedAt = Date.now()
   const names = await request()

@@ -171,7 +171,10 @@ const toKeyCompletions = (keys: readonly string[]): Completions => ({
 const takesPath = ({id, name}: ValueQuery) =>
   name.endsWith('file') || pathNames.has(name) || pathNames.has(`${id} ${name}`)
 
-/** Returns the kind of existing broker object that the value names, if it names one. */
+/**
+ * Returns the type of broker object, such as `queues`, whose names complete an argument or flag; `undefined` if it does not
+ * take the name of an existing object.
+ */
 function findObjectKind({id, name, isArgument}: ValueQuery): NameKind | undefined {
   if (isArgument && creatingCommands.has(id)) return undefined
   if (isArgument && name === 'name') return nameKindByCommand[id]

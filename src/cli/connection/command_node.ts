@@ -29,9 +29,9 @@ export class CommandNode {
   }
 
   /**
-   * Checks that the command acts on the serving node, for actions and values that the API offers only there.
+   * Checks that the command's node (-n) is the one that answers its HTTP requests. Some endpoints cover only that node.
    *
-   * @param subject a noun, such as `its log files`
+   * @param subject what the endpoint covers, as a noun for the error message, such as `its log files`
    * @throws MissingFromApi (69) if the command acts on another node
    */
   async assertServing(subject: string, verb = 'reports'): Promise<void> {
@@ -51,8 +51,8 @@ export class CommandNode {
   }
 
   /**
-   * Returns the node name for a JSON or YAML result. A failed request yields '' and a warning, because the work has
-   * succeeded.
+   * Returns the node name for a JSON or YAML result. If the name cannot be fetched, it warns and returns '', so that a
+   * command that has already done its work does not fail.
    */
   getNameForResult(): Promise<string> {
     return this.getName().catch((error) => {
@@ -62,7 +62,7 @@ export class CommandNode {
     })
   }
 
-  /** Wraps a result as rabbitmqctl does: JSON and YAML include the node. */
+  /** Returns `{node, result: 'ok', value}` for the JSON and YAML formatters, as rabbitmqctl does, and otherwise `value`. */
   async wrapResult(value: Term): Promise<Term> {
     if (!this.#command.printer.isObjectFormat) return value
     return termMap({node: await this.getNameForResult(), result: 'ok', value})

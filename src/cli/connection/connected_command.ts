@@ -4,7 +4,10 @@ import type {Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
 import type {Connection} from './connection.js'
 
-/** The members of an `ApiCommand` that its helpers use. Read each member when it is needed, since --watch replaces some. */
+/**
+ * The members of an `ApiCommand` that its helpers use. Do not store them: --watch replaces some, such as `client`, for each
+ * refresh.
+ */
 export interface ConnectedCommand {
   readonly id: string | undefined
   readonly context: Context

@@ -14,7 +14,11 @@ export class Connection {
   #removeHook = () => {}
   readonly #sharedClient: HttpClient | undefined
 
-  /** @param sharedClient the client of the parent command */
+  /**
+   * Stores the settings; `open` creates the HTTP client.
+   *
+   * @param sharedClient the client of an enclosing command, such as `batch`, whose sockets are reused
+   */
   constructor(
     public settings: Settings,
     sharedClient?: HttpClient,
@@ -49,10 +53,11 @@ export class Connection {
   }
 
   /**
-   * Creates the client. No request is sent yet.
+   * Creates the HTTP client. No request is sent yet.
    *
    * @param timeout in seconds; 0 and `undefined` mean no deadline
-   * @param limits if any is set, the command does not share its parent's sockets
+   * @param limits if any is set, the client opens its own sockets instead of reusing those of an enclosing command such as
+   *   `batch`
    */
   open(io: Io, timeout: number | undefined, limits: Partial<ConnectionLimits>): void {
     const {timeout: _, ...withoutTimeout} = this.settings
@@ -64,8 +69,8 @@ export class Connection {
   }
 
   /**
-   * A client with the same sockets and the whole --timeout, for each refresh of a command that repeats its work. It does
-   * not wait for statistics, since a later refresh shows them.
+   * Returns a client that reuses the sockets but restarts --timeout, for one refresh of a repeating command, as with
+   * --watch. That client does not wait for the broker's lagging statistics to catch up, since a later refresh shows them.
    */
   withNewDeadline(io: Io): HttpClient {
     return this.client.withOptions({...this.settings, waitsForStatistics: false, hooks: createHooks(io, this.settings)})
@@ -81,7 +86,11 @@ export class Connection {
     this.settings = {...this.settings, node: {name, source, isVerified: true}}
   }
 
-  /** Makes an interrupted command report which changes it has made. @param verifyWith the command that shows them */
+  /**
+   * Arranges that the changes made so far are summarised on stderr if a signal such as Ctrl-C ends the command.
+   *
+   * @param verifyWith the read command to suggest, such as `list_users`, if a write is in flight and its outcome is unknown
+   */
   reportChangesOnShutdown({io, shutdown}: Context, verifyWith: string | undefined): void {
     const {changes} = this.client
     changes.beforeFirstChange = () => {

@@ -12,7 +12,7 @@ import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import {Connection} from './connection.js'
 
-/** The timeout in seconds, unless the settings have one. */
+/** The timeout of `withConnection` in seconds, unless --timeout, the environment or the profile sets one. */
 const defaultTimeout = 10
 
 async function withConnection<T>(
@@ -38,8 +38,8 @@ export const describeLogin = (flags: ConnectionFlags, context: Context): Promise
   })
 
 /**
- * Creates the error for a login without an issuer. The issuer that the broker advertises is only suggested, since it could
- * be an attacker's.
+ * Creates the error for `rmqctl login` without the setting `oauth_issuer`. The message suggests the OAuth 2 issuer that the
+ * broker advertises. rmqctl never uses that issuer automatically, since it could be an attacker's.
  */
 export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise<ConfigError> =>
   // The request needs no credentials, so these avoid a prompt.

@@ -18,7 +18,7 @@ const hashes = splitNames(
   'sha256 sha224 sha ripemd160 md5 md4',
 )
 
-/** OpenSSL's names, where they differ by more than a hyphen for each underscore. */
+/** Maps Erlang's names of ciphers and hashes to OpenSSL's, where replacing `_` with `-` is not enough. */
 const irregularNames: Readonly<Record<string, string>> = {
   blowfish_ofb64: 'bf-ofb',
   blowfish_cfb64: 'bf-cfb',

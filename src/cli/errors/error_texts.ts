@@ -3,7 +3,7 @@ import {type ExitName, ToolError} from '../../lib/errors.js'
 interface ErrorText {
   text: string
   exit: ExitName
-  /** The message inside the object that JSON and YAML print. Without one, they print the text. */
+  /** The message in the error object of the JSON and YAML formatters. If it is absent, those formatters print `text`. */
   json?: string
 }
 

@@ -79,7 +79,10 @@ function withRetryAdvice(error: ToolError, unknownOutcome: UnknownOutcome, {veri
   return new ToolError(`${message} ${formatRetryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
 }
 
-/** Blames a runtime error, such as a TypeError, on the recent responses, which are a more likely cause than a bug. */
+/**
+ * Converts a JavaScript error, such as a TypeError, to an `UnexpectedResponse` that names the client's latest requests. A
+ * response of the wrong shape is a more likely cause than a bug in rmqctl.
+ */
 function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
   const message = `the response from ${url} to ${recentRequests.join(', ')} is invalid (${error.message}): is it RabbitMQ's management API?`
   return new UnexpectedResponse(message, {cause: error})

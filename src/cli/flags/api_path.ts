@@ -7,10 +7,11 @@ import {UsageError} from '../../lib/errors.js'
 const dotSegmentPattern = /(^|[/\\])(\.|%2e){1,2}($|[/\\])/i
 
 /**
- * Converts `overview`, `/overview` or `/api/overview` to a path relative to `/api`. Each segment is encoded as by the
- * `path` tag, so that the client's checks recognize every spelling. Errors do not quote the text, which may have secrets.
+ * Converts `overview`, `/overview` or `/api/overview` to a path relative to `/api`. Each segment is decoded and encoded
+ * again, so that the HTTP client's safety checks, which match on the path, see only one spelling. Errors do not quote the
+ * text, which may have secrets.
  *
- * @throws UsageError if the path could lead to another host, out of `/api`, or to an object that it does not name
+ * @throws UsageError for a URL, a backslash, `#`, a control character, or a segment that is empty, `.` or `..`
  */
 export function parseApiPath(text: string): string {
   if (/^([a-z][a-z\d+.-]*:|\/\/)/i.test(text))

@@ -27,10 +27,9 @@ const toQualifiedName = ({kind, vhost, name}: RiskObject) => `${kind}:${encodeUR
 export const hasName = (object: RiskObject, name: string) => object.name === name || toQualifiedName(object) === name
 
 /**
- * Returns a predicate for whether the user has allowed a queue or exchange to lose messages. The names in
- * --allow-data-loss-for are matched only against the objects in `risks`.
+ * Returns a predicate for whether --allow-data-loss or --allow-data-loss-for lets a queue or exchange lose messages.
  *
- * @throws NothingChanged (2) if a name in --allow-data-loss-for matches several objects
+ * @throws NothingChanged (2) if a name in --allow-data-loss-for is ambiguous among the queues and exchanges in `risks`
  */
 export function resolveConsent(flags: DataLossFlags, risks: readonly Risk[]): (object: RiskObject) => boolean {
   const accepted = flags['allow-data-loss-for']?.flatMap((name) => {

@@ -39,9 +39,9 @@ export const accessFlags = {
 }
 
 /**
- * Converts --allow-env and --allow-dir to the limits on what definitions files may read.
+ * Converts --allow-env and --allow-dir to the limits on what `${env:NAME}` and `${file:PATH}` in definitions files may read.
  *
- * @param settings absent for a command that uses no broker
+ * @param settings identify rmqctl's own credentials; absent for a command that uses no broker
  */
 export const toAccessOptions = (
   flags: Pick<InferredFlags<typeof accessFlags>, keyof typeof accessFlags> & ConnectionFlags,

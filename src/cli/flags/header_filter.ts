@@ -16,10 +16,11 @@ export const headerFilterFlag = {
 }
 
 /**
- * Parses `--header`. A value such as `3` or `true` matches the text, and the integer, float or boolean, because
- * the broker tells them apart and the user may not know which one a publisher has sent.
+ * Parses `--header name=value` into the accepted values of each message header. `3` stands for the string, the integer and
+ * the float, and `true` for the string and the boolean: the broker tells these types apart, and the user may not know which
+ * one a publisher has sent.
  *
- * @throws UsageError (64) for a pair without `=`, and for a name that a binding cannot match
+ * @throws UsageError (64) for a pair without `=`, and for a name that is `x-match` or longer than 255 bytes
  */
 export async function parseHeaderFilter(assignments: readonly string[] = []): Promise<HeaderFilter | undefined> {
   const filter = new Map<string, Json[]>()

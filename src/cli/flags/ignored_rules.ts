@@ -6,7 +6,7 @@ import {healthRules} from '../../operations/diagnostics/health/index.js'
 import {interruptionRules} from '../../operations/replace/interrupted.js'
 import {compilePattern} from '../views/conditions.js'
 
-/** The connectivity checks that can end with a warning. */
+/** The connectivity checks of `doctor` that `--ignore` accepts: those that can end with a warning. */
 const checkNames = ['config', 'tcp', 'tls', 'chain', 'hostname', 'expiry', 'version', 'clock', 'vhost']
 const ruleNames = [...healthRules, ...Object.values(interruptionRules)].map(({name}) => name)
 

@@ -7,8 +7,8 @@ import type {Io} from '../../output/io.js'
 import {describeSyntaxError} from './json_syntax.js'
 
 /**
- * The texts of JSON files, by the `Io` of the process and the path. Each file is read once, because it may be a pipe, and
- * a batch must send what it has checked.
+ * Caches the text of JSON files, keyed by the top-level `Io` and then by path. A file is read only once, because it may be a
+ * pipe, and because `batch` must send the same text that it validated before running its first line.
  */
 const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
 

@@ -124,8 +124,8 @@ export function toLinkValue(env: NodeJS.ProcessEnv, settings: object, flags: Rec
 }
 
 /**
- * Builds the value of a shovel's runtime parameter from its flags. The URIs default to the local virtual host, and an end
- * with an address uses AMQP 1.0.
+ * Builds the value of a shovel's runtime parameter from its flags. Both URIs default to --vhost on the shovel's own broker.
+ * --src-address and --dest-address select AMQP 1.0 for the source and the destination respectively.
  */
 export const toShovelValue = (env: NodeJS.ProcessEnv, flags: ShovelFlags): JsonObject =>
   omitUndefined({

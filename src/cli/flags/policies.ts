@@ -48,8 +48,8 @@ export async function parsePolicy(
 }
 
 /**
- * Creates or replaces a policy. If the broker rejects it, a note first names the likely mistake, except in compatibility
- * mode. The error is that of rabbitmqctl.
+ * Creates or replaces a policy. If the broker rejects the policy, this prints the likely mistakes (except in compatibility
+ * mode), and rethrows the `PolicyRejected`.
  */
 export async function setPolicy(
   {client, io}: {client: HttpClient; io: Io},
@@ -77,7 +77,10 @@ export type ListedPolicy = Stringified<NamedPolicy, 'definition'>
 const policyFields = ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'] as const
 export const policyColumns = displayAs('exact', fields<ListedPolicy>()(...policyFields))
 
-/** The columns of the policy lists that print the definition as an Erlang term instead of a JSON string. */
+/**
+ * The columns of `list_policies_with_classic_queue_mirroring` and its counterpart for operator policies. Unlike in
+ * `list_policies`, `definition` is an Erlang term, not a JSON string.
+ */
 export const mirroringPolicyColumns = {
   ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
   ...fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition'),

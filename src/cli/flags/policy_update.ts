@@ -58,8 +58,8 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
 }
 
 /**
- * Plans the policy update that the command line describes. A value is JSON if it parses, except for keys that take a
- * string, as in `dead-letter-routing-key=404`.
+ * Plans the policy update that the command line describes. The value of each `key=value` argument is parsed as JSON if
+ * possible, unless the policy key takes a string: `max-length=10` is a number, but `dead-letter-routing-key=404` a string.
  */
 export async function planUpdate(
   client: HttpClient,

@@ -105,8 +105,8 @@ async function promptForSettings(context: Context, keys: readonly string[], prof
 
 /**
  * Returns the `kube_context` and `kube_cluster` settings that tie a profile to its current Kubernetes cluster, whatever
- * `kubectl config use-context` or `KUBECONFIG` selects later. A saved cluster is replaced only if the profile's context
- * changes. `checkProfile` warns if kubectl cannot identify the cluster.
+ * `kubectl config use-context` or `KUBECONFIG` selects later. A saved `kube_cluster` is replaced only if `kube_context`
+ * changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`.
  */
 async function pinKubernetesCluster(
   context: Context,
@@ -130,7 +130,10 @@ async function pinKubernetesCluster(
   return identity === undefined ? pins : pins.set('kube_cluster', identity)
 }
 
-/** Returns the changes that remove the saved context and cluster, unless the user has changed them too. */
+/**
+ * Returns the changes that remove `kube_context` and `kube_cluster` from a saved profile, except for keys already in
+ * `changes`.
+ */
 function unpinKubernetesCluster(changes: ProfileChanges, saved: TomlTable): ProfileChanges {
   const keys = ['kube_context', 'kube_cluster'].filter((key) => key in saved && !changes.has(key))
   return new Map(keys.map((key) => [key, undefined]))

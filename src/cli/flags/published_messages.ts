@@ -49,7 +49,10 @@ export const publishFlags = {
 
 type PublishFlags = InferredFlags<typeof publishFlags>
 
-/** A message to publish. With `--from`, it has its line number, the queue to restore it to and the file's message count. */
+/**
+ * A message to publish. If it comes from a backup file (--from), `line` is its line number, `queue` the queue to restore it
+ * to, and `total` the number of messages in the file.
+ */
 export type InputMessage = Message & {queue?: string | undefined; line?: number; total?: number | undefined}
 
 /**

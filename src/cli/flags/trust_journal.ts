@@ -1,8 +1,8 @@
 import {repeatable} from '../parser/flags.js'
 
 /**
- * The flag that confirms the journal of an interrupted run. Its value is a checksum, so that it confirms only the journal
- * that the user has seen.
+ * The --trust-journal flag. It confirms a journal: the record on the broker from which an interrupted queue replacement is
+ * resumed or rolled back. The value is the journal's checksum, so that a journal altered after the user's review is refused.
  */
 export const trustJournalFlag = {
   'trust-journal': repeatable({

@@ -30,7 +30,11 @@ export class DocFormatter {
   readonly #pages: readonly DocPage[]
   readonly #stream: Output
 
-  /** @param pages all help pages; a link to one of them is shown as a `help` command */
+  /**
+   * Creates a formatter for the Markdown page at the path `file`.
+   *
+   * @param pages all help pages; a link to one of them is shown as `rmqctl help NAME`
+   */
   constructor(file: string, pages: readonly DocPage[], stream: Output) {
     this.#file = file
     this.#pages = pages
@@ -126,7 +130,10 @@ export class DocFormatter {
     return parts.join('').replaceAll(/\s*\n\s*/g, ' ')
   }
 
-  /** Appends where a link leads: a URL, or a heading and the `help` command or path of another file. */
+  /**
+   * Formats a Markdown link as plain text: `text (URL)`, or within the documentation
+   * `text (see "heading" in rmqctl help NAME)`. A linked file that is not a help page is named by its path.
+   */
   #formatLink(text: string, href: string): string {
     if (URL.canParse(href)) return href.endsWith(text) ? text : `${text} (${href})`
     const [path = '', anchor = ''] = href.split('#')

@@ -95,7 +95,10 @@ export const rmqctlPages: HelpPages = {
   },
 }
 
-/** Formats the page of `rmqctl help`. It must fit two screens of 80×24, including the target that `formatOverview` adds. */
+/**
+ * Formats the page of `rmqctl help`. It must fit two screens of 80×24, even after `formatOverview` has added which broker
+ * commands would connect to.
+ */
 function formatMainPage({manifest, tool}: HelpTopic, stream: Output): string {
   const width = getWrapWidth(stream)
   const toItem = (id: string) => [id, manifest.commands.get(id)?.summary?.split(':')[0] ?? ''] as const

@@ -36,7 +36,10 @@ export const describeArgument = (
   {columns}: ManifestEntry,
 ): string => (columns && /^(column|condition)$/.test(name) ? `${description}: ${columns.join(', ')}` : description)
 
-/** Returns the description of a flag. For `--where`, it appends the available columns unless an argument lists them. */
+/**
+ * Returns the help text of a flag. For --where, it appends the command's columns, unless the command has a `column`
+ * argument, whose help text already lists them.
+ */
 export const describeFlag = ({name, summary = ''}: ManifestFlag, {args, columns}: ManifestEntry): string =>
   name === 'where' && columns && !args.column ? `${summary}. Columns: ${columns.join(', ')}` : summary
 

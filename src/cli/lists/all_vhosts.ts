@@ -12,19 +12,21 @@ import {formatList} from '../../lib/text.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface VhostList<R> {
-  /** Lists the items of a virtual host, or those of all with their `vhost`. */
+  /**
+   * Lists the objects of one virtual host. For `undefined`, it lists those of all virtual hosts, each with a `vhost` field.
+   */
   list(vhost: string | undefined): Promise<R[]>
   /** Whether the list is long if there are many queues or exchanges. */
   growsWithTopology: boolean
 }
 
 /**
- * Lists the items of all virtual hosts, each with a `vhost` field. It uses cluster-wide requests, unless they would be or
- * turn out to be too large. A monitoring user also sees the names of virtual hosts that it cannot access. They are skipped
- * with a note.
+ * Fetches the objects of a list for --all-vhosts, each with a `vhost` field. It sends cluster-wide requests, but reads each
+ * virtual host separately if the cluster is large (`overview.isLarge`), or a response is too large or overdue. Virtual hosts
+ * that the user can see but not access, as with the monitoring tag, are skipped with a note.
  *
- * @returns the items in batches: all at once, or those of each virtual host in the order of their names
- * @throws ToolError (77) if the user can access none
+ * @returns the objects in batches: all at once, or one batch for each virtual host, in alphabetical order
+ * @throws ToolError (77) if the user can access no virtual host
  */
 export async function* listInAllVhosts<R extends object>(
   {client, io}: ConnectedCommand,
@@ -85,8 +87,10 @@ class VhostReader<R extends object> {
   }
 
   /**
-   * Returns the virtual hosts that the list must omit: all those without permissions, or none. Whether a list needs
-   * permissions depends on the RabbitMQ version, so one request finds out.
+   * Returns the virtual hosts to omit from the list. Whether listing needs permissions depends on the RabbitMQ version, so
+   * this tries one of `withoutPermissions`: if the broker denies access, all of them are returned, and otherwise none.
+   *
+   * @param withoutPermissions the virtual hosts in which the user has no permissions
    */
   async confirmHidden(withoutPermissions: string[]): Promise<string[]> {
     const sample = withoutPermissions.find(isAddressable)

@@ -10,7 +10,7 @@ const maxVhostsToSearch = 20
 interface EmptyList {
   /** The virtual host that was listed; `undefined` if the list spans all. */
   vhost: string | undefined
-  /** The value of --vhost, without the default of the settings. */
+  /** The value of --vhost on the command line; `undefined` without that flag, even if RMQCTL_VHOST or the profile has one. */
   explicitVhost: string | undefined
   /** Lists the matching items of another virtual host. */
   listIn(vhost: string): Promise<unknown[]>

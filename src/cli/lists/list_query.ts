@@ -33,8 +33,10 @@ export class ListQuery {
   readonly #flags: ListFlags
 
   /**
-   * @param spansProfiles whether the items have a `profile` field
-   * @throws UsageError for an invalid condition
+   * Determines the available columns, and parses --match and --where.
+   *
+   * @param spansProfiles whether the list merges the rows of several profiles, and so gets a `profile` column
+   * @throws UsageError for an invalid --match or --where
    */
   constructor(definition: ListDefinition, flags: ListFlags & {vhost?: string}, spansProfiles: boolean) {
     const {match, where, vhost} = flags
@@ -81,8 +83,10 @@ export class ListQuery {
   }
 
   /**
-   * Returns why the node's CLI tool would print these columns better, if it would, in a phrase that completes "the
-   * management API …", such as `has no process IDs`.
+   * Says what the API lacks for these columns, as a reason to hand the list to the node's CLI tool. The phrase completes
+   * "the management API …", such as `has no process IDs`.
+   *
+   * @returns `undefined` if the API lacks nothing, or if one of the columns exists only in rmqctl
    */
   findLimitation(names: readonly string[]): string | undefined {
     if (names.some((name) => this.columns[name]?.isExtension)) return undefined

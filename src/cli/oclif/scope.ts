@@ -23,7 +23,9 @@ export interface Scope {
   parent?: Connection | undefined
   /** For a line of a batch: the connection options of the `batch` command, both parsed and as typed. */
   inherited?: {flags: ConnectionFlags; args: string[]}
-  /** The command's own connection, if its settings are already resolved. */
+  /**
+   * A connection that the caller has prepared for this command, which then does not resolve the URL and credentials itself.
+   */
   connection?: Connection
 }
 
@@ -43,8 +45,8 @@ export async function runCommand(scope: Scope): Promise<void> {
 }
 
 /**
- * Creates a command without running it, for a runner that starts many. `runCommand` would load the `Config` again for
- * each.
+ * Instantiates a command without running it, for callers that start many, such as `batch`. This avoids `runCommand`, which
+ * would reload oclif's `Config` for every command.
  */
 export function createCommand(scope: Scope): Runnable {
   const {manifest, command} = scope.invocation
@@ -52,8 +54,8 @@ export function createCommand(scope: Scope): Runnable {
 }
 
 /**
- * Returns the scope of a command. If a plugin, a hook or `@oclif/test` has started the command, it gets a new scope with
- * the streams and the environment of the process.
+ * Returns the `Scope` (parsed command line and `Context`) that rmqctl has registered for a command. A command started by a
+ * plugin, a hook or `@oclif/test` has none, and gets a new one with the real standard streams and `process.env`.
  */
 export async function enterScope({id = '', argv, config}: Command): Promise<Scope> {
   removeOclifVariables()

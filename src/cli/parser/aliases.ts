@@ -8,14 +8,14 @@ import {loadCommand, lookUpCommand} from './manifest.js'
 import {parseTokens, tokenize} from './tokenize.js'
 
 /**
- * Expands a user's alias as rabbitmqctl does: only if no command has the name, and not recursively. Flags before the
- * alias override those in it, and arguments after it are appended.
+ * Expands a user's alias as rabbitmqctl does: only if no command has the name, and not recursively. Flags before the alias
+ * override those in it, and arguments after it are appended.
  *
- * @param invocation names no command
+ * @param invocation a command line whose `name` is not a known command, and so may be an alias
  * @param file has one `name = command` per line; the last definition of a name wins
  * @returns `undefined` if there is no such alias, or it does not start with a command
- * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it names a
- *   program and others may write the file
+ * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it contains
+ *   --via and other users can write to `file`
  */
 export async function expandAlias(io: Io, invocation: Invocation, file: string): Promise<Invocation | undefined> {
   const {manifest, tool, rawArgv, name} = invocation

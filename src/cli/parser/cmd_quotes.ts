@@ -2,8 +2,9 @@ import {ToolError} from '../../lib/errors.js'
 import type {Io} from '../../output/io.js'
 
 /**
- * Finds single quotes that cmd has left in the arguments before `--`. Removing them would not help: within them, cmd has
- * already dropped `^` and `"`, and split at spaces. RabbitMQ's CLI tools accept them, so compatibility mode only warns.
+ * Rejects single-quoted arguments before `--`, because Windows' cmd.exe passes such quotes on literally. Removing the quotes
+ * would not help: between them, cmd.exe has already dropped `^` and `"`, and split at spaces. RabbitMQ's CLI tools accept
+ * such arguments, so compatibility mode only warns.
  *
  * @throws ToolError (64) that does not quote the argument, which may be a secret
  */

@@ -39,7 +39,10 @@ const foreignNames: Record<string, string> = {
   name: 'queue queue_name exchange policy node connection channel',
 }
 
-/** Returns the column that an unknown name may stand for: another tool's name for it, a word of it, or a misspelling. */
+/**
+ * Returns the column to suggest for an unknown column name: one that `foreignNames` maps it to, the only one that contains
+ * it as a word, or the one with the closest spelling.
+ */
 export function suggestColumn(unknownName: string, columns: readonly string[]): string | undefined {
   const name = unknownName.toLowerCase().replaceAll(/[\s/-]+/g, '_')
   if (columns.includes(name)) return name

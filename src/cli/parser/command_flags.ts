@@ -12,10 +12,9 @@ import {type FlagDefinitions, type Options, parseTokens, resolveFlagName, type T
 import {isDryRunByVariable} from './variables.js'
 
 /**
- * Parses the command's own flags, and rejects an invalid command line with the same message as rabbitmqctl. With `--help`,
- * only the flags are checked. oclif parses the result (`values.ts`).
- *
- * Every command line passes through here, nested ones too, so RMQCTL_DRY_RUN is applied here.
+ * Parses the command's own flags, and rejects an invalid command line with the same message as rabbitmqctl. With --help, the
+ * positional arguments are not checked. The values stay text, which oclif converts later (see `toParserInput`). It also adds
+ * --dry-run for RMQCTL_DRY_RUN, because every command line passes through here, including the lines of a batch.
  *
  * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
  */

@@ -5,8 +5,8 @@ import {type Command, listCommands} from './manifest.js'
 import {getToolName} from './tools.js'
 
 /**
- * The rmqctl command to suggest for rabbitmqadmin v2 commands and common guesses that a comparison of keywords would miss.
- * The first match wins.
+ * Maps unknown command names, from rabbitmqadmin v2 or commonly guessed, to the rmqctl command to suggest. It has only those
+ * that `findByKeywords` would miss. The first matching pattern wins.
  */
 const equivalents: ReadonlyArray<[guess: RegExp, commandLine: string]> = [
   [/^auth_attempts/, 'list_node_auth_attempt_stats'],
@@ -85,8 +85,9 @@ export function suggestCommand(guess: Guess): string | undefined {
 }
 
 /**
- * Whether a command may be suggested as the correct spelling of a guess. A command that writes needs a similar verb. Node
- * commands such as `stop` and `reset` are too short to tell a misspelling from another word, such as `stomp`.
+ * Whether a command may be suggested as the correct spelling of `guess`, the unknown name that the user typed. A read
+ * command always may, and a write command only if `guess` begins with a similar verb. One-word commands that need --via
+ * never may, so that `stomp` does not lead to `stop`.
  */
 function mayBeMisspelled({name, entry}: Command, guess: string): boolean {
   if (entry.effect === 'read') return true

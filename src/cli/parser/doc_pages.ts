@@ -16,8 +16,8 @@ export interface DocPage {
   /** The name with its section, such as `guides/kubernetes`. `rmqctl help` always accepts it. */
   fullName: string
   /**
-   * The shortest name for `rmqctl help`, such as `kubernetes`. It is `fullName` if a command, a topic, a group or an
-   * earlier page has taken the short name.
+   * The shortest NAME with which `rmqctl help NAME` shows this page, such as `kubernetes`. It equals `fullName` if the short
+   * form already shows something else, such as the help of a command or another page.
    */
   name: string
   /** The absolute path of the Markdown file. */

@@ -34,7 +34,7 @@ export async function findCommand(
   return (await expandAlias(context.io, invocation, aliasesFile)) ?? invocation
 }
 
-/** Finds the command that `await` wraps. Flags may precede the wrapper's name. */
+/** Finds the command that `await` repeats, such as `ping` in `rmqctl -q await ping`, by parsing argv again without `await`. */
 export async function findWrappedCommand(context: Context, wrapper: Invocation): Promise<Invocation> {
   const [nameIndex = 0] = wrapper.nameIndexes
   return findCommand(context, await parseCommandLine(wrapper.argv.toSpliced(nameIndex, 1)), wrapper)

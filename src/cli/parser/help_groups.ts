@@ -20,7 +20,9 @@ export const helpPages = [...commandGroups.map(([name]) => name), 'commands', 'o
 
 const viaOnlyGroup = "Require --via, which runs the node's CLI tools"
 
-/** The groups that users look for first. Unlisted groups follow, sorted by name. */
+/**
+ * The headings that come first in the help's list of commands, in this order. The others follow by name, then `lastGroups`.
+ */
 const firstGroups = [
   ...['Queues', 'Messages', 'Exchanges and bindings', 'Definitions', 'Monitoring, observability and health checks'],
   ...['Users', 'Access Control', 'Virtual hosts', 'Policies', 'Parameters', 'Cluster', 'Nodes', 'Replication'],
@@ -28,7 +30,10 @@ const firstGroups = [
 ]
 const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
 
-/** The headings in rmqctl's help for commands that rabbitmqctl lists among its health checks. */
+/**
+ * Help headings by command name, which override the command's `section`. rabbitmqctl's help puts these lists under
+ * monitoring and health checks, whereas rmqctl's puts them with the objects that they list.
+ */
 const groupOverrides: Record<string, string> = {
   list_queues: 'Queues',
   list_exchanges: 'Exchanges and bindings',
@@ -37,7 +42,10 @@ const groupOverrides: Record<string, string> = {
 
 type Listed = Pick<Command, 'name' | 'entry'>
 
-/** Returns the help heading for what a command acts on, such as `Queues`, whether or not the command needs --via. */
+/**
+ * Returns the help heading for a command's subject, such as `Queues`. Unlike `groupOf`, it does not give the commands that
+ * need --via a separate heading.
+ */
 export const sectionOf = ({name, entry}: Listed): string => groupOverrides[name] ?? entry.section
 
 /** The heading under which the help and the manual list a command. */

@@ -154,8 +154,8 @@ const isLongFlag = (arg: string) => /^-(-[a-z]+)+$/.test(arg)
 const isLetterGroup = (arg: string) => /^-[^-=]{2}/.test(arg)
 
 /**
- * Rejects invalid flags before the command's name. A group of short flags, or a flag that lacks its value, may have taken
- * that name as its value.
+ * Rejects malformed global flags before the command's name. They may be why no command was found: in
+ * `rmqctl -t list_queues`, -t takes the command's name as its value.
  *
  * @throws ToolError (64)
  */

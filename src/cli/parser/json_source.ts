@@ -12,7 +12,7 @@ export class JsonSource {
     this.path = argument.startsWith('@') ? argument.slice(1) : undefined
   }
 
-  /** The argument as it was typed, so that a banner cannot print the secrets of a file. */
+  /** Returns the argument as it was typed: for `@FILE`, the path and not the content, whose secrets a banner would print. */
   toString(): string {
     return this.#argument
   }

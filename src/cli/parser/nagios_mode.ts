@@ -17,9 +17,10 @@ export function isNagiosMode(tokens: readonly Token[]): boolean {
 }
 
 /**
- * Checks a command line that has `--formatter nagios`.
+ * Checks that a command line with `--formatter nagios` really runs a health check. Nagios would take the exit code 0 of
+ * anything else for a healthy broker.
  *
- * @throws UsageError unless the command line runs a health check, since exit code 0 would mean OK
+ * @throws UsageError for a command without `supportsNagios`, and for --dry-run or --json
  */
 export function assertRunsCheck({name, options, tokens}: Invocation, Class: CommandClass): void {
   if (!Class.supportsNagios) throw new UsageError(`--formatter nagios is for health checks and doctor, not for ${name}`)

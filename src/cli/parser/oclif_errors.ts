@@ -4,8 +4,9 @@ import {isSecretName, redactSecrets} from '../../lib/redact.js'
 import {toClause} from '../../lib/text.js'
 
 /**
- * Patterns for the error messages of oclif's parser, each with the sentence that rmqctl prints instead. oclif has no codes
- * for them, and quotes values that may be secrets. A value may have several lines, so the patterns that skip one come first.
+ * Patterns for the error messages of oclif's parser, each with the sentence that rmqctl prints instead. oclif's errors have
+ * no codes, and quote the user's values, which may be secrets. The patterns for messages that quote a value come first, so
+ * that a line of a multi-line value is not mistaken for another message.
  */
 const parserMessages: [pattern: RegExp, sentence: string][] = [
   [/^Expected (--[\w-]+)=.* to be one of: ([^\n]*).*/s, '$1 must be one of $2'],

@@ -7,7 +7,11 @@ import type {Invocation} from './invocation.js'
 export const redactCommandName = (name: string, argv: readonly string[]): string =>
   redactArgv(argv)[argv.indexOf(name)] ?? name
 
-/** Marks an argument as a secret, or, with `value`, only the text after its equals sign. */
+/**
+ * Marks the definition of a positional argument as secret, so that it is redacted wherever a command line is printed.
+ *
+ * @param part `'value'` redacts only the text after the equals sign of a `key=value` argument
+ */
 export const secret = <A extends object>(arg: A, part: 'all' | 'value' = 'all') => ({...arg, secret: part})
 
 /**
@@ -20,10 +24,10 @@ export function findSecretArg(args: ArgInput = {}): {index: number; part: unknow
 }
 
 /**
- * Redacts a command line of rmqctl, which may be invalid. If the command takes a secret, unknown flags are redacted
- * too, since `-hunter2` may be the password.
+ * Redacts a command line of rmqctl, which may be invalid. If the command takes a secret, unknown flags are redacted too,
+ * since `-hunter2` may be the password.
  *
- * @param form whether to redact it with an alias expanded, or as it was typed
+ * @param form the field of `invocation` to redact: `argv` has any alias expanded, and `rawArgv` is as it was typed
  */
 export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArgv'): string[] {
   const {[form]: argv, command, nameIndexes, aliasArgCount} = invocation

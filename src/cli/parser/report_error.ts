@@ -17,7 +17,7 @@ type FailedInvocation = Pick<Invocation, 'tool' | 'rawArgv' | 'tokens'> | Invoca
  * Prints an error that ended a command.
  *
  * @param invocation the command line, as far as it was parsed
- * @param isStandalone whether it is the only command, in which case advice is added
+ * @param isStandalone false for a command within another, such as a line of a batch, which gets no advice on global options
  * @returns the exit code
  */
 export async function reportError(

@@ -4,7 +4,10 @@ import {compileBytePattern} from '../../model/byte_pattern.js'
 import type {Options} from './tokenize.js'
 
 interface SelectorSyntax {
-  /** Matches what precedes the pattern in the value. A value without this prefix has no pattern. */
+  /**
+   * Matches the text before the regular expression in a flag's value, such as `name~` in `--where name~^tmp`. A value
+   * without this prefix, such as `messages=0`, contains no regular expression.
+   */
   prefix: RegExp
   compile: (pattern: string) => (name: string) => boolean
 }
@@ -20,13 +23,17 @@ export const selectorFlags: Readonly<Record<string, SelectorSyntax>> = {
   only: {prefix: /^[^/]*\//, compile: compileUnicodePattern},
 }
 
-/** Matches a condition such as `policy~.`, which selects the objects that have a value. All objects have a name. */
+/**
+ * Matches a --where condition such as `policy~.`, whose catch-all pattern deliberately tests that a column is not empty.
+ * `name`, `user` and `vhost` are excluded: every object has a value there, so the condition would select them all.
+ */
 const presenceTest = /^(?!(?:name|user|vhost)\b)[\w.-]+\s*~\s*(?:\.\+?|\^\.\+\$)$/
 
 /**
- * Checks the patterns of a command that changes the objects that they select.
+ * Checks the regular expressions in --match and the other `selectorFlags` of a write command.
  *
- * @throws UsageError (64) if a pattern selects everything by accident
+ * @throws UsageError (64) if a pattern other than `.*` and `^$` matches every name or the empty name, as it may if a shell
+ *   variable in it was unset
  */
 export function assertDeliberateSelectors(options: Options): void {
   for (const [name, syntax] of Object.entries(selectorFlags)) {

@@ -77,9 +77,8 @@ export function tokenize(argv: readonly string[]): Token[] {
 }
 
 /**
- * Assigns values to flags, and keeps the others as arguments. `--no-name` turns a boolean flag off.
- *
- * That is done twice for a command line, because the global flags are needed to find the command, which defines the others.
+ * Sorts tokens into flags with their values, positional arguments and invalid flags. `--no-name` turns a boolean flag off. A
+ * command line is parsed twice: with the global flags to find the command, and then with that command's flags too.
  */
 export async function parseTokens(tokens: readonly Token[], definitions: FlagDefinitions): Promise<ParsedTokens> {
   const values: ValueToken[] = []
@@ -193,9 +192,9 @@ function splitGroup(group: string, inline: string | undefined): string[] {
 }
 
 /**
- * Returns the message with which the `parse` of a flag rejects a value. rabbitmqctl lists such a value among the invalid
- * flags, so it is tried before there is a command object. oclif's parser checks every value again, including those that
- * cannot be tried here.
+ * Calls a flag's `parse` function on a value, and returns its error message, if any. This runs ahead of oclif's parser, so
+ * that a bad value is listed among the invalid flags, as in rabbitmqctl. A flag that has a `delimiter`, or whose `parse`
+ * needs the command object, passes here and is checked by oclif later.
  */
 async function findValueProblem(flag: OptionFlag<unknown>, value: string): Promise<string | undefined> {
   // oclif splits the value before it calls `parse`.

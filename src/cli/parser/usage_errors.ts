@@ -97,7 +97,10 @@ export function suggestOptionsPage({command, tokens, nameIndexes: [nameIndex = 0
   return hasOption ? "For the global options, run 'rmqctl help options'." : undefined
 }
 
-/** The programs that cannot be the whole value of --via, each with an example of the arguments that it needs. */
+/**
+ * Programs that need further arguments to reach a node, each with an example. If --via is only such a name, the user has
+ * probably forgotten the quotes in `--via 'docker exec -i CONTAINER'`.
+ */
 const viaArguments = new Map([
   ['docker', 'exec -i CONTAINER'],
   ['docker-compose', 'exec -T SERVICE'],
@@ -153,7 +156,10 @@ const isUnreachable = (error: ToolError) =>
   (error instanceof TimedOut && error.limit === 'connect') ||
   /^(connect|getaddrinfo)$/.test((error.cause as NodeJS.ErrnoException | undefined)?.syscall ?? '')
 
-/** Points to the saved profiles, unless the command line has chosen a broker. Their names are shown only on a terminal. */
+/**
+ * Returns the advice to try a saved profile after a failed connection; `undefined` if a flag such as --url or --profile has
+ * chosen the broker. The advice names the profiles only if stderr is a terminal.
+ */
 async function describeProfiles(context: Context, options: Options): Promise<string | undefined> {
   const isChosen = [...options.keys()].some((name) => name === 'profile' || isAddressKey(name))
   if (isChosen) return undefined

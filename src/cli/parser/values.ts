@@ -13,18 +13,21 @@ import type {Options} from './tokenize.js'
 const escapePrefix = '\0'
 
 /**
- * The global flags, which are passed to oclif's parser only if they are given. They have no defaults or rules, and each
- * definition costs time for every line of a batch.
+ * The flag definitions that are withheld from oclif's parser unless the command line uses them, to speed up each line of a
+ * batch. These are the global flags, which have no defaults or constraints that oclif would apply in their absence.
  */
 const omissibleFlags: ReadonlySet<object> = new Set(Object.values(globalFlags))
 
 /**
- * The number of arguments above which oclif's parser, which takes quadratic time, sees only the first value of a variadic
- * argument.
+ * The most positional arguments to pass to oclif's parser, which takes quadratic time. With more, `toArgInput` passes only
+ * the first value of a variadic argument, and parses all its values itself.
  */
 const maxParsedArgs = 100
 
-/** Rewrites a command line for oclif's parser, as `--name value … -- args`, and adapts the definitions to it. */
+/**
+ * Returns the input for oclif's parser: `argv` in the form `--name value … -- args`, and the argument and flag definitions
+ * with which to parse that `argv`.
+ */
 export function toParserInput(
   {args, options}: Pick<Invocation, 'args' | 'options'>,
   definitions: CommandDefinition,
@@ -81,8 +84,9 @@ const adaptArg = (name: string, arg: ArgInput[string]): ArgInput[string] => ({
 })
 
 /**
- * Sets absent boolean flags to `false`, since oclif omits them although their type is `boolean`. A flag stays omitted if
- * that differs from `--no-name`, or if a variable or a profile may set it.
+ * Sets absent boolean flags to `false`, since oclif omits them although their type is `boolean`. Two sorts stay `undefined`:
+ * flags with `allowNo`, for which `false` means `--no-name`, and connection flags, for which `false` would override the
+ * environment and the profile.
  */
 export function withAbsentBooleans(values: object, definitions: FlagInput): Record<string, unknown> {
   const absent: Record<string, unknown> = {}
@@ -91,7 +95,10 @@ export function withAbsentBooleans(values: object, definitions: FlagInput): Reco
   return Object.assign(absent, values)
 }
 
-/** Parses only the global flags, for the settings of a command line that is not run. */
+/**
+ * Parses only the global flags, such as --url and --profile, for callers that need the connection settings without a command
+ * object, such as tab completion.
+ */
 export async function parseGlobalFlags(options: Options): Promise<Record<string, unknown>> {
   const {argv, flags} = toParserInput({args: [], options}, {args: {}, flags: globalFlags})
   return (await parse(argv, {flags})).flags

@@ -28,14 +28,17 @@ export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
  * Whether RMQCTL_DRY_RUN adds --dry-run to a command. Read-only commands still run: a skipped health check would look like
  * success, and a skipped list like an empty one.
  *
- * @throws ConfigError as `isDryRunSet` does
+ * @throws ConfigError (78) if RMQCTL_DRY_RUN has an invalid value
  */
 export const isDryRunByVariable = (Class: CommandClass, options: Options, env: NodeJS.ProcessEnv): boolean =>
   isDryRunSet(env) && (Class.effect === 'write' || Class.writesFile === true) && !Class.readsOnly?.(options)
 
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 
-/** Says that a dry run has changed nothing. rabbitmqctl prints only the banner, which for a change looks like the real run. */
+/**
+ * Prints `Dry run: nothing was changed.` after a write command or an extension, whose banner alone would suggest a real
+ * change. In compatibility mode it prints nothing, like rabbitmqctl.
+ */
 export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInvocation): void {
   const isReported = Class.effect === 'write' || Class.writesFile || entry.isExtension
   if (isReported && !tool.isCompatibilityMode) io.warn('Dry run: nothing was changed.')
@@ -45,13 +48,15 @@ export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInv
 const diagnosticCommands = ['config:show', 'config:check', 'doctor']
 
 /**
- * Matches the `RMQCTL_…` variables that are no settings, but are used internally by completion, --via, oclif and the tests.
+ * Matches the `RMQCTL_…` variables that completion, --via, oclif and the tests use internally, so that
+ * `reportIgnoredVariables` does not warn of them.
  */
 const internalVariablePattern = /^RMQCTL_(TAB_|TEST_|VIA_DEPTH$|BINPATH$|REDIRECTED$)/
 
 /**
- * Warns of `RMQCTL_…` variables that have no effect, without their values. A script may have its own, such as
- * RMQCTL_VERSION, so most commands name an unknown variable only if it resembles one that is not set.
+ * Warns of `RMQCTL_…` variables that have no effect, without printing their values. Scripts may define their own, such as
+ * RMQCTL_VERSION, so an unknown name is reported only if it resembles a supported variable that is unset. The
+ * `diagnosticCommands` report every unknown name.
  */
 export function reportIgnoredVariables({io, env}: Context, commandId: string): void {
   const optionOnly = [...flagsWithoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(toVariableName)

@@ -29,11 +29,12 @@ interface AbortOptions {
 }
 
 /**
- * Implements --abort: rolls the selected interrupted replacements (runs) back and prints where their messages are. A dry run
- * only prints the steps. A run that must not be aborted does not hold up the others.
+ * Implements --abort: rolls back the interrupted replacements of queues and exchanges that the command line selects, and
+ * prints where their messages are. A dry run only prints the steps. If one replacement is refused (exit code 2 or 75), the
+ * others are still rolled back.
  *
- * @throws ToolError (2) if a run needs --trust-journal, (3) if an object could not be rolled back, (75) if a run is still
- *   active, (77) without the policymaker tag
+ * @throws ToolError (2) if a replacement needs --trust-journal, (3) if an object could not be rolled back, (75) if another
+ *   rmqctl is still working on a replacement, (77) without the policymaker tag
  */
 export async function abortAndReport(command: ConnectedCommand, options: AbortOptions): Promise<void> {
   const {client, io, context} = command
@@ -59,7 +60,10 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
     )
 }
 
-/** Prints the state of each aborted object, where its messages are, and which users were unblocked. */
+/**
+ * Prints the result of --abort: the state of each queue or exchange, which queues hold its messages, and the users that the
+ * interrupted replacement had blocked and that are now unblocked.
+ */
 async function printOutcome(
   {client, printer}: ConnectedCommand,
   items: readonly AbortedItem[],
@@ -75,7 +79,10 @@ async function printOutcome(
   })
 }
 
-/** Lists the exchanges through which messages have returned to their queues. */
+/**
+ * Lists the helper exchanges through which rmqctl moves messages into the rolled-back queues. They stay on the broker
+ * afterwards ("lasting exchanges" in docs/reference/messages.md), so --abort names them in a note.
+ */
 async function listLastingExchanges(client: HttpClient, items: readonly AbortedItem[]): Promise<string[]> {
   const queues = items.filter(({kind, result}) => kind === 'queue' && result !== 'unfinished')
   const chosen = await mapConcurrently(queues, (queue) =>
@@ -128,7 +135,10 @@ const resultTexts = {
   unfinished: 'is unfinished',
 }
 
-/** Describes an aborted item, such as `queue 'orders' in vhost '/' is in its original state: 200 messages in 'orders'`. */
+/**
+ * Describes a queue or exchange after --abort, such as
+ * `queue 'orders' in vhost '/' is in its original state: 200 messages in 'orders'`.
+ */
 function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string[] {
   const locations = queues.map((queue) => `${describeMessages(queue.messages)} in ${quoteName(queue.name)}`).join(', ')
   const line = `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}`

@@ -11,7 +11,10 @@ const minSampleMs = 3000
 
 /** Describes how far a plan has been applied, for the progress line. */
 export class PlanProgress {
-  /** The baseline of the time estimate: when a replacement was first seen in progress, and how many were done by then. */
+  /**
+   * The baseline for estimating the time left: when the plan was first seen replacing an object, such as a queue, and how
+   * many of its replacements were done by then.
+   */
   #start: {time: number; doneCount: number} | undefined
 
   /**
@@ -34,8 +37,8 @@ export class PlanProgress {
   }
 
   /**
-   * Estimates the time left from the rate so far. Only replacements count, since other changes take a fraction of their
-   * time.
+   * Estimates the time left from the rate at which objects have been replaced (deleted and redeclared) so far. The plan's
+   * other changes are ignored, since they are much faster.
    */
   #estimateRemainingMs(replacements: readonly Change[], {shares, isPending}: Outcomes): number | undefined {
     if (shares.size === 0) return undefined

@@ -89,7 +89,10 @@ function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | unde
   return outage && `${outage}, so its message count is unknown: if you can, start or restart the node first.`
 }
 
-/** Describes a plan's first risk of message loss and its remedy for an error, which a CI log may show without the plan. */
+/**
+ * Describes a plan's first risk of message loss, and its remedy. The sentence goes into the error message, because a CI log
+ * may show the error without the printed plan.
+ */
 function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
   if (!risk) return undefined
   const {kind, name, cause, detail = `is at risk, because ${riskCauses[cause]}`, remedy = riskRemedies[cause]} = risk
@@ -111,9 +114,9 @@ function assertNewUndoFile(file: string): void {
 }
 
 /**
- * Plans changes, prints them, and applies them if the flags allow all of them: for `apply`, `convert_queues` and `migrate`.
- * A plan also finishes any interrupted replacement of the same objects. After Ctrl-C, the runner reports what it has
- * applied.
+ * Computes, prints and applies the changes to definitions (the plan) of `apply`, `convert_queues` and `migrate`. Nothing is
+ * applied if any change needs a flag that is missing, such as --allow-data-loss. If an earlier command was interrupted while
+ * replacing one of the plan's objects, that replacement is finished first. After Ctrl-C, the applied changes are reported.
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
@@ -143,9 +146,9 @@ export class PlanRunner {
   }
 
   /**
-   * Computes and prints the plan, without requiring the flags that applying it would need.
+   * Computes and prints the plan, without requiring flags such as --allow-data-loss that applying it would need.
    *
-   * @throws NothingChanged if the broker could not carry it out
+   * @throws NothingChanged if `predictFailure` finds that applying the plan would fail on this broker
    */
   async show(): Promise<Comparison> {
     const comparison = await this.plan()
@@ -158,7 +161,9 @@ export class PlanRunner {
     return comparison
   }
 
-  /** Computes the plan, prints the notes that are new, and changes nothing. */
+  /**
+   * Computes the plan without applying it. Prints the comparison's `notes`, except those that the previous call has printed.
+   */
   async plan(options: AnalysisOptions = {}): Promise<Comparison> {
     const printedNotes = new Set(this.#comparison?.notes)
     this.#comparison = await this.#steps.compare(options)
@@ -171,8 +176,8 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan for `apply`. With --allow-data-loss, all its risks count as accepted, unless --expect needs them for
-   * its comparison with the reviewed plan.
+   * Computes the plan for `apply`. With --allow-data-loss, it does not wait for the message counts that might rule out a
+   * risk of message loss, unless --expect is given, which compares the exact risks with those of a saved plan.
    */
   #planToApply(): Promise<Comparison> {
     const flags = this.#steps.getFlags()
@@ -180,10 +185,10 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan to apply. If another run has begun to replace the same objects, waits for that run's lease to end, and
-   * plans again.
+   * Computes the plan to apply. If another rmqctl has begun to replace any of the plan's objects, this waits until that
+   * rmqctl's lease (its expiring lock on the broker) has ended, and plans again.
    *
-   * @throws ToolError (75) if a run stays active
+   * @throws ToolError (75) if the other rmqctl keeps its lease
    */
   async #planAfterOtherRuns(): Promise<Comparison> {
     const comparison = await this.#planToApply()
@@ -196,7 +201,7 @@ export class PlanRunner {
   /**
    * Computes, checks, applies and prints the plan.
    *
-   * @throws ToolError (2) if nothing was changed, (3) if only some changes were made
+   * @throws ToolError (2) if the plan is refused before its first change, (3) if only some changes were made
    */
   async apply(): Promise<void> {
     const {client, io, context} = this.#command
@@ -256,17 +261,21 @@ export class PlanRunner {
     })
   }
 
-  /** Lists the risks that the command line does not accept, with redacted names. */
+  /**
+   * Lists the plan's risks of message loss that neither --allow-data-loss nor --allow-data-loss-for accepts, with any
+   * secrets in object names redacted.
+   */
   #listRefusedRisks(plan: Plan): Risk[] {
     const isAccepted = resolveConsent(this.#steps.getFlags(), plan.risks)
     return redactRisks({...plan, risks: plan.risks.filter((risk) => !isAccepted(risk))})
   }
 
   /**
-   * Finishes the interrupted replacements in a plan, and plans again, because only then are the messages and bindings back
-   * in their queues.
+   * Finishes the replacements that an interrupted command has left half done (`plan.recoveries`). It then computes a new
+   * plan, because the first one was made while messages and bindings were still in temporary queues.
    *
-   * @throws ToolError (3) if that fails, or if the new plan exceeds what the command line allows
+   * @throws ToolError (3) if a replacement cannot be finished, or if the new plan needs a missing flag such as
+   *   --allow-data-loss
    */
   async #recover({plan: initial}: Comparison): Promise<Comparison> {
     const {client, io} = this.#command
@@ -300,9 +309,9 @@ export class PlanRunner {
   }
 
   /**
-   * Checks the files that --expect and --undo-file name.
+   * Checks that the plan equals `reviewed`, the saved plan that --expect names, and that --undo-file can be created.
    *
-   * @throws ToolError (2) if the plan is not that of --expect, (65) if --undo-file cannot be written
+   * @throws ToolError (2) if the plans differ, (65) if the undo file exists or cannot be written
    */
   #assertFilesFit(comparison: Comparison, reviewed: JsonObject | undefined): void {
     if (reviewed) assertExpectedPlan(reviewed, comparison)
@@ -321,8 +330,8 @@ export class PlanRunner {
   }
 
   /**
-   * Checks that a plan may be applied. Prints and refuses it if it is impossible, needs a flag that was not given, or would
-   * resume a replacement from an untrusted journal.
+   * Prints and refuses a plan if it has a change that rmqctl cannot make, needs a missing flag such as --allow-data-loss, or
+   * would resume an interrupted replacement whose record on the broker must first be confirmed with --trust-journal.
    *
    * @throws ToolError (2)
    */

@@ -69,8 +69,8 @@ const columnsWithTotals =
   /^(name|vhost|node|type|state|durable|auto_delete|exclusive|arguments|policy|messages(_ready|_unacknowledged)?)$/
 
 /**
- * Returns the query parameters that skip statistics, if neither the columns nor the sort order need them. With these,
- * the broker omits the queues of a node that is down.
+ * Returns the query parameters that speed up a list of queues by skipping statistics. It returns none if a column or the
+ * sort order needs statistics, or if a node is out of service, since the broker would then omit that node's queues.
  */
 const getTotalsOnlyQuery = async (client: HttpClient, columns: readonly string[], sort = 'name') =>
   columns.length > 0 &&

@@ -8,7 +8,7 @@ import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './flags
 export interface AdminConfiguration {
   /** The configuration file, if there is one. */
   file: string | undefined
-  /** The name of the requested section. */
+  /** The section of rabbitmqadmin's configuration file that --node selects. It is not the name of a RabbitMQ node. */
   node: string
   /** The values in the section that `node` names. */
   fileValues: AdminSettingValues

@@ -43,8 +43,8 @@ export async function openConnection(configuration: AdminConfiguration, context:
 }
 
 /**
- * Whether the flags or the file choose a broker. Credentials in the file count, because they belong to its host, which
- * defaults to localhost.
+ * Whether rabbitmqadmin's flags or configuration file choose a broker. A file with only a username or password does too:
+ * those credentials are meant for the default host, localhost, and must not be sent to the URL in rmqctl's settings.
  */
 function specifiesBroker({fileValues, values}: AdminConfiguration): boolean {
   const hasAddress = (['hostname', 'port', 'base_uri', 'path_prefix', 'ssl'] as const).some((key) => key in values)
@@ -104,8 +104,8 @@ const inheritedVariables = [
 ]
 
 /**
- * Resolves the settings without rmqctl's profiles and most of its variables, and without proxies, which the Python script
- * does not support.
+ * Resolves the connection settings from `flags` and `inheritedVariables` alone. rmqctl's profiles, its other variables and
+ * the proxy variables are ignored, as they are by the original rabbitmqadmin v1.
  */
 function resolveIsolatedSettings(flags: ConnectionFlags, context: Context): Promise<Settings> {
   const env = Object.fromEntries(inheritedVariables.map((name) => [name, context.env[name]]))

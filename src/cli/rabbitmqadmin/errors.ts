@@ -43,7 +43,8 @@ export const throwFileError =
   }
 
 /**
- * Converts an error to the message that the Python script prints.
+ * Converts a `ToolError` to an `AdminCommandError` with the message of rabbitmqadmin v1. Other errors are returned
+ * unchanged.
  *
  * @param requestPath the path of the request, with its query
  */

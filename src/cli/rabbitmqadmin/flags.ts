@@ -64,7 +64,7 @@ export const adminFlags = {
 
 export type AdminSettingKey = keyof typeof adminFlags
 
-/** Values as they appear in the configuration file: a boolean is `True` or `False`. */
+/** rabbitmqadmin's settings by key, as text in the notation of its configuration file: a boolean is `True` or `False`. */
 export type AdminSettingValues = Partial<Record<AdminSettingKey | 'declare_vhost', string>>
 
 export interface AdminCommandLine {

@@ -82,8 +82,9 @@ export async function getMessages(session: AdminSession, args: readonly string[]
 }
 
 /**
- * Gets and requeues messages, with the queue's delivery limit raised if possible. Otherwise it sends the request all the
- * same, as rabbitmqadmin does.
+ * Gets and requeues messages. A requeue counts towards a quorum queue's delivery limit, so a temporary policy raises that
+ * limit meanwhile. If that is refused, for example for lack of permission, the messages are still fetched, as in
+ * rabbitmqadmin v1.
  */
 async function peekRegardless(client: HttpClient, context: Context, queueRef: ResourceRef, request: FetchMessages) {
   let plan = plainPeek

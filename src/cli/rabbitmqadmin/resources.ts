@@ -122,10 +122,10 @@ const showableResources: Readonly<Record<string, ListingSpec>> = {
   overview: {columns: ['rabbitmq_version', 'cluster_name', 'queue_totals.messages', 'object_totals.queues']},
 }
 
-/** The resources that each verb prints. */
+/** The object types that rabbitmqadmin's `list` and `show` accept, such as `queues` in `list queues`. */
 export const listingsByVerb = {list: listableResources, show: showableResources}
 
-/** The resources that each verb changes. */
+/** The object types that each write verb of rabbitmqadmin accepts, such as `queue` in `purge queue`, with their syntax. */
 export const changesByVerb = {
   declare: declarableResources,
   delete: deletableResources,

@@ -10,12 +10,15 @@ export interface CommandSettings {
   format: string
   /** The virtual host, if one was specified. */
   vhost: string | undefined
-  /** The default virtual host, except for commands that cover all virtual hosts. */
+  /**
+   * The virtual host in which commands such as `declare` and `delete` act without --vhost: the setting `declare_vhost`, or
+   * `/`.
+   */
   declareVhost: string
   sort: string | undefined
   isSortReversed: boolean
   depth: number
-  /** Whether a depth was specified, in which case all columns are printed. */
+  /** Whether --depth or the configuration file sets `depth`. A list then defaults to all columns instead of its usual ones. */
   hasDepth: boolean
   isVerbose: boolean
   /** The value of --request-timeout, in seconds. */

@@ -11,7 +11,7 @@ import type {Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './revalidate_removal.js'
 
-/** The nouns for the objects and the verbs for their removal. */
+/** The words for the output of a bulk removal, such as `{one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}`. */
 export interface RemovalWording {
   one: string
   many: string
@@ -27,7 +27,7 @@ interface BulkRemovalOptions<R> {
   targets: RemovalTargets<R>
   selection: Selection
   columns: Columns<never>
-  /** The columns that are always shown, starting with the name. */
+  /** The columns that the table of matching objects always has. The first holds the object's name. */
   defaultColumns: readonly string[]
   wording: RemovalWording
   vhost: string | undefined
@@ -45,7 +45,11 @@ export class BulkRemoval<R> {
     Object.assign(printer.listOptions, {columns, keyFields: [this.#nameColumn], hasExplicitColumns: true})
   }
 
-  /** Prints the matching objects. @throws ToolError (2) if --yes would not be enough to remove them */
+  /**
+   * Prints the objects that --match and --where select, without removing them.
+   *
+   * @throws ToolError (2) if removing them would need a flag besides --yes, such as --allow-data-loss
+   */
   async list(): Promise<void> {
     const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
     await this.#printMatches(snapshot)
@@ -59,9 +63,11 @@ export class BulkRemoval<R> {
   }
 
   /**
-   * Removes the matching objects, and prints the outcome for each.
+   * Removes the objects that --match and --where select, and prints the outcome for each.
    *
-   * @throws ToolError (2) if nothing was removed, because `isAllowed` is false or a flag is missing
+   * @param isAllowed whether the user has confirmed the removal
+   * @throws ToolError (2) before any removal if `isAllowed` is false, or a flag such as --allow-data-loss is needed but
+   *   missing
    */
   async remove(isAllowed: boolean): Promise<void> {
     const {client, targets, wording} = this.#options
@@ -155,7 +161,7 @@ export class BulkRemoval<R> {
     await this.#print([...lines, ...formatExclusionNote(protectedCount)], rows)
   }
 
-  /** Prints the text or the rows, depending on the formatter. */
+  /** Prints a result, given both as `lines` for the default text output and as `rows` for formatters such as JSON and CSV. */
   #print(lines: string[], rows: Row[]): Promise<void> {
     return this.#options.printer.printResult({lines, object: rows.map((row) => new TermMap(row)), rows})
   }

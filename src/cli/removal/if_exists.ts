@@ -4,12 +4,13 @@ import type {HttpClient} from '../../client/http/client.js'
 import {BrokerError, NoSuchObject} from '../../lib/errors.js'
 
 /**
- * Checks, for --if-exists, that an error means that the object to delete does not exist. A 404 that no API function has
- * recognized is no proof, nor is one from a virtual host that is hidden from the user.
+ * Checks, for --if-exists, that a deletion has failed because the object does not exist. Only `NoSuchObject` and the
+ * `…NotFound` errors prove that, not a plain HTTP 404. The broker also reports objects as missing in a virtual host that the
+ * user cannot access, so that case is ruled out too.
  *
  * @param vhost the virtual host of the object, if it has one
  * @returns a clause that says what does not exist
- * @throws the error, if it means something else; ToolError (77) if the user may lack access to the virtual host
+ * @throws `error` itself if it has another cause; ToolError (77) if the user may lack access to the virtual host
  */
 export async function confirmAbsence(client: HttpClient, error: unknown, vhost: string | undefined): Promise<string> {
   const isAbsent = error instanceof NoSuchObject || (error instanceof BrokerError && isNotFound(error))

@@ -37,7 +37,10 @@ export async function suggestQueue(client: HttpClient, io: Io, vhost: string, na
 const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
   countColumns.test(column) && findViolation(0) === undefined
 
-/** Returns a function that lists queues, and warns once if there are some whose counts the conditions cannot test. */
+/**
+ * Returns a function that lists the queues of a virtual host. That function warns once if --where tests a count, such as
+ * `messages`, that is unknown for some queues.
+ */
 function createLister(client: HttpClient, vhost: string, selection: Selection | undefined) {
   let shouldWarn = selection?.conditions.some(({column}) => countColumns.test(column))
   return async (fields: string[]) => {
@@ -52,8 +55,8 @@ function createLister(client: HttpClient, vhost: string, selection: Selection | 
 }
 
 /**
- * Waits until idle quorum queues report exact values for these columns. Columns that come from the statistics need an
- * extra collection interval.
+ * Waits until the lagging counts that the API reports in `columns` have caught up for the idle quorum queues in `periods`.
+ * If a column comes from the management statistics, the wait is longer by `collectionDelayMs`.
  */
 async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: readonly string[]): Promise<void> {
   const current: string[] = [...totalFields, ...(session.canMonitor(await session.whoami(client)) ? ['consumers'] : [])]
@@ -61,9 +64,11 @@ async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: 
 }
 
 /**
- * Deletes a quorum queue if it is idle and meets the conditions, which the broker cannot check. Unacknowledged messages count.
+ * Deletes a quorum queue under --if-empty or --if-unused, which the broker does not support for that queue type. rmqctl
+ * checks the counts itself, and proves by the Raft log that the queue was idle meanwhile. A queue with unacknowledged
+ * messages is not empty.
  *
- * @returns its last counts, or `undefined` if its Raft state is unknown, so that nothing was done
+ * @returns the queue as last read, or `undefined` if it was not deleted because its Raft state is unknown
  * @throws QueueNotFound (64), or ToolError (69) if it is unavailable, not empty or in use
  */
 export async function removeQuorumQueue(
@@ -93,8 +98,9 @@ export async function removeQuorumQueue(
 }
 
 /**
- * Returns the functions with which a bulk deletion or purge lists and removes queues. If the conditions exclude queues in
- * use, as `messages=0` does, a quorum queue is removed only while it is idle.
+ * Returns the functions with which a bulk deletion or purge lists and removes queues. The counts of a quorum queue lag, so
+ * under a condition such as `--where messages=0`, it is removed only if its Raft log proves that it has been idle, or with
+ * --allow-data-loss.
  */
 export function createQueueTargets(
   client: HttpClient,

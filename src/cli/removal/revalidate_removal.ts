@@ -16,22 +16,22 @@ export interface RemovalTargets<R> {
   /**
    * Reads the current state of a few named objects, with one request for each.
    *
-   * @returns `undefined` if only a listing has these fields
+   * @returns `undefined` if the endpoint for a single object cannot supply `fields`, so that the caller must use `list`
    */
   listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
   /**
-   * Returns the group of an object, such as its queue type. Objects are removed group by group, in alphabetical order,
-   * because `listNamed` may work for only some groups.
+   * Returns a key, such as the queue type, by which the removals are sorted. `listNamed` gets only objects with the same key
+   * in one call, so that those that it cannot read do not force a full `list` for the others.
    */
   groupOf?(item: R): string
   /**
    * Removes one object.
    *
-   * @param client a client that checks the selection again if the request is delayed
-   * @throws RemovalSkipped
+   * @param client checks again that the object matches --match and --where, if a retry or a rate limiter delays the request
+   * @throws RemovalSkipped if the object no longer qualifies, and is kept
    */
   remove(item: R, client: HttpClient): Promise<unknown>
-  /** Whether the object can be removed only by name. */
+  /** Whether a bulk removal skips the object even if --match and --where select it, as it does an exclusive queue. */
   isProtected?(item: R): boolean
   /** Describes what would be lost with these objects, as a sentence. */
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
@@ -39,7 +39,11 @@ export interface RemovalTargets<R> {
    * Fetches further state of the selected objects, such as the Raft state of quorum queues, before `findBlocker` is called.
    */
   inspect?(items: readonly R[]): Promise<void>
-  /** Waits until the inspected objects report their current state. @returns whether they must be listed again */
+  /**
+   * Waits until the broker's lagging counts have caught up for the objects that were passed to `inspect`.
+   *
+   * @returns whether the objects must be listed again before any is removed
+   */
   settle?(): Promise<boolean>
   /** Explains why the flags do not allow removing these objects, as a sentence. */
   findBlocker?(items: readonly R[]): string | undefined
@@ -55,7 +59,7 @@ export interface SelectionSnapshot<R> {
   names: ReadonlySet<string>
   /** The objects to remove, by name. */
   selected: ReadonlyMap<string, R>
-  /** The number of objects that match, but can be removed only by name. */
+  /** The number of objects that --match and --where select, but that are skipped because of `RemovalTargets.isProtected`. */
   protectedCount: number
 }
 
@@ -68,27 +72,29 @@ export interface RemovalOutcome {
   error?: ToolError
 }
 
-/** Thrown by a removal that is declined because a condition no longer holds. */
+/**
+ * Thrown to keep one object of a bulk removal that has changed since it was selected, such as a queue that no longer matches
+ * --where. The message is the reason to print.
+ */
 export class RemovalSkipped extends Error {}
 
 /** Lists the objects again during a bulk removal, to check that they still match. */
 interface SnapshotSource<R> {
-  /** Takes a new snapshot. @param names the objects that it must cover; by default, all */
+  /** Reads the objects again, and applies --match and --where. @param names the objects that must be read; by default, all */
   take(names?: readonly string[]): Promise<SelectionSnapshot<R>>
   /** Whether the conditions test only the name, so that an object cannot stop matching. */
   isByName: boolean
 }
 
-/** How old a snapshot may be when a removal begins, counted from its first request. */
+/** How old a `SelectionSnapshot` may be, counted from its `takenAt`, when an object is removed on the strength of it. */
 const maxSnapshotAgeMs = 2000
-/** The shortest time for removals between two snapshots. */
+/** The least time that a bulk removal spends on removing objects before it lists them again. */
 const minRoundMs = 500
 
 /**
- * Removes the selected objects in rounds, and revalidates the selection between them. An object that no longer matches is
- * skipped. One that no longer exists counts as removed.
- *
- * A slow listing is outdated when it arrives. Each round then begins by reading only its own objects.
+ * Removes the objects of `initial.selected` in rounds, and lists the objects again between rounds. An object that no longer
+ * matches --match and --where is skipped. One that no longer exists counts as removed. If a full listing takes so long that
+ * it is outdated on arrival (`isSlow`), each round instead reads by name the few objects that it is about to remove.
  */
 export async function removeWithRevalidation<R>(
   client: HttpClient,
@@ -101,7 +107,7 @@ export async function removeWithRevalidation<R>(
   const outcomes: RemovalOutcome[] = []
   let snapshot = (await targets.settle?.()) ? await source.take() : initial
   let hasBeenSlow = false
-  /** The objects to remove in the current round, if only they are read again; `undefined` if all objects are listed. */
+  /** The names that the current round re-reads one by one and then removes; `undefined` if the round uses a full listing. */
   let scope: string[] | undefined
   const refresh = async () => {
     snapshot = await source.take(scope)
@@ -134,12 +140,13 @@ export async function removeWithRevalidation<R>(
   return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/** Whether a listing took so long that it would be outdated before the shortest round of removals ends. */
+/** Whether a listing that began `ageMs` ago would exceed `maxSnapshotAgeMs` before `minRoundMs` of removals have passed. */
 const isSlow = (ageMs: number) => ageMs + minRoundMs > maxSnapshotAgeMs
 
 /**
- * Returns how long to remove objects before the next snapshot. A round lasts as long as its snapshot took, or a large
- * broker would mostly be listing. It ends earlier if that keeps the snapshot within its maximum age.
+ * Returns how long to remove objects before listing them again: as long as the last listing took (`ageMs`), so that listing
+ * does not take most of the time, and at least `minRoundMs`. Unless the listing `isSlow`, the result is capped so that the
+ * listing gets no older than `maxSnapshotAgeMs`.
  */
 function getRoundMs(ageMs: number): number {
   if (isSlow(ageMs)) return ageMs
@@ -147,9 +154,10 @@ function getRoundMs(ageMs: number): number {
 }
 
 /**
- * Returns an object that is still selected.
+ * Returns the named object from a `SelectionSnapshot`, to confirm that it is still to be removed.
  *
- * @throws AlreadyApplied if the object no longer exists, RemovalSkipped if it must be kept
+ * @throws AlreadyApplied if the object no longer exists; RemovalSkipped if it no longer matches --match and --where, or if
+ *   `findBlocker` now rejects it
  */
 function getSelected<R>(name: string, {names, selected}: SelectionSnapshot<R>, targets: RemovalTargets<R>) {
   if (!names.has(name)) throw new AlreadyApplied()

@@ -49,8 +49,8 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
 }
 
 /**
- * Corrects the cluster's message totals with the counts of the listed queues, which are more recent. Their sum is the
- * total if all queues are listed, and otherwise its minimum.
+ * Corrects the cluster's message totals with the more recent counts of `queues`. If these are all queues of the cluster,
+ * their sum replaces each total. Otherwise a total is only raised to that sum.
  */
 function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[]): ClusterTotals {
   const queueTotals = {...totals.queue_totals}
@@ -65,8 +65,9 @@ function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[])
 }
 
 /**
- * Estimates how long a refresh has kept the broker busy, by subtracting the network latency of its round trips: two for the
- * lists, and then those for the details of the queues.
+ * Estimates how long a refresh of `top` has kept the broker busy: `tookMs` minus `latencyMs` for each consecutive round
+ * trip. It assumes two round trips for the lists, plus one request per queue (two per classic queue), `concurrency` at a
+ * time.
  */
 export function subtractLatency(tookMs: number, latencyMs: number, queues: readonly Pick<MonitoredQueue, 'type'>[]) {
   const requestCount = queues.length + queues.filter(({type}) => type === 'classic').length
@@ -74,8 +75,8 @@ export function subtractLatency(tookMs: number, latencyMs: number, queues: reado
 }
 
 /**
- * Sorts queues by the counts that are shown, because the broker has sorted them by older counts. Unavailable queues come
- * first.
+ * Sorts queues again by the message counts that `top` displays. The broker has sorted the list by its lagging statistics,
+ * whereas the displayed counts are more recent. Unavailable queues come first.
  */
 function sortByCurrentCounts(queues: MonitoredQueue[], {sort, isDescending}: QueueSelection): MonitoredQueue[] {
   if (sort === 'name' || sort === 'vhost') return queues

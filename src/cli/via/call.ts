@@ -27,7 +27,10 @@ export interface ViaCallOptions {
   readsStdin: boolean
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
   reason: string | undefined
-  /** The node that has responded at the URL. The default node of a local tool may belong to another broker. */
+  /**
+   * The node that has answered the command's HTTP requests, if known. A local CLI tool is directed to it, because the tool's
+   * default node may belong to another broker on this machine.
+   */
   servingNode: string | undefined
   /** Whether the command has tried the management API first. */
   isFallback: boolean
@@ -90,7 +93,7 @@ async function checkDefaultNode(context: Context, {invocation, flags, isFallback
 }
 
 /**
- * Creates the error (69) for a command that needs the node's CLI tool, but has no `via`.
+ * Creates the error (69) for a command that needs the node's CLI tool when neither --via nor a setting says how to reach it.
  *
  * @param reason why the management API cannot run the command, as a clause
  */
@@ -132,7 +135,10 @@ function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
   return {...invocation, args, options: new Map([...invocation.options, ['quiet', true]])}
 }
 
-/** Flags that are not forwarded: those that only rmqctl has, and those that the settings may have changed. */
+/**
+ * Flags that are not copied from the command line to the node's CLI tool: those that rmqctl handles itself, and --node,
+ * --vhost and --timeout, which come from `forwardedFlags` instead, since a profile or a variable may set them.
+ */
 const omittedFlags = new Set([
   ...Object.keys({...connectionFlags, ...yesFlag}),
   ...['script-name', 'aliases-file', 'node', 'vhost', 'timeout'],
@@ -156,25 +162,27 @@ interface Token {
 interface CommandLineOptions {
   /** The name or the path of the tool. */
   program: string
-  /** The index of the secret argument, or -1. */
+  /** The index of the positional argument that holds a secret, such as the password of `add_user`; -1 if there is none. */
   secretIndex: number
   /** Whether the tool reads rmqctl's stdin. */
   readsStdin: boolean
-  /** The options by which rmqctl recognises that it has started itself; see `listMarkerFlags`. */
+  /**
+   * Extra flags by which the program of --via, if it turns out to be rmqctl again, detects the loop; see `listMarkerFlags`.
+   */
   markers: readonly string[]
   /**
-   * Whether a script has called the local tool with these very arguments, and only reached rmqctl through a symlink of that
-   * name.
+   * Whether rmqctl was called through a symlink such as `rabbitmqctl`, and passes the call on to the real tool on this
+   * machine. Secrets may then stay in argv, where the caller has already put them.
    */
   isScriptsOwnCall: boolean
 }
 
 /**
- * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only
- * rmqctl has. A secret argument is passed on the tool's stdin.
+ * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only rmqctl
+ * has. A secret argument is passed on the tool's stdin.
  *
- * @throws ToolError (64) for any other secret, unless the settings allow secrets in argv, where every user of the
- *   machine can see them
+ * @throws ToolError (64) if a secret, such as one in a flag, would remain in argv, where every user of the machine can see
+ *   it, unless `via_secrets_in_argv` or `isScriptsOwnCall` allows that
  */
 function buildToolCommandLine(
   {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,

@@ -10,11 +10,17 @@ import {ToolError} from '../../lib/errors.js'
 import {getLocalTool, listLocalTools} from './local_tools.js'
 import {readOutput} from './run.js'
 
-/** How long to wait for the node's listeners. A tool needs a few seconds to start, and 7 more to give up on a frozen node. */
+/**
+ * How long RabbitMQ's local CLI tool may take to list the listeners of its default node. It needs a few seconds to start,
+ * and 7 more seconds to give up on a frozen node.
+ */
 const queryTimeoutMs = 30_000
 const connectTimeoutMs = 1000
 
-/** The error (69) for a local CLI tool that is not run without -n, because its default node may be another broker. */
+/**
+ * The error (69) that asks for -n, because the default node of RabbitMQ's local CLI tools may not be the broker at rmqctl's
+ * URL.
+ */
 export class NodeNameRequired extends ToolError {
   constructor(summary: string) {
     super({summary, detail: 'name the node with -n NAME@HOST.'}, 'unavailable')
@@ -31,9 +37,9 @@ interface DefaultNodeOptions {
 }
 
 /**
- * Checks that the default node of the local CLI tools is the broker at the URL. Accepts a node that has a management
- * listener on the port of a URL, and one that may get it later: a node that is down, stopped or booting, or that has no
- * management listener while the port is free.
+ * Checks that the node that RabbitMQ's local CLI tools use without -n is the broker at `options.urls`. The node passes if
+ * its management listener has the port of one of these URLs. It also passes if nothing shows a mismatch: it is down, stopped
+ * or booting, or it has no management listener and nothing else listens at the URLs.
  *
  * @throws NodeNameRequired for any other node, or if the tool does not finish in time
  */

@@ -1,7 +1,7 @@
 /**
- * Detects that `via` has started rmqctl instead of the node's CLI tool, because a link to rmqctl hides that tool. No single
- * marker survives every template: sudo drops variables, ssh also leaves the process tree, and a sudo rule may allow only
- * an exact command line.
+ * Detects the loop in which --via starts rmqctl instead of the node's CLI tool, because `rabbitmqctl` is a symlink to
+ * rmqctl. The calling rmqctl leaves up to three markers, since each can fail: an environment variable (which sudo drops),
+ * its process title (invisible across ssh), and extra flags (which a sudo rule for an exact command line rejects).
  */
 
 import {listAncestorNames} from '../../lib/processes.js'
@@ -26,10 +26,10 @@ export function countDelegations(env: NodeJS.ProcessEnv): number {
 }
 
 /**
- * Runs the program of --via with a marker in this process's title and in the environment, so that a nested rmqctl can detect
- * the loop.
+ * Runs the program of --via with a marker in this process's title and in the environment. If that program turns out to be
+ * rmqctl again, the markers keep it from delegating endlessly.
  *
- * @param run must start it with the environment that it is given
+ * @param run starts the program, and must pass on the `env` parameter, which holds the marker
  */
 export async function whileDelegating<T>(
   env: NodeJS.ProcessEnv,
@@ -46,8 +46,9 @@ export async function whileDelegating<T>(
 }
 
 /**
- * Returns the options to add to a --via command line, so that rmqctl notices if it has started itself. They are needed only
- * where `countDelegations` cannot see such a loop: through ssh, or through a sudo that is not a known ancestor process.
+ * Returns the flags to add to a --via command line, so that the started program can detect a loop if it is rmqctl again.
+ * There are none unless this rmqctl may itself be part of a loop that `countDelegations` cannot see: it runs in an ssh
+ * session and uses ssh again, or SUDO_COMMAND is set although no sudo is visible among its ancestor processes.
  */
 export function listMarkerFlags(env: NodeJS.ProcessEnv, tool: string, usesSsh: boolean): string[] {
   const ancestors = listAncestorNames()

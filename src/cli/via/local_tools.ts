@@ -10,8 +10,9 @@ const entryPoints = ['run.cjs', 'rmqctl']
 const maxWrapperBytes = 1024
 
 /**
- * Lists the paths of the programs in PATH that have the name of one of RabbitMQ's CLI tools, without links to rmqctl and the
- * wrapper scripts of its guides. Any other wrapper is recognised only when it starts rmqctl; see `runHiddenTool`.
+ * Lists the paths of the programs in PATH that are named `tool`, such as `rabbitmqctl`. It omits symlinks to rmqctl, and
+ * short wrapper scripts that contain `rmqctl --script-name`. Other wrappers for rmqctl are not detected here; see
+ * `runHiddenTool`.
  */
 export const listLocalTools = (env: NodeJS.ProcessEnv, tool: string): string[] =>
   listExecutables(env, tool).filter((path) => !isRmqctl(path))

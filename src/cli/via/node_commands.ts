@@ -36,7 +36,8 @@ export function parseExecFlag(text: string): ViaTemplate {
  * Builds the command lines that restart a node and, with --via, drain and revive it.
  *
  * @param node a full node name
- * @throws ConfigError (78) if a program is missing, or the name is not safe to pass to it
+ * @throws ConfigError (78) if the program of --exec or --via is missing, or if `node` has characters that a shell or the
+ *   program could misread, such as `;` or a leading `-`
  */
 export async function resolveNodeCommands(
   context: Context,

@@ -20,13 +20,16 @@ const denialTexts = {
  */
 export class NodeTool {
   /**
-   * The API connection from which the node's CLI tool may take over; `undefined` if the command must not fall back to the
-   * tool.
+   * The command's connection to the management API, if the node's CLI tool may run the command when the API cannot.
+   * `undefined` disables that fallback.
    */
   fallbackFor: Connection | undefined
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
-  /** Whether the API has accepted the first request, after which the command may have consumed stdin. */
+  /**
+   * Whether the request of `assertApiResponds` has succeeded. From then on, the command may have consumed stdin, so a CLI
+   * tool that needs stdin can no longer take over after a denial of access.
+   */
   #hasResponded = false
   #servingNode: string | undefined
   readonly #command: {readonly context: Context}
@@ -38,16 +41,17 @@ export class NodeTool {
   }
 
   /**
-   * Whether `via` is set. With only --kubernetes, the tool runs just the commands that would otherwise fail, since many
-   * users may not use `kubectl exec`.
+   * Whether `via` is set explicitly, which `prefer` requires. --kubernetes alone also reaches the node's CLI tool, but is
+   * used only for commands that would otherwise fail, since many users lack the permission for `kubectl exec`.
    */
   get #hasVia(): boolean {
     return this.fallbackFor?.settings.via !== undefined
   }
 
   /**
-   * Whether the tool may take over after the API has denied access. A script for rabbitmqctl does not know that rmqctl
-   * logs in, so it may change that user's password or permissions.
+   * Whether the node's CLI tool may run the command after the API has denied access: only in compatibility mode, and if
+   * `via` is meant for the broker at the URL. A script written for rabbitmqctl, which needs no login, may lock rmqctl out by
+   * changing the password or permissions of the user that rmqctl logs in as.
    */
   get #mayBypassLogin(): boolean {
     return (
@@ -56,9 +60,9 @@ export class NodeTool {
   }
 
   /**
-   * Builds the tool's command line.
+   * Builds the command line for the node's CLI tool.
    *
-   * @param reason why the management API does not do it, as a clause
+   * @param reason why the management API cannot run the command, as a clause
    * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
    */
   async plan(reason?: string): Promise<ViaCall> {
@@ -75,7 +79,11 @@ export class NodeTool {
     return (await import('./call.js')).createViaRequiredError(this.#command.context, this.#commandLine, reason, notes)
   }
 
-  /** Runs the tool. @throws AlreadyReported if the tool fails */
+  /**
+   * Runs the node's CLI tool, or only prints its command line if `call.isPreview` is set.
+   *
+   * @throws AlreadyReported if the tool fails
+   */
   async run(call: ViaCall): Promise<void> {
     const {context} = this.#command
     await (await import('./run.js')).runProgram(context, call)
@@ -83,7 +91,8 @@ export class NodeTool {
   }
 
   /**
-   * Hands the whole command to the tool, if --via reaches it. Otherwise the command continues.
+   * Abandons the management API in favour of the node's CLI tool, if `via` is set and the tool can run the command.
+   * Otherwise it returns, and the command continues over HTTP.
    *
    * @param limitation what the management API lacks, such as `cannot force a deletion`
    * @throws MissingFromApi, upon which `takeOverAfter` runs the tool
@@ -119,7 +128,13 @@ export class NodeTool {
     this.#servingNode = response?.node
   }
 
-  /** Has the tool run a command that has failed over HTTP. @throws the error, if the tool would not help */
+  /**
+   * Has the node's CLI tool run a command that has failed because the API lacks a feature, is unreachable or has denied
+   * access.
+   *
+   * @throws `error` itself if it has another cause, if the tool cannot run the command, or if the command has already made a
+   *   change
+   */
   async takeOverAfter(error: unknown): Promise<void> {
     const {io} = this.#command.context
     const denial = await this.#describeDenial(error)
@@ -135,7 +150,10 @@ export class NodeTool {
     await this.run(call)
   }
 
-  /** Describes a denial of access as a clause, if the tool may take over after it. */
+  /**
+   * Describes how the API has denied access, as the reason for falling back to the node's CLI tool. Returns `undefined` if
+   * `error` is no denial, if `#mayBypassLogin` is false, or if the tool needs stdin, which the command may have consumed.
+   */
   async #describeDenial(error: unknown): Promise<string | undefined> {
     if (!this.#mayBypassLogin || !this.fallbackFor?.isOpen) return undefined
     if (this.#commandLine.readsStdin && this.#hasResponded) return undefined

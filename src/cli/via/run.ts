@@ -38,11 +38,11 @@ const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignal
 const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit' : 'ignore')
 
 /**
- * Runs a program in place of rmqctl: it writes to stdout and stderr, receives the signals, and determines the exit code.
- * A preview prints the redacted command line instead.
+ * Runs the program of --via in place of rmqctl: the program writes to stdout and stderr, receives the signals, and
+ * determines the exit code. With `call.isPreview` (--dry-run), the redacted command line is printed instead.
  *
  * @throws AlreadyReported if the program fails, ToolError (69) if it cannot be started
- * @throws ConfigError (78) if `via` has started this process
+ * @throws ConfigError (78) if this rmqctl was itself started by the --via of another, which would loop
  */
 export async function runProgram({io, env}: Context, call: ViaCall): Promise<void> {
   if (call.isPreview) return io.logVerbatim(shellJoin(call.redactedArgv))
@@ -54,11 +54,13 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
 }
 
 /**
- * Runs RabbitMQ's real CLI tool after --via has started a symlink to rmqctl that comes earlier in PATH. A wrapper script for
- * rmqctl is recognised only when it starts rmqctl again, which then tries the next program in PATH.
+ * Runs RabbitMQ's real CLI tool when --via has started this rmqctl by mistake, through a symlink or wrapper script named
+ * `tool` that comes earlier in PATH. If the chosen program is yet another wrapper, the rmqctl that it starts tries the next
+ * in PATH.
  *
  * @param linkCount how many programs with the name of the tool have turned out to be rmqctl
- * @throws ConfigError (78) if PATH has no further one, and as `runProgram` does
+ * @throws ConfigError (78) if PATH has no further program named `tool`
+ * @throws AlreadyReported if the tool fails, ToolError (69) if it cannot be started
  */
 export async function runHiddenTool(
   {io, env}: Context,
@@ -117,10 +119,11 @@ async function runInPlace(
 const killGraceMs = 5000
 
 /**
- * Runs a program as one step of a command. Its output goes to stderr, so that stdout has only the result. It inherits
- * the file descriptor, since a daemon that it starts would outlive a pipe.
+ * Runs an external program, such as that of `rolling_restart --exec`. Its output goes to rmqctl's stderr, so that stdout has
+ * only rmqctl's result. The program inherits stderr instead of getting a pipe, since it may start a daemon that outlives
+ * rmqctl.
  *
- * @returns how it failed, such as `exited with 1`, or `undefined` if it succeeded
+ * @returns how the program failed, such as `exited with 1`, or `undefined` if it succeeded
  * @throws ToolError (69) if it cannot be started
  */
 export async function runStep(

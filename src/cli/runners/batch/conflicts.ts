@@ -1,12 +1,15 @@
 /**
- * Decides which lines of a batch may run at the same time. Objects of different kinds affect each other in too many ways:
- * a permission allows a deletion, a shovel redeclares its queue, a policy moves messages, and a new virtual host can have
- * default users. So only lines of one group overlap, and only if they name different objects.
+ * Decides which lines of a batch may run at the same time: only those that change the same category of object
+ * (`LineAccess.group`, such as `users`) and name different objects. Across categories, the order matters in too many ways to
+ * track. For example, one line may grant the permission that the next needs to delete a queue.
  */
 
 /** The objects that a command changes or depends on. */
 export interface LineAccess {
-  /** Only commands of the same group may run at the same time. A command without a group runs alone. */
+  /**
+   * The category of objects that the command changes, such as `users` or `queues`. Only commands of one category may run at
+   * the same time, and a command without one runs alone.
+   */
   group?: string
   changes: readonly string[]
   /** Objects that must exist, and that no other command may change at the same time. */
@@ -72,7 +75,7 @@ const rules: Readonly<Record<string, Rule>> = {
   clear_global_parameter: globalParameter,
 }
 
-/** The access of a command that may change anything, and therefore runs alone. */
+/** The `LineAccess` of a batch line that may change anything. It has no `group`, so no other line runs at the same time. */
 export const unrestrictedAccess: LineAccess = {changes: [], dependencies: []}
 
 /** Returns the objects that a line of a batch changes or depends on. @param id the command's id, with its topic */
@@ -83,8 +86,8 @@ export function getLineAccess(id: string, vhost: string, [name, ...values]: read
 }
 
 /**
- * Whether a command can take something away. Every change but a creation or a grant counts: a policy can drop messages,
- * and tags replace the old ones.
+ * Whether a write command in a batch may remove an object, a right or messages. All are assumed to, except the `add_…`
+ * commands and a `set_permissions` that grants something. For example, `set_policy` can drop messages.
  */
 function mayRemove(id: string, values: readonly string[]): boolean {
   if (id === 'set_permissions') return values.every((pattern) => pattern === '' || pattern === '^$')
@@ -92,8 +95,9 @@ function mayRemove(id: string, values: readonly string[]): boolean {
 }
 
 /**
- * Makes a command run alone if it changes the user that the batch logs in as, or if it is a removal that a failure of
- * an earlier line has to prevent.
+ * Returns `unrestrictedAccess`, so that a batch line runs alone, if the line changes the user that the batch logs in as, or
+ * if it removes something and the batch stops at the first failure: a removal must not start while an earlier line may still
+ * fail. Otherwise it returns `access`.
  */
 export function restrictAccess(
   access: LineAccess,

@@ -13,7 +13,7 @@ export const toJobRow = ({line, redactedArgv: labels, exitCode, capture}: BatchJ
   ['stderr', capture.stderr],
 ]
 
-/** Prints the output of the commands in their order. */
+/** Prints the captured output of a batch's commands in the order of their lines, even if they finish in another order. */
 export class BatchPrinter {
   #next = 0
   #isDue = false
@@ -33,7 +33,7 @@ export class BatchPrinter {
     setImmediate(() => this.flush())
   }
 
-  /** Prints the output up to the first command that is not done. */
+  /** Prints the pending output of finished batch lines in order, stopping at the first line that has not finished. */
   flush(): void {
     this.#isDue = false
     for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) {
@@ -59,9 +59,9 @@ export class BatchPrinter {
 }
 
 /**
- * Creates the error for a batch that was not completed.
+ * Creates the error that lists which lines of a batch succeeded, failed and did not run; `undefined` if all succeeded.
  *
- * @param cause why it ended early, if not because a command failed
+ * @param cause why the batch ended early, if not because a line failed
  */
 export function summarizeFailures(jobs: readonly BatchJob[], cause?: string): ToolError | undefined {
   const done = jobs.filter(({exitCode}) => exitCode === exitCodes.success)

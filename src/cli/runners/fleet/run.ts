@@ -182,8 +182,9 @@ async function toResult(output: Buffer): Promise<Json> {
 }
 
 /**
- * Returns the error to end with, unless all clusters have succeeded. Its exit code is the one that all clusters share, or
- * 2 if some merely report differences, or else 3.
+ * Returns the overall error of a command that ran on several clusters; `undefined` if it succeeded on all. If all have the
+ * same exit code, the error has that code. Otherwise it has 2 if the unsuccessful ones only found differences, as `diff`
+ * does, and else 3 (partial failure).
  */
 function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
   const codes = new Set(runs.map(({exitCode = 0}) => exitCode))
