@@ -10,8 +10,8 @@ import {
 } from '../lib/errors.js'
 
 /**
- * Defines a BrokerError class whose constructor takes only a subject, such as the name of a missing user. Commands can
- * override its message under the key `name` in their `errorTexts`.
+ * Defines a BrokerError class whose constructor takes only a subject, such as the name of a missing user. A command can
+ * override the message with an entry in its `errorTexts`, keyed by the class name given as `name`.
  */
 const defineError = (
   name: string,
@@ -141,7 +141,10 @@ export const LinkNotFound = defineError('LinkNotFound', 'unavailable', () => 'Li
 export class SuperStreamRefused extends BrokerError {
   override name = 'SuperStreamRefused'
 
-  /** @param useLegacyQuotes whether to quote charlists as Elixir did up to 1.14, like rabbitmqctl 3.10.8 */
+  /**
+   * @param useLegacyQuotes whether to quote `detail` as `'text'`, like rabbitmqctl 3.10.8 (Elixir up to 1.14), instead of
+   *   `~c"text"`
+   */
   constructor(reason: 'reference_already_exists' | 'validation_failed', detail: string, useLegacyQuotes = false) {
     const quoted = useLegacyQuotes ? `'${detail.replace(/[\\']/g, '\\$&')}'` : `~c${JSON.stringify(detail)}`
     super(detail, `{:${reason}, ${quoted}}`, 'software')

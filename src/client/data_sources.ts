@@ -27,7 +27,10 @@ export const dataSources = {
   node: {description: 'node', maxAgeMs: 0},
   tracking: {description: 'connection tracking', maxAgeMs: 0},
   healthCheck: {description: 'health check', maxAgeMs: 0},
-  /** Values that never change, but are absent until the object's first statistics. */
+  /**
+   * Values that are absent until an object, such as a connection, first emits statistics. They never change, so are never
+   * stale.
+   */
   firstStatistics: {description: 'first statistics', maxAgeMs: 0},
   statistics: {description: 'statistics', maxAgeMs: statisticsDelayMs},
 } as const

@@ -69,9 +69,10 @@ export function createReachableResult(
 }
 
 /**
- * Creates the result of a port check that has failed.
+ * Creates the CRITICAL result for listener ports of a node to which rmqctl could not connect.
  *
- * @param listeners empty if the API hides them, so that only the ports are known
+ * @param listeners the node's listeners, which describe `closedPorts`. A port without a listener is shown by its number
+ *   alone.
  */
 export function createUnreachableResult(
   node: string,

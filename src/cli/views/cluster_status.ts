@@ -20,7 +20,10 @@ export class ClusterReport {
   readonly #hasStatistics: boolean
   readonly #status: ClusterStatus
 
-  /** @param isInteractive whether the text may differ from that of rabbitmqctl */
+  /**
+   * @param isInteractive whether the report is for a person at a terminal, so that its version lines need not match those of
+   *   rabbitmqctl
+   */
   constructor(
     status: ClusterStatus,
     readonly isInteractive = false,

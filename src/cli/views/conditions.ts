@@ -10,7 +10,7 @@ import {getUnitBytes} from './units.js'
 /** A condition on a column, such as `messages<=1000`. */
 export interface Condition {
   column: string
-  /** Whether the operand is a number. The broker may report numbers with a delay. */
+  /** Whether the condition compares its column with a number, as `messages<=1000` does. */
   isNumeric: boolean
   /** The inclusive bounds that `>=`, `<=` and `=` set. */
   min?: number | undefined
@@ -95,7 +95,9 @@ interface CellTest {
   column: string
   operator: string
   operand: string
-  /** The numeric value of `operand`, if it has one. */
+  /**
+   * The right-hand side of the condition as a number, such as 1000 for `messages<=1000`; `undefined` if it is not numeric.
+   */
   number: number | undefined
   value: Term
   text: string
@@ -146,7 +148,7 @@ function parseDateMs(text: string): number | undefined {
   return Number.isNaN(time) ? undefined : time
 }
 
-/** Whether 0 is the only count that satisfies the condition. */
+/** Whether a condition accepts a count of 0 but not of 1, as `messages=0` and `consumers<1` do. */
 export const requiresZero = ({findViolation}: Condition): boolean =>
   findViolation(0) === undefined && findViolation(1) !== undefined
 
@@ -166,7 +168,7 @@ export class Selection {
     return this.conditions.flatMap(({column}) => this.#columns[column]?.requiredFields ?? [])
   }
 
-  /** Returns an explanation for each condition that the item violates. */
+  /** Returns an explanation for each `--match` or `--where` condition that a listed object, such as a queue, violates. */
   listViolations(item: unknown): string[] {
     return this.conditions.flatMap(
       ({column, findViolation}) => findViolation(readCell(this.#columns[column], item)) ?? [],

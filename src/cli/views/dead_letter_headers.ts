@@ -1,6 +1,10 @@
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 
-/** An entry of the `x-death` header, in which the latest comes first. @see https://www.rabbitmq.com/docs/dlx#effects */
+/**
+ * An entry of the `x-death` header, a list of the times that a message was dead-lettered, newest first.
+ *
+ * @see https://www.rabbitmq.com/docs/dlx#effects
+ */
 type Death = JsonObject & {
   queue: string
   reason: string
@@ -21,9 +25,10 @@ const isDeath = (value: unknown): value is Death =>
   !Number.isNaN(new Date(value.time * 1000).getTime())
 
 /**
- * Describes the `x-death` header in rows of a label and a text.
+ * Converts a message's dead-lettering history (`x-death`) to `[label, text]` rows for display.
  *
- * @returns the rows, and the headers that they do not cover: all, if `x-death` is not as the broker writes it
+ * @returns the rows, and the headers that remain to be shown. If `x-death` is absent or malformed, there are no rows and all
+ *   headers remain.
  */
 export function describeDeaths(headers: JsonObject): {rows: string[][]; otherHeaders: JsonObject} {
   const {'x-death': deaths, ...otherHeaders}: Record<string, Json> = headers

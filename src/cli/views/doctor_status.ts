@@ -5,10 +5,11 @@ import {formatFindingSentence} from '../../operations/diagnostics/text.js'
 import type {PluginResult} from '../../output/nagios.js'
 
 /**
- * Summarizes a run of `doctor` for `--formatter nagios`. The status is UNKNOWN if the cluster could not be examined.
+ * Summarises the results of `doctor` for `--formatter nagios`. The status is UNKNOWN if the cluster could not be examined.
  *
- * @param report the findings and what the user may not see; `undefined` if no endpoint was usable
- * @param ignoredCount `undefined` without --ignore
+ * @param report the problems found, and the resources that the user may not list, such as `nodes`; `undefined` if no
+ *   management URL was usable
+ * @param ignoredCount the number of problems that --ignore has suppressed; `undefined` without --ignore
  */
 export function toDoctorStatus(
   checks: readonly ConnectivityResult[],

@@ -29,6 +29,9 @@ function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
   ])
 }
 
-/** Converts the rows for JSON: objects from 4.3 on, lists of pairs before. */
+/**
+ * Converts each node's row of queue leader counts for JSON: to an object from RabbitMQ 4.3 on, and to a list of pairs
+ * before.
+ */
 const toLeaderTerms = (rows: readonly Row[], version: string): Term[] =>
   rows.map((row) => (supports(version, 'cliLeaderObjects') ? new TermMap([...row]) : row.map((pair) => [...pair])))

@@ -18,7 +18,7 @@ const summaryFields = [
 
 /**
  * Converts shovels or federation links to rows. In a human-readable table, all rows get the same columns. In other formats,
- * each row has only the fields of its link.
+ * each row has only the fields that its own shovel or federation link has.
  */
 export function toLinkRows(links: readonly LinkRecord[], format: FormatterName): Row[] {
   const rows = links.map((link) => MapRow.from(sortEntries(link)))
@@ -100,8 +100,10 @@ export function toFederationLinkRecord(link: federation.FederationLink): LinkRec
 const padHour = (timestamp: string) => timestamp.replace(/ (\d):/, ' 0$1:')
 
 /**
- * Formats rabbitmqctl's message for an unknown shovel. From 4.0 on, `delete_shovel` adds that it deletes the runtime
- * parameter of a failing shovel. rmqctl has attempted that too.
+ * Formats rabbitmqctl's message for an unknown shovel.
+ *
+ * @param mentionsParameterDeletion whether to add that the shovel's runtime parameter will be deleted, as
+ *   `rabbitmqctl delete_shovel` does from 4.0 on
  */
 export const formatShovelNotFound = (node: string, vhost: string, mentionsParameterDeletion = false) =>
   mentionsParameterDeletion

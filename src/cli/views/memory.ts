@@ -6,7 +6,10 @@ import {formatBytes} from './units.js'
 
 const toPercentage = (part: number, whole: number) => new Float(Number(((part / whole) * 100).toFixed(2)))
 
-/** The output of `memory_breakdown`, largest category first. Percentages are relative to the largest total. */
+/**
+ * The output of `memory_breakdown`, largest category first. Percentages are relative to the node's total memory, taken as
+ * the largest of the `rss`, `allocated` and `erlang` totals.
+ */
 export function toMemoryReport({total, strategy: _, ...bytesByCategory}: MemoryBreakdown, unit: string) {
   const largestTotal = Math.max(...Object.values(total))
   const categories = Object.entries(bytesByCategory as Record<string, number>)

@@ -56,15 +56,17 @@ export const truncatePayload = (message: ReceivedMessage, bytes: number): Receiv
   ...encodePayload(concatPayloads([message], '').subarray(0, bytes)),
 })
 
-/** The warning threshold of a peek: it warns if a message has fewer requeues than this left before its delivery limit. */
+/**
+ * After fetching and requeueing messages, rmqctl warns if one has fewer requeues than this left before its delivery limit.
+ */
 const fewRequeues = 6
 
 /**
- * Reports the deliveries that a peek has used up, and saves the messages that it has taken past the delivery limit to a
- * recovery file. Call it before printing them, which may end the process.
+ * Warns if a peek (fetching and requeueing) has brought messages close to the queue's delivery limit, and saves those now
+ * past the limit to a recovery file. Call it before printing the messages, because rmqctl may exit while it prints.
  *
  * @param peeked the fetched messages, which must have their whole payloads if the queue may drop them
- * @returns the messages that no queue is known to have any more, as JSON Lines, if there are any
+ * @returns the messages past the limit as JSON Lines; `undefined` if there are none, or if a dead-letter queue receives them
  */
 export async function reportPeek(
   io: Io,

@@ -12,11 +12,11 @@ export interface NodeReport {
   object: Term
   /** The report for the `erlang` formatter. */
   term: Term
-  /** What the API does not report, as clauses. */
+  /** The values missing from the report, as phrases that complete "the management API does not report …". */
   unreported: string[]
   /**
-   * The entries of `unreported` that may hide a problem; by default, all. Outside compatibility mode, only they cause a
-   * warning.
+   * The entries of `unreported` that may hide a problem, such as network partitions; by default, all. The other entries
+   * cause a warning only if rmqctl is invoked under the name of a RabbitMQ CLI tool.
    */
   unreportedHealth?: string[]
 }

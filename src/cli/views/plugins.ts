@@ -2,7 +2,10 @@ import type {Plugin} from '../../client/api/nodes/plugins.js'
 import {sortEntries} from '../../lib/byte_order.js'
 import {atom, atomMap, atoms, type Term} from '../../lib/erlang/term.js'
 
-/** A reason to list plugins with the node's CLI tool (--via). It completes the sentence "the management API …". */
+/**
+ * Why rabbitmq-plugins on the node (--via) is preferred to the API for listing plugins. The text completes the sentence "the
+ * management API …".
+ */
 export const pluginDelayLimitation = 'takes a few seconds to show that a plugin was enabled or disabled'
 
 export type PluginDetailLevel = 'minimal' | 'normal' | 'verbose'
@@ -66,7 +69,7 @@ interface UnchangedPlugins {
   isOffline: boolean
 }
 
-/** Formats the result as lines, in the words of rabbitmq-plugins. */
+/** Formats the lines that rabbitmq-plugins prints if `enable`, `disable` or `set` has no plugin to change. */
 export function formatUnchangedPlugins({action, configured, node, isOffline}: UnchangedPlugins): string[] {
   const setResult = isOffline ? `set ${configured.length} plugins.` : 'nothing to do.'
   return [
@@ -77,7 +80,10 @@ export function formatUnchangedPlugins({action, configured, node, isOffline}: Un
   ]
 }
 
-/** Returns the two terms that rabbitmq-plugins passes to a machine-readable formatter. */
+/**
+ * Returns the machine-readable output of rabbitmq-plugins if no plugin changes: the list of enabled plugins, then a summary
+ * map with keys such as `mode` and `started`.
+ */
 export const toUnchangedPluginTerms = ({action, configured, isOffline}: UnchangedPlugins): Term => [
   atoms(configured),
   toSortedAtomMap({

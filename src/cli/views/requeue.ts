@@ -7,7 +7,8 @@ import type {ResourceRef} from '../../operations/state/counts.js'
 import {fromJson} from '../../output/columns.js'
 
 /**
- * Formats how many messages each queue has received, as text, as an object and as rows.
+ * Formats how many messages `requeue_messages` has returned to each queue of origin and how many remain in `source`, as
+ * text, as an object and as rows.
  *
  * @param isLimited whether `--count` has limited the number of messages
  */
@@ -26,15 +27,19 @@ export function formatRequeueResult(source: ResourceRef, {result, requeued}: Req
   }
 }
 
-/** Returns the lines that list the queues to which messages are requeued only if the user confirms them. */
+/**
+ * Returns a heading and a line for each queue that message headers name as their origin, but that does not dead-letter to
+ * `source`. Headers can be forged, so the user must confirm requeueing to these queues.
+ */
 export const describeUntrusted = (source: string, queues: readonly string[]): string[] => [
   `Headers, which a publisher can forge, name queues that do not dead-letter to '${source}':`,
   ...queues.toSorted().map((name) => `  ${name}`),
 ]
 
 /**
- * Creates the error for messages that were not requeued, because their original queue is unknown or unconfirmed. The exit
- * code is 2 if nothing was moved for lack of a confirmation, and otherwise 3.
+ * Creates the error for messages that were not requeued, because their original queue is unknown, or because the user has
+ * not agreed (--yes) to an original queue that only a forgeable header names. The exit code is 2 if nothing was moved for
+ * lack of that agreement, and otherwise 3.
  */
 export function createRemainderError(
   client: HttpClient,

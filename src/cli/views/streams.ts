@@ -1,7 +1,7 @@
 import type {StreamClient} from '../../client/api/streams/index.js'
 import {column, fromAtoms, pidColumn} from '../../output/columns.js'
 
-/** The columns that publishers and consumers share. */
+/** The columns that the lists of stream publishers and stream consumers share. */
 export const streamColumns = {
   stream: column<StreamClient>(['queue.name'], ({queue}) => queue.name),
   node: column<StreamClient>(['connection_details.node'], ({connection_details: {node}}) => fromAtoms(node)),

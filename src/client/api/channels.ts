@@ -35,7 +35,7 @@ export interface Channel {
  *
  * @param fields the response fields to request
  * @param vhost defaults to all virtual hosts
- * @param sampling the query parameters that select the period of rates
+ * @param sampling the query parameters that set the period over which rates are averaged, such as `msg_rates_age`
  */
 export const list = (client: HttpClient, fields: string[], vhost?: string, sampling?: object) =>
   listFromStatistics<Channel>(client, 'channels', {vhost, fields, sampling}, {name: 'string'})

@@ -64,10 +64,11 @@ export async function listListeners(client: HttpClient, node: string): Promise<L
 }
 
 /**
- * Returns the boot state of a node: `GET /api/nodes` and the requests of `findListener`. A running node has booted once
- * its clustering listener is open; only the client listeners open later.
+ * Returns the boot state of a node: `GET /api/nodes` and the requests of `findListener`. A running node has booted once its
+ * clustering listener is open; only the client listeners open later.
  *
- * @throws ToolError (77) if the user lacks the monitoring tag, (69) for another node if statistics are disabled
+ * @throws ToolError (77) if the user lacks the monitoring tag, (69) if `name` is not the serving node and statistics are
+ *   disabled
  */
 export async function getBootState(client: HttpClient, name: string): Promise<'booted' | 'booting' | 'stopped'> {
   const [{values}, running] = await Promise.all([
@@ -81,7 +82,8 @@ export async function getBootState(client: HttpClient, name: string): Promise<'b
 
 interface FoundListeners<K extends 'port' | 'protocol'> {
   /**
-   * The ports or protocols on which the node listens. If they include the requested value, the list may be incomplete.
+   * The ports or protocols on which the node listens. If the node has the one that `findListener` was asked for, the others
+   * may be omitted.
    */
   values: Listener[K][]
   listeners?: Listener[]
@@ -89,10 +91,11 @@ interface FoundListeners<K extends 'port' | 'protocol'> {
 
 /**
  * Looks for a listener of a node by its port or protocol. The serving node is asked with
- * `GET /api/health/checks/{field}-listener/{value}`, whose failure lists the values that it has. `listListeners` is the
- * fallback, because it makes a large broker add up all its statistics.
+ * `GET /api/health/checks/{field}-listener/{value}`, whose failure lists the node's ports or protocols. Only for other
+ * nodes, or if the version lacks that check, does it rely on `listListeners`, which makes a large broker add up all its
+ * statistics.
  *
- * @param needsDetails whether to add `listeners` if the listener is missing, unless statistics are disabled
+ * @param needsDetails whether to return all the node's `listeners` too if none matches, which needs statistics
  * @throws the errors of `listListeners`
  */
 export async function findListener<K extends 'port' | 'protocol'>(

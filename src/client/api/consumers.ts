@@ -91,9 +91,9 @@ export async function countByQueue(client: HttpClient, vhost: string): Promise<M
 }
 
 /**
- * Lists queues with message and consumer counts that are recent enough to decide on a deletion:
- * `GET /api/queues/{vhost}` and `GET /api/consumers/{vhost}`. Queue statistics lag by up to ten seconds, so they are
- * avoided where possible.
+ * Lists queues with the freshest message and consumer counts available, to decide which are empty or unused and may be
+ * deleted: `GET /api/queues/{vhost}` and `GET /api/consumers/{vhost}`. Queue statistics lag by up to ten seconds, so they
+ * are avoided where possible.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -102,8 +102,9 @@ export async function listQueuesWithCounts(client: HttpClient, vhost: string, fi
 }
 
 /**
- * Fetches a few named queues with counts that are recent enough to decide on a deletion: `GET /api/queues/{vhost}/{name}`
- * for each. Returns `undefined` if only a listing of the virtual host has reliable counts for them; see `listNamed`.
+ * Fetches a few named queues with the freshest message and consumer counts available, to decide which are empty or unused
+ * and may be deleted: `GET /api/queues/{vhost}/{name}` for each. Returns `undefined` if only a listing of the virtual host
+ * has reliable counts for them; see `listNamed`.
  */
 export const listNamedQueuesWithCounts = (
   client: HttpClient,

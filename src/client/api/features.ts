@@ -25,8 +25,8 @@ export const listFlags = (client: HttpClient) =>
   emptyIfUnsupported(client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'}))
 
 /**
- * The feature flag that makes Khepri the metadata store. 3.13 has a flag of the same name, so 4.2.5 enables it even in
- * a mixed-version cluster. Some nodes then reject every login.
+ * The feature flag that makes Khepri the metadata store. It must not be enabled while nodes run different versions: a 4.2.5
+ * node allows that, because 3.13 nodes have a flag of the same name, but some nodes then reject every login.
  */
 const khepriFlag = 'khepri_db'
 
@@ -61,12 +61,12 @@ export async function enableFlag(client: HttpClient, name: string, hasOptedIn: b
 }
 
 /**
- * Enables all stable feature flags: `PUT /api/feature-flags/{name}/enable` for each. All preconditions are checked
- * before the first request.
+ * Enables all stable feature flags: `PUT /api/feature-flags/{name}/enable` for each. Before enabling any, checks that all
+ * nodes support them and run the same version.
  *
  * @returns the names of the flags that were not enabled before
  * @throws FeatureFlagUnsupported (64) if a node lacks one of them
- * @throws ToolError (69) unless all nodes are known to run the same version, or with the broker's message
+ * @throws ToolError (69) unless all nodes are known to run the same version, or if the broker rejects a flag
  */
 export async function enableAllFlags(client: HttpClient): Promise<string[]> {
   const pending = await listPendingFlags(client)

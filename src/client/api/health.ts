@@ -105,7 +105,8 @@ export async function listLocalAlarms(client: HttpClient, node: string | undefin
 }
 
 /**
- * Replaces the alarms in the statistics of running nodes with the current ones: `GET /api/health/checks/alarms`.
+ * Replaces `mem_alarm` and `disk_free_alarm` of running nodes, which may be seconds old, with the current values from
+ * `GET /api/health/checks/alarms`.
  *
  * @param listed the nodes of `GET /api/nodes`. If it is a promise, the two requests run in parallel
  */

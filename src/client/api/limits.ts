@@ -45,8 +45,8 @@ export async function getForVhost(client: HttpClient, vhost: string): Promise<Li
 }
 
 /**
- * Lists the virtual hosts that have limits: `GET /api/vhost-limits`, or `GET /api/vhost-limits/{vhost}` for each of a
- * few.
+ * Lists the virtual hosts that have limits: `GET /api/vhost-limits`, or `GET /api/vhost-limits/{vhost}` for each of up to
+ * `maxNamedObjects` names.
  *
  * @param names the virtual hosts to read; by default, all
  */
@@ -118,8 +118,8 @@ export async function listForUsers(client: HttpClient): Promise<UserLimits[]> {
 }
 
 /**
- * Sets limits of a user and keeps its other limits: `PUT /api/user-limits/{user}/{name}` for each. Limits that the
- * broker may reject are sent first, so that a rejection usually leaves the user unchanged.
+ * Sets limits of a user and keeps its other limits: `PUT /api/user-limits/{user}/{name}` for each. Limits whose name or
+ * value looks invalid are sent first, so that a rejection usually leaves the user unchanged.
  *
  * @throws UserNotFound (69)
  * @throws ToolError (69) with the broker's message if it rejects a limit, (3) if others were already set
@@ -178,8 +178,9 @@ const findUnknownTerm = (error: unknown) =>
   HttpError.is(error, 400) ? /^Unrecognised terms \[(.*)\] in user-limits$/s.exec(error.reason)?.[1] : undefined
 
 /**
- * Returns the error for rejected user limits. rabbitmqctl reports all unknown limits in one error, so each unknown limit
- * is sent in turn to collect the broker's reasons. The broker rejects each of these requests, so no limit changes.
+ * Returns the error for rejected user limits. rabbitmqctl reports all unknown limit names in one error, but the API takes
+ * one limit per request, so each unknown one is sent in turn to collect the broker's messages. The broker rejects each of
+ * these requests, so no limit changes.
  */
 async function combineUnknownLimitErrors(
   client: HttpClient,

@@ -16,12 +16,15 @@ import {noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
-/** The errors that leave open whether a requested object exists. `findOrList` then falls back to a listing. */
+/**
+ * The errors after which it is unknown whether an object requested by name exists. `findOrList` then lists all objects of
+ * its type instead.
+ */
 const inconclusiveErrors = [HttpError, InvalidName, MissingFromApi, UnsupportedFeature, BrokerError, QueueUnavailable]
 
 /**
- * Fetches a few objects one by one. Lists them if there are many, or if a request cannot tell whether one exists, as
- * for the name `..` or for a queue whose node is down.
+ * Fetches the object for each key with `find`. Calls `list` instead if there are more than `maxNamedObjects` keys, or if a
+ * request cannot tell whether one exists, as for the name `..` or for a queue whose node is down.
  *
  * @param find returns `undefined` only for an object that is known not to exist
  * @returns the requested objects that exist, or the whole listing
@@ -41,8 +44,8 @@ export async function findOrList<Key, T>(
 }
 
 /**
- * Fetches those of the named virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are few and the user
- * may read them, or else `GET /api/vhosts`.
+ * Fetches those of the named virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are at most
+ * `maxNamedObjects` and the user may read them, or else `GET /api/vhosts`.
  */
 export async function listNamedVhosts(
   client: HttpClient,
@@ -66,8 +69,8 @@ export async function listNamedVhosts(
 }
 
 /**
- * Lists the objects of one virtual host, or of all if the broker refuses that. Only the cluster-wide list tells an
- * unknown virtual host from a disabled plugin, and it needs no permissions in the virtual host.
+ * Lists objects such as shovels in one virtual host, and falls back to the cluster-wide list after a 401, 403 or 404. That
+ * list needs no permissions in the virtual host, and shows whether a 404 meant an unknown virtual host or a disabled plugin.
  *
  * @param list gets `undefined` for all virtual hosts
  * @returns may include the items of other virtual hosts

@@ -6,8 +6,8 @@ interface NewObjects<List, Item> {
   initial: List
   list(): Promise<List>
   /**
-   * Selects the objects that lack statistics. It must omit objects that were not in the `initial` list, or a steady supply
-   * of new objects would prolong the wait.
+   * Selects the listed queues or connections that have no statistics yet. It must omit those that were not in the `initial`
+   * list, or a steady supply of new ones would prolong the wait in `awaitNewObjects`.
    */
   selectPending(listed: List): Item[]
   /** Requests one object, and tells whether it still exists without statistics. It may throw for 404. */
@@ -17,19 +17,22 @@ interface NewObjects<List, Item> {
 }
 
 /**
- * The most new objects that are polled individually for their first statistics. A node collects the statistics of all its
- * objects at once, so a few are enough.
+ * The maximum number of new queues or connections that are polled individually for their first statistics. A node collects
+ * the statistics of all its objects at once, so a few are enough.
  */
 const maxPolledObjects = 8
 
-/** The errors that leave the state of a polled object unknown. Polling then stops, and the whole list is requested again. */
+/**
+ * The errors after which it is unknown whether a new queue or connection has statistics. `awaitNewObjects` then stops
+ * polling them individually, and requests the whole list again.
+ */
 const inconclusiveErrors = [HttpError, InvalidName, UnexpectedResponse]
 
 /**
  * Waits for the first statistics of the new objects in a list, such as that of `GET /api/connections`. It polls one of them
- * at a time, and then repeats the list, so that no row is older than the wait.
+ * at a time, and then requests the whole list again, so that the other objects are up to date too.
  *
- * @returns the last list, which still has pending objects if the timeout has expired
+ * @returns the last list, which still has objects without statistics if the timeout has expired
  */
 export async function awaitNewObjects<List, Item>(objects: NewObjects<List, Item>): Promise<List> {
   const {initial, list, selectPending, isPending, intervalMs, timeoutMs} = objects

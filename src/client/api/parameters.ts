@@ -22,12 +22,12 @@ export type GlobalParameter = {
 }
 
 /**
- * Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters[/{component}]`. Any
- * policymaker can make that response too large or too deep to read; they then come from
+ * Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters[/{component}]`. If a stored
+ * value makes that response too large or too deeply nested to parse, each parameter is fetched with
  * `GET /api/parameters/{component}/{vhost}/{name}`.
  *
- * @param requiredVhosts the virtual hosts whose parameters must be readable; `undefined` for all. Other unreadable ones
- *   are omitted.
+ * @param requiredVhosts the virtual hosts whose parameters must be readable; `undefined` for all. Other unreadable ones are
+ *   omitted.
  * @param component such as `shovel`; by default, all components
  * @throws ToolError (69) with the path of a required parameter that is unreadable
  */
@@ -126,10 +126,11 @@ export const listGlobal = (client: HttpClient) =>
   client.list<GlobalParameter>('/global-parameters', {}, {name: 'string'})
 
 /**
- * Lists the global parameters whose names have a prefix: `GET /api/global-parameters`. Any policymaker can make that
- * response too large or too deep to read; the values then come from `GET /api/global-parameters/{name}`.
+ * Lists the global parameters whose names have a prefix: `GET /api/global-parameters`. If a stored value makes that response
+ * too large or too deeply nested to parse, each parameter is fetched with `GET /api/global-parameters/{name}`.
  *
- * @returns `null` as the value if it is unreadable, or unsafe to traverse
+ * @returns `null` as the value if it is unreadable, or is nested more than 50 levels deep or has inherited fields (see
+ *   `isPlain`)
  */
 export async function listGlobalByPrefix(client: HttpClient, prefix: string): Promise<GlobalParameter[]> {
   const all = await ifReadable(listGlobal(client))
@@ -146,7 +147,9 @@ export async function listGlobalByPrefix(client: HttpClient, prefix: string): Pr
 const ifReadable = <T>(request: Promise<T>) =>
   request.catch(ignoreError(UnexpectedResponse)).catch(ignoreError(TooLarge))
 
-/** Whether a value is shallow and has no inherited fields, which the key `__proto__` can cause. */
+/**
+ * Whether a JSON value is nested at most 50 levels deep, and has no object whose prototype a `__proto__` key has replaced.
+ */
 function isPlain(value: Json, depth = 0): boolean {
   if (!isObject(value) && !Array.isArray(value)) return true
   const hasOwnFields = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype

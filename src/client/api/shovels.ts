@@ -38,7 +38,9 @@ export interface Shovel {
   dest_queue?: string
   dest_exchange?: string
   dest_exchange_key?: string
-  /** The number of messages left to forward. This and the next three fields exist from 4.1 on. */
+  /**
+   * The number of messages left to forward. This field, `remaining_unacked`, `pending` and `forwarded` exist from 4.1 on.
+   */
   remaining?: number | 'unlimited'
   remaining_unacked?: number | 'unlimited'
   /** The number of messages waiting to be forwarded. */
@@ -115,11 +117,12 @@ export async function listInaccessibleVhosts(client: HttpClient, onlyVhost?: str
 
 /**
  * Lists the dynamic shovels that have a parameter but no status: `GET /api/parameters/shovel`. The broker stores a shovel
- * without starting it if the client disconnects during the request, or if the supervisor has crashed. Setting the same
- * value again does not start it (4.2.5).
+ * without starting it if the client disconnects during the request, or if the supervisor has crashed. Setting the same value
+ * again does not start it (4.2.5).
  *
  * @param statuses the result of `list`
- * @returns `undefined` if it is unknown whether the user may see the missing statuses
+ * @returns `undefined` if the user is an administrator whose permissions the API does not know, as with OAuth 2: a missing
+ *   status may then merely be hidden
  * @throws HttpError (77) without the policymaker tag
  */
 export async function listUnstarted(
@@ -169,11 +172,11 @@ export function parseUri(uri: string): {address: string; vhost: string} | undefi
 }
 
 /**
- * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. It replaces a shovel of the same name, and
- * deletes one that fails to start.
+ * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. It replaces a shovel of the same name, and deletes
+ * one that fails to start.
  *
- * An administrator without permissions in a virtual host of the shovel falls back to `POST /api/definitions`, after which
- * the broker runs the garbage collector on all its processes.
+ * For an administrator without permissions in a virtual host of the shovel, it uses `POST /api/definitions`. That is only a
+ * fallback, because an import makes the broker garbage-collect all its processes.
  *
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already

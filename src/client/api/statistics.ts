@@ -23,12 +23,12 @@ export const noStatistics = {disable_stats: 'true'} as const
 export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
 /**
- * Whether management statistics are enabled on the serving node. They are disabled in the plain Docker image, for
- * example. The result is not cached, because another node may serve the next request.
+ * Whether management statistics are enabled on the serving node. They are disabled in the plain Docker image, for example.
+ * The result is not cached, because another node may serve the next request.
  *
- * `GET /api/overview` states it, but sums up all statistics whatever its `columns` are. So a user with the monitoring
- * tag sends a request that sums up nothing: `GET /api/channels/none`, or from 4.3 on `GET /api/nodes`. For other users,
- * the lookup of an unknown channel crashes (3.10.8 to 4.3.6).
+ * `GET /api/overview` has the answer in `disable_stats`, but is slow on a large broker. For a user with the monitoring tag,
+ * it is inferred from the error for a made-up channel (`GET /api/channels/none`), or from 4.3 on from the uptimes in
+ * `GET /api/nodes`. Other users need the overview, because the broker fails on their channel lookup (3.10.8 to 4.3.6).
  */
 export async function hasStatistics(client: HttpClient): Promise<boolean> {
   if (session.canMonitor(await session.whoami(client))) {
@@ -59,12 +59,11 @@ export const hasRates = async (client: HttpClient) =>
   (await client.get<{rates_mode?: string}>('/overview', {columns: 'rates_mode', ...noStatistics})).rates_mode !== 'none'
 
 /**
- * Sets the message rates that queues or channels lack to 0, because the broker omits the rate of an event that it has
- * never counted. They stay unknown if rates are not collected, which takes the request of `hasRates`:
- * `GET /api/overview`.
+ * Sets the message rates that queues or channels lack to 0, because the broker omits the rate of an event that it has never
+ * counted. They stay unknown if rates are not collected, according to `GET /api/overview`.
  *
- * Do not select objects to delete by the result. The broker counts neither dead letters nor the traffic of AMQP 1.0
- * clients (4.2.5), so such a queue may be busy.
+ * Do not select objects to delete by the result. The broker counts neither dead letters nor the traffic of AMQP 1.0 clients
+ * (4.2.5), so a queue whose rates are 0 may be busy.
  *
  * @param fields the requested fields. Only the rates among them are set, such as `message_stats.ack_details.rate`.
  * @param marker a field that an item has as soon as it has statistics. Other items are returned unchanged.

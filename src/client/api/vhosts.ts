@@ -111,10 +111,11 @@ const isListed = async (client: HttpClient, name: string) => (await listNames(cl
 
 /**
  * Creates a virtual host, unless it exists: `POST /api/definitions`, which the broker completes even if the client is
- * killed. An interrupted `PUT /api/vhosts/{name}` would leave a virtual host that is not running and never gets its
- * built-in exchanges (3.10.8 to 4.3.6).
+ * killed. An interrupted `PUT /api/vhosts/{name}` would leave a virtual host that is not running and never gets its built-in
+ * exchanges (3.10.8 to 4.3.6).
  *
- * @throws ToolError (65) if the API would alter a tag or the broker rejects the virtual host, (64) at `vhost_max`
+ * @throws ToolError (65) if the API would trim or corrupt a tag or the broker rejects the virtual host, (64) if the limit
+ *   `vhost_max` has been reached
  * @throws UnsupportedFeature (69) for metadata that the RabbitMQ version would ignore
  * @throws PermissionCleanupError (3)
  */
@@ -170,8 +171,8 @@ export interface VhostChange extends VhostMetadata {
  * description and tags and, on 4.3.6, reset the default queue type to classic, so all of them are sent back.
  *
  * @throws VhostNotFound (65)
- * @throws ToolError (65) if the API would alter a tag, (69) if the RabbitMQ version cannot change the default queue
- *   type or the API does not return the metadata, (70) if the virtual host was deleted concurrently
+ * @throws ToolError (65) if the API would trim or corrupt a tag, (69) if the RabbitMQ version cannot change the default
+ *   queue type or the API does not return the metadata, (70) if the virtual host was deleted concurrently
  */
 export async function update(client: HttpClient, name: string, change: VhostChange): Promise<void> {
   const vhostPath = path`/vhosts/${name}`
@@ -279,8 +280,9 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 }
 
 /**
- * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. If the name is not a
- * valid path segment, filters them from `GET /api/{resource}`. There are none if the RabbitMQ version lacks the resource.
+ * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. If the virtual host's
+ * name is not a valid path segment, such as `..`, filters the objects from `GET /api/{resource}`. There are none if the
+ * RabbitMQ version lacks the resource.
  *
  * @param name `undefined` for all virtual hosts that the user can access; each item then has a `vhost` field
  * @param fetchItems requests the items at a path, with any additional fields
@@ -341,8 +343,8 @@ export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boo
   )
 
 /**
- * Checks that a list is not empty merely because the user has no access to a virtual host:
- * `GET /api/exchanges/{vhost}/amq.default`. A virtual host that is known not to exist passes, as in other lists.
+ * Checks that the user can see the contents of a virtual host, so that an empty list or a 404 from it can be trusted:
+ * `GET /api/exchanges/{vhost}/amq.default`. Does not throw for a virtual host that is known not to exist.
  *
  * @throws ToolError (77) if the user has or may have no access
  */
@@ -365,8 +367,9 @@ const denyAccess = (name: string, message: string) =>
   Object.assign(new ToolError(message, 'noPermission', {denial: 'permission'}), {deniesDefaultVhost: name === '/'})
 
 /**
- * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The
- * API also responds with 404 if the user has no access (4.3.6), so the two cases can be told apart only for some users.
+ * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The API
+ * also responds with 404 if the user has no access (4.3.6), which only administrators and monitoring users can tell from a
+ * missing virtual host.
  *
  * @returns VhostNotFound (65), or ToolError (77) if the user has or may have no access
  */
@@ -386,6 +389,9 @@ export const toListPath = (resource: string, vhost?: string) =>
 
 export type VhostResource = 'queues' | 'exchanges' | 'bindings' | 'consumers' | 'policies' | 'operator-policies'
 
-/** Lists a resource in one virtual host, or in all that the user can see: `GET /api/{resource}[/{vhost}]`. */
+/**
+ * Lists the objects of one type, such as `queues`, in one virtual host, or in all that the user can see:
+ * `GET /api/{resource}[/{vhost}]`.
+ */
 export const listVisible = <T>(client: HttpClient, resource: VhostResource, vhost?: string, query = {}) =>
   client.list<T>(toListPath(resource, vhost), query)

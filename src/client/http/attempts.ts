@@ -10,7 +10,10 @@ import {isFailedLogin, type RequestAttempt} from './response.js'
  */
 export interface GuardState {
   guard: Guard
-  /** The first write that the guard has let through and that may have taken effect. */
+  /**
+   * The first write request that passed `guard` and may have changed the broker. For later writes, `guard` is told that one
+   * has gone before.
+   */
   firstWrite?: HttpRequest
 }
 
@@ -22,7 +25,7 @@ interface AttemptOptions {
   inFlight?: Set<HttpRequest>
 }
 
-/** The statuses which show that a request has not been processed, so that it may be sent again. */
+/** The HTTP statuses that prove that the broker has not applied a write. */
 const refusalStatuses = [401, 403, 404, 429]
 
 const mayHaveTakenEffect = (attempt: RequestAttempt) =>

@@ -7,7 +7,8 @@ export class ChangeTracker {
   /** The total number of changes, if the command knows it in advance. */
   expectedCount: number | undefined
   /**
-   * The number of writes that have succeeded or whose outcome is unknown, less those that an operation has rolled back.
+   * The number of writes that have succeeded or whose outcome is unknown, less those that rmqctl has undone, as after a
+   * failed queue replacement.
    */
   effectiveCount = 0
   /** The writes that may be taking effect. A write that waits for its turn or after a 429 is not among them. */

@@ -25,13 +25,17 @@ export interface ServingNode {
 }
 
 /**
- * A check that the client runs before `put`, `post` and `delete`. If the check throws, the request is not sent.
+ * A function that vets each `put`, `post` and `delete`, for example to prevent locking out the last administrator. If the
+ * check throws, the request is not sent.
  *
  * @returns a warning to show if the change succeeds
  */
 export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promise<string | undefined>
 
-/** Settings that may differ between clients that share connections and a deadline. */
+/**
+ * The settings that a derived `HttpClient`, such as one from `withCredentials`, can change while it shares the connections
+ * and deadline of the original.
+ */
 interface ClientOverrides extends SenderOptions, ReaderOptions, WriterOptions {
   checkChange?: ChangeCheck | undefined
 }
@@ -102,7 +106,9 @@ export class HttpClient {
     return this.#failover.delays
   }
 
-  /** The estimated round-trip time: the fastest response time of the current endpoint, or infinity. */
+  /**
+   * The estimated round-trip time: the fastest response time of the current endpoint, or infinity before its first response.
+   */
   get latencyMs(): number {
     return this.#failover.current.latencyMs
   }
@@ -150,7 +156,8 @@ export class HttpClient {
   /**
    * Runs `wait`, and tells the user what it waits for if that takes long.
    *
-   * @param subject completes "Waiting for …". A function may return '' while there is progress.
+   * @param subject completes "Waiting for …". A function may return '' to hide the notice, for example while the work is
+   *   advancing.
    */
   waitFor<T>(subject: string | (() => string), wait: () => Promise<T>): Promise<T> {
     const describe = () => {
@@ -162,8 +169,8 @@ export class HttpClient {
 
   /**
    * If the setting `wait_for_statistics` is on, waits until the statistics include everything that happened before the
-   * command. It does so once, and never between the changes of a command. `get` and `list` call it for the fields that
-   * need it.
+   * command. It waits at most once, and never between two writes of a command. `get` and `list` call it if a requested field
+   * comes from the statistics.
    *
    * @returns whether it has waited
    */
@@ -304,8 +311,9 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client whose `get` and `list` throw NoResponse if the response does not begin in time. The time counts once
-   * the request has been sent and `timeoutMs` has resolved. It shares this client's connections and deadline.
+   * Returns a client whose `get` and `list` throw NoResponse if the response does not begin within `timeoutMs` of sending
+   * the request. If `timeoutMs` is a promise, the timer also waits for it to resolve before starting. The new client shares
+   * this client's connections and deadline.
    */
   withResponseTimeout(timeoutMs: number | Promise<number>): HttpClient {
     return new HttpClient(this.#failover, {...this.#overrides, responseTimeoutMs: timeoutMs})

@@ -2,7 +2,10 @@ import {clock} from '../../lib/clock.js'
 
 /** The time available to one request. */
 export interface TimeBudget {
-  /** The share of `remainingMs` that the current endpoint may use. */
+  /**
+   * The part of `remainingMs` that the request may spend on the current URL; the rest is reserved for failing over to
+   * others.
+   */
   endpointMs: number
   /** The time for this endpoint and all that have not been tried yet. */
   remainingMs: number
@@ -22,7 +25,10 @@ export function subtractElapsed(startMs: number, budget: TimeBudget | undefined)
 /** Calls `onExpire` when a request has used up its time budget. Without a budget, it never expires. */
 export class Deadline {
   isExpired = false
-  /** The limit to report in a timeout error, or 0 if there is no budget. */
+  /**
+   * The duration that a timeout error quotes: this URL's share of --timeout if time is reserved for failover, or else the
+   * full --timeout. It is 0 without a timeout.
+   */
   limitMs: number
   /** Whether the deadline has expired because the response did not begin in time; see `limitResponse`. */
   isResponseOverdue = false
@@ -39,7 +45,9 @@ export class Deadline {
     if (budget) this.#schedule(budget.endpointMs)
   }
 
-  /** Extends the deadline to include the time reserved for the other endpoints. */
+  /**
+   * Gives the request all that remains of --timeout, including the time that was reserved for failing over to other URLs.
+   */
   extend(): void {
     if (!this.#budget || this.#cancel === undefined) return
     this.limitMs = this.#budget.totalMs
@@ -47,8 +55,8 @@ export class Deadline {
   }
 
   /**
-   * Sets a second limit, for the start of the response. The deadline expires unless `endResponseLimit` is called within
-   * `timeoutMs`, counted from when that promise resolves.
+   * Limits the wait for the response to begin, in addition to the request's overall time budget. The deadline expires unless
+   * `endResponseLimit` is called within `timeoutMs`. If `timeoutMs` is a promise, the timer starts when it resolves.
    */
   async limitResponse(timeoutMs: number | Promise<number>): Promise<void> {
     const ms = await timeoutMs

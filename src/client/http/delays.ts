@@ -5,7 +5,10 @@ import {Mutex} from '../../lib/parallel.js'
 export class RetryDelays {
   /** The waits, timed by `clock.now` and sorted by their ends. They overlap if several requests have waited at once. */
   readonly #intervals: {startMs: number; endMs: number}[] = []
-  /** The lock that lets only one write at a time repeat its precondition checks while requests are rate limited. */
+  /**
+   * A delayed write checks its precondition again, such as that a queue is empty. While requests are rate limited (429),
+   * this lock lets only one write at a time do so.
+   */
   readonly checkLock = new Mutex()
 
   /**
@@ -18,8 +21,8 @@ export class RetryDelays {
   }
 
   /**
-   * Returns a function to call before each attempt of a request. That function records the time since the previous
-   * attempt.
+   * Returns a function to call before each attempt of a request. That function records the time since the previous attempt
+   * as a wait for a retry.
    */
   trackAttempts(): () => void {
     let previousMs: number | undefined

@@ -18,9 +18,9 @@ interface Probe extends RequestLine {
 const slashProbe: Probe = {method: 'GET', path: '/api/whoami%2F', status: 400}
 
 /**
- * The encoded slashes that reverse proxies may alter, each with the test request (probe) that detects it. RabbitMQ looks
- * up both probe paths among its static files, where a slash in a name is a bad request (400) and any other name is not
- * found (404). The altered path `/api/whoami/` exists (200).
+ * The encoded slashes that reverse proxies may alter, each with the test request (probe) that detects it. RabbitMQ looks up
+ * both probe paths among its static files, where a slash in a name is a bad request (400) and any other name is not found
+ * (404). If a proxy decodes the probe `/api/whoami%2F` to `/api/whoami/`, the response is 200 instead.
  */
 const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
   [/%2F/, slashProbe],
@@ -44,7 +44,8 @@ type SendProbe = (request: Omit<Probe, 'status'>) => Promise<RequestAttempt>
  * interpret its response.
  *
  * @param label the URL and any proxy, for error messages
- * @returns `undefined` if the path has reached the broker unaltered, or else the attempt to report in place of the request
+ * @returns `undefined` if the path has reached the broker unaltered, or else a failure for the caller to report as the
+ *   result of its own request
  */
 export async function runProbe(probe: Probe, send: SendProbe, label: string): Promise<RequestAttempt | undefined> {
   const {response, error} = await send(probe)
@@ -62,7 +63,10 @@ export async function runProbe(probe: Probe, send: SendProbe, label: string): Pr
   return findProbeFailure(probe, response, label)
 }
 
-/** Returns the failure to report if a test request with an encoded slash got an unexpected response, or else `undefined`. */
+/**
+ * Interprets the response to a `Probe`, which tests whether a reverse proxy alters encoded slashes. Returns `undefined` if
+ * it has the expected `probe.status` and is not HTML, and otherwise a failed attempt that gives the cause.
+ */
 function findProbeFailure(probe: Probe, response: HttpResponse, label: string): RequestAttempt | undefined {
   const {status} = response
   if (status === probe.status && !isHtml(response)) return undefined
@@ -74,23 +78,26 @@ function findProbeFailure(probe: Probe, response: HttpResponse, label: string): 
 
 const notSent = (error: unknown): RequestAttempt => ({error, wasSent: false})
 
-/** A request with an encoded slash, for an exchange that every broker predeclares in the virtual host `/`. */
+/**
+ * A control request for testing whether a reverse proxy passes on `%2F`. It reads an exchange that every broker predeclares
+ * in the virtual host `/`.
+ */
 const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
 
 /**
- * Whether a 400 may come from a reverse proxy that rejects encoded slashes, such as Traefik. It may also be the broker's
- * response to the probe, without its headers. The broker never responds like this to `amqDirectRequest`.
+ * Whether a response is a 400 without RabbitMQ's headers. Either a reverse proxy such as Traefik has rejected an encoded
+ * slash, or it has stripped the headers from the broker's own 400. `amqDirectRequest`, which the broker never answers with
+ * 400, tells the two apart.
  */
 const mayBeRejection = (response: HttpResponse): boolean => response.status === 400 && !hasBrokerHeaders(response)
 
 /**
- * Determines why the response to a probe did not come from RabbitMQ, using `GET /api/whoami` and
- * `GET /api/exchanges/%2F/amq.direct`.
+ * Determines why the response to a test request with an encoded slash (`Probe`) does not seem to come from RabbitMQ, using
+ * `GET /api/whoami` and `GET /api/exchanges/%2F/amq.direct`.
  *
  * @param send resolves to `undefined` if there is no response
  * @returns `stopping` if the node is shutting down, `blocked` if a reverse proxy allows only some paths, or `kept` if
- *   the broker has a different management API (LavinMQ) that still handles encoded slashes, or if a reverse proxy only
- *   hides the headers of the broker
+ *   encoded slashes arrive intact after all: the broker is LavinMQ, or a reverse proxy only hides the headers of the broker
  */
 async function diagnoseProbeFailure(
   probe: Probe,

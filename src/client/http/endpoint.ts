@@ -16,8 +16,8 @@ import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 
 /**
- * The default limits of the connections to an endpoint. Responses are limited to 100 MB because parsed JSON takes
- * several times the memory of its text.
+ * The default pool size, timeouts and response size for one management URL. Responses are limited to 100 MB because parsed
+ * JSON takes several times the memory of its text.
  */
 export const defaultLimits: ConnectionLimits = {
   maxSockets: 8,
@@ -28,8 +28,8 @@ export const defaultLimits: ConnectionLimits = {
 
 /**
  * The time after which a request without a response counts as overdue. RabbitMQ closes a connection 60 seconds after a
- * request that it has not answered, and keeps working on it. Many reverse proxies have the same limit. The margin
- * allows for imprecise timers.
+ * request that it has not answered, and keeps working on it. Many reverse proxies have the same limit. The value is two
+ * seconds lower, to allow for imprecise timers.
  */
 const overdueMs = 58_000
 
@@ -49,8 +49,8 @@ export interface HttpRequest {
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
   /**
-   * The URLs of the endpoints that have refused the login of this write. They are remembered if the write starts over to
-   * repeat a check (OutdatedCheck).
+   * The URLs that have rejected the credentials for this write. The set is kept if the write starts over because its
+   * precondition must be checked again after a delay (`OutdatedCheck`).
    */
   refusingUrls?: ReadonlySet<string>
   /** Wraps each attempt to send the request. It is called after any wait for a rate limiter. */
@@ -109,7 +109,9 @@ export class Endpoint {
   latencyMs = Number.POSITIVE_INFINITY
   /** The URL and any proxy or tunnel, as shown in messages. */
   readonly #label: string
-  /** The paths of the test requests whose encoded slashes have reached the broker unaltered. */
+  /**
+   * The paths of the probes that have shown that no reverse proxy alters encoded slashes. `probePath` does not repeat them.
+   */
   readonly #unalteredPaths = new Set<string>()
   readonly #rateLimitQueue: RateLimitQueue
   #dispatcher: Promise<Dispatcher> | undefined
@@ -176,11 +178,12 @@ export class Endpoint {
   }
 
   /**
-   * Checks that the broker responds through a tunnel before the first change is sent: `GET /api/whoami`. A forwarded
-   * port accepts a connection even if the broker does not, so a first change would have an unknown outcome and could
-   * not fail over.
+   * Checks that the broker responds through a tunnel before the first change is sent: `GET /api/whoami`. A forwarded port
+   * accepts a connection even if the broker does not, so a first change would have an unknown outcome and could not fail
+   * over.
    *
-   * @returns the attempt to report instead of sending the change, or `undefined` if the broker responds
+   * @returns the failed connection or login, in which case the change must not be sent, or `undefined` if the broker
+   *   responds
    */
   async #probeTunnel(budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt | undefined> {
     if (!this.target.tunnel?.open || this.hasResponded) return undefined
@@ -193,7 +196,7 @@ export class Endpoint {
    * Checks whether the encoded slashes in a request's path reach the broker unaltered: `GET /api/whoami%2F` and
    * `GET /api/whoami%252F`. A probe that has passed is not repeated.
    *
-   * @returns the attempt to report instead of sending the request, or `undefined` if the path is safe
+   * @returns `undefined` if the slashes arrive unaltered, or else a failure to report as the result of `request`
    */
   async probePath(
     request: HttpRequest,

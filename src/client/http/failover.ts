@@ -271,7 +271,8 @@ export class Failover {
 /**
  * Whether a request may be sent to the next endpoint. A GET may if it got no response, or only a gateway error from a
  * reverse proxy. A change may if it was not sent. Both may if the node is shutting down. Certificate and configuration
- * errors do not fail over, because the user must correct them. Nor does an oversized or overdue response.
+ * errors do not fail over, because the user must correct them. Nor does a response that exceeds the size limit or has not
+ * begun after about a minute.
  */
 function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   if (attempt.response)
@@ -282,7 +283,10 @@ function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   return method === 'GET' || !wasSent
 }
 
-/** Whether the connection broke, or a reverse proxy lost the broker. After a timeout, the node may only be slow. */
+/**
+ * Whether an attempt failed because the connection to the broker broke, either from rmqctl or from a reverse proxy. A
+ * timeout, including a 504, does not count, because the node may only be slow.
+ */
 function isDropped(attempt: RequestAttempt): boolean {
   if (attempt.response) return isGatewayError(attempt.response) && attempt.response.status !== 504
   const {error} = attempt
@@ -293,7 +297,10 @@ const isSilent = ({response}: RequestAttempt) => !response || isGatewayError(res
 
 const isTimedOut = (attempt: RequestAttempt | undefined) => attempt?.error instanceof TimedOut
 
-/** Whether to retry a request: it must be able to fail over, and not all of its attempts may have timed out. */
+/**
+ * Whether to try all URLs again after a request has failed on each. That requires that `canFailOver` allows resending it,
+ * and that at least one failure was not a timeout.
+ */
 function isRetryable(request: HttpRequest, attempt: RequestAttempt, failures: Failures): boolean {
   return canFailOver(request, attempt) && ![...failures.values()].every(isTimedOut)
 }

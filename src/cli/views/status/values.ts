@@ -40,15 +40,15 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     erlangVersion: ownOverview?.erlang_full_version,
     cryptoLibrary: ownOverview?.crypto_lib_version,
     tags: ownOverview?.node_tags,
-    /** The product name and version of a distribution; `undefined` if they are those of RabbitMQ. */
+    /** The product name and version of a rebranded build, such as Tanzu RabbitMQ; `undefined` for plain RabbitMQ. */
     product: isDistribution ? {name: product_name, version: product_version} : undefined,
     pluginsFile: termToString(getProplistValue(settings, 'rabbit', 'enabled_plugins_file')),
     watermark: findWatermark(settings, node),
     raftDirectory: raftDirectory && `${raftDirectory}/${node.name}`,
     uptime: node.uptime === undefined ? undefined : Math.trunc(node.uptime / 1000),
     /**
-     * Whether the node is in maintenance mode. If an old version does not report it, it is known only for the node that
-     * serves the API, because maintenance would close that listener.
+     * Whether the node is in maintenance mode. Without `being_drained` (before 3.11.19 and 3.12.1), it is false for the
+     * serving node, whose HTTP listener would be closed in maintenance, and `undefined` for other nodes.
      */
     isUnderMaintenance: node.being_drained ?? (ownOverview ? false : undefined),
     plugins: applicationNames?.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
@@ -70,7 +70,7 @@ function findWatermark(settings: Term, {mem_limit: limit}: NodeDetails) {
 
 /**
  * Derives the file descriptor and socket figures of `status`. `total_used` stays unknown, because the API reports the
- * operating system's count of open files, not RabbitMQ's.
+ * operating system's count of open files, whereas rabbitmqctl prints the count that RabbitMQ keeps itself.
  */
 function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, showsSockets: boolean) {
   const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors

@@ -39,7 +39,7 @@ const maxPerExchangeRequests = 10
 /**
  * Lists the explicit bindings of a virtual host, omitting the implicit ones of the default exchange:
  * `GET /api/exchanges/{vhost}`, then `GET /api/exchanges/{vhost}/{name}/bindings/source` for each, or
- * `GET /api/bindings/{vhost}` if there are many.
+ * `GET /api/bindings/{vhost}` if there are more than `maxPerExchangeRequests` exchanges.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -49,11 +49,11 @@ export async function listDeclared(client: HttpClient, vhost: string, fields: st
 }
 
 /**
- * Lists the explicit bindings of the given source exchanges: `GET /api/exchanges/{vhost}/{name}/bindings/source` for
- * each. With few exchanges and many bindings, this takes the broker a third of the time of a full listing.
+ * Lists the explicit bindings of the given source exchanges: `GET /api/exchanges/{vhost}/{name}/bindings/source` for each.
+ * With few exchanges and many bindings, this takes the broker a third of the time of a full listing.
  *
- * @param listAll lists the bindings of all these exchanges at once; used if there are many, or if a name is not a valid
- *   path segment
+ * @param listAll lists the bindings of all these exchanges at once; used if there are more than `maxPerExchangeRequests`
+ *   exchanges, or if a name is not a valid path segment
  */
 export async function listDeclaredFrom<T extends Binding>(
   client: HttpClient,
@@ -85,8 +85,8 @@ const fetchSourceBindings = async <T extends Binding>(client: HttpClient, reques
   (await ignoreNotFound(fetchBindings<T>(client, requestPath, fields))) ?? []
 
 /**
- * Lists the bindings whose source is an exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Returns an empty
- * array if the exchange does not exist.
+ * Lists the bindings whose source is the given exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Returns an
+ * empty array if the exchange does not exist.
  */
 export function listBySource(client: HttpClient, vhost: string, exchange: string): Promise<Binding[]> {
   return fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, bindingFields)

@@ -26,9 +26,9 @@ export async function fetchTopology(client: HttpClient, vhost: string): Promise<
 }
 
 /**
- * Fetches the exchanges and bindings that a message can pass through from one exchange:
- * `GET /api/exchanges/{vhost}/{name}` and `…/bindings/source` for each exchange, and `GET /api/policies/{vhost}` if one
- * has a policy. If there are many, it lists those of the whole virtual host instead.
+ * Fetches the exchanges and bindings that a message can pass through from one exchange: `GET /api/exchanges/{vhost}/{name}`
+ * and `…/bindings/source` for each exchange, and `GET /api/policies/{vhost}` if one has a policy. If more than
+ * `maxNamedObjects` exchanges are reachable, it lists the exchanges and bindings of the whole virtual host instead.
  */
 export async function fetchRouting(client: HttpClient, vhost: string, exchange: string): Promise<Routing> {
   let policies: Topology['policies'] | undefined

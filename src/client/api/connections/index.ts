@@ -92,7 +92,10 @@ export const listAllProtocols = (client: HttpClient, fields: string[], vhost?: s
 const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
 const deduplicate = (connections: Connection[]) => [...new Map(connections.map((each) => [keyOf(each), each])).values()]
 
-/** Lists the connections in the statistics, and the client connections that are not there yet, which have no `protocol`. */
+/**
+ * Lists the connections in the management statistics, plus the client connections that are too new to have statistics. The
+ * new ones come from `listTracked`, and have no `protocol` field.
+ */
 async function listKnown(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
   const request = {vhost, fields: [...new Set([...fields, 'protocol', 'name', 'node'])]}
   const [listed, tracked] = await Promise.all([
@@ -112,7 +115,7 @@ const isUnreported = ({protocol}: Connection) => protocol === undefined
 interface ConnectionRequest {
   fields: string[]
   vhost?: string | undefined
-  /** The protocol that the caller selects. New connections of other protocols are not waited for. */
+  /** The only protocol of interest. `awaitKnown` does not wait for the statistics of new connections of other protocols. */
   protocol?: ProtocolName
   /** Whether the caller needs the statistics of new connections that use `protocol`. */
   needsStatistics: boolean
@@ -124,7 +127,8 @@ const hasStatisticsFields = (fields: string[]) => selectFields('connections', fi
 
 /**
  * Lists the open connections, and waits about five seconds for the first statistics of new ones. If the caller needs only
- * the protocol of a new connection and its port reveals that, the connection gets an `inferredProtocol` without a wait.
+ * the protocol of a new connection and the listener's port implies it, as 1883 implies MQTT, the connection gets an
+ * `inferredProtocol` without a wait.
  */
 async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
   const {fields, vhost, protocol, needsStatistics, needsState} = request

@@ -20,7 +20,7 @@ interface StatisticsRequest {
   /** The virtual host to list, or `undefined` for all. */
   vhost: string | undefined
   fields: readonly string[]
-  /** The query parameters that select the period of rates. */
+  /** The query parameters that set the period over which the broker averages rates, such as `msg_rates_age`. */
   sampling?: object | undefined
 }
 
@@ -46,8 +46,9 @@ export async function assertFieldsReported(
 
 /**
  * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}` for
- * all virtual hosts. In a large cluster, a list with many columns is split by virtual host. The broker builds the whole
- * list for each of those requests, but caches it unless there is `sampling`.
+ * all virtual hosts. In a large cluster, a list with more than `maxNarrowColumns` columns is split by virtual host. A
+ * request with `sampling` is never split, because the broker would rebuild the cluster-wide list for each part instead of
+ * caching it.
  *
  * @throws StatisticsDisabled (69) for channels
  */

@@ -33,13 +33,13 @@ export interface TrackedConnection {
 const maxUserCount = 24
 
 /**
- * Lists the open connections that the user may see: `GET /api/connections?disable_stats=true`. From 4.3 on that reads
- * the statistics, so it sends `GET /api/connections/username/{username}` for each user instead, which omits the broker's
- * own connections.
+ * Lists the open connections that the user may see: `GET /api/connections?disable_stats=true`. From 4.3 on that endpoint
+ * reads the lagging statistics, so this function sends `GET /api/connections/username/{username}` for each user instead,
+ * which omits the broker's own connections.
  *
- * @param vhost restricts the list to one virtual host. If few users have permissions in it, their connections may be
- *   listed user by user before 4.3 too.
- * @returns `undefined` from 4.3 on, if the users are unknown or too many
+ * @param vhost restricts the list to one virtual host. If at most `maxUserCount` users have permissions in it, their
+ *   connections may be listed user by user before 4.3 too.
+ * @returns `undefined` from 4.3 on, if `listUsernames` cannot list the users or finds more than `maxUserCount`
  */
 export async function listTracked(client: HttpClient, vhost?: string): Promise<TrackedConnection[] | undefined> {
   const query = {...noStatistics, columns: 'name,vhost,user,node'}
@@ -60,8 +60,10 @@ export async function listTracked(client: HttpClient, vhost?: string): Promise<T
 }
 
 /**
- * Lists the names of the users whose connections the caller may see, or returns `undefined` if they are unknown or too
- * many.
+ * Lists the names of the users whose connections the authenticated user may see.
+ *
+ * @returns `undefined` if there are more than `maxUserCount`, or if they cannot all be listed: by a monitoring user who is
+ *   not an administrator, or if another backend, such as LDAP, may authenticate users
  */
 async function listUsernames(client: HttpClient, vhost: string | undefined): Promise<string[] | undefined> {
   const caller = await session.whoami(client)
@@ -84,8 +86,8 @@ async function listUsernames(client: HttpClient, vhost: string | undefined): Pro
 
 /**
  * Whether a connection is still open and has no statistics: `GET /api/connections/{name}`, and the list of `listTracked`
- * filtered by its name. For a user without the monitoring tag the first request would crash, so a filtered
- * `GET /api/connections` replaces it.
+ * filtered by its name. For a user without the monitoring tag the broker fails on `GET /api/connections/{name}`, so a
+ * filtered `GET /api/connections` replaces it.
  */
 export async function lacksStatistics(client: HttpClient, {name, user}: TrackedConnection): Promise<boolean> {
   const isListed = async (listPath: string, query: object = {}) => {
@@ -115,7 +117,7 @@ export function withAddresses(connection: TrackedConnection): TrackedConnection 
  * Lists the ports on which the serving node accepts other protocols than AMQP: `GET /api/config/effective`, and
  * `GET /api/health/checks/port-listener/0`, whose failure names all ports.
  *
- * @returns `undefined` if the user or the RabbitMQ version does not permit it
+ * @returns `undefined` if the user is not an administrator, or the RabbitMQ version lacks `GET /api/config/effective`
  */
 export async function findOtherProtocolPorts(client: HttpClient): Promise<number[] | undefined> {
   const text = await environment.findText(client)

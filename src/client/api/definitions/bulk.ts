@@ -17,8 +17,8 @@ export const create = (client: HttpClient, category: string, items: readonly Jso
   createAll(client, {[category]: items})
 
 /**
- * Creates objects of several categories, such as `exchanges` and `bindings`, in one `POST /api/definitions`. Objects that
- * depend on an exchange are thus created immediately after it.
+ * Creates objects of several categories, such as `exchanges` and `bindings`, in one `POST /api/definitions`. With a single
+ * request, a new exchange gets its bindings immediately after it is created.
  */
 export async function createAll(client: HttpClient, definitions: Record<string, readonly JsonObject[]>): Promise<void> {
   await deletionMarks.clearBeforeImport(client, definitions.exchanges ?? [])

@@ -43,7 +43,10 @@ const identityFields: Record<string, string[]> = {
   bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
 }
 
-/** The lists of a definitions file that belong to a virtual host. Users do not, and permissions are imported with users. */
+/**
+ * The lists of a definitions file that are exported and imported for a single virtual host. Permissions are excluded,
+ * because they depend on users, which are cluster-wide.
+ */
 const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges', 'bindings'] as const
 
 const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((category) => [category, 'list?' as const]))
@@ -98,7 +101,10 @@ type Export = Record<string, JsonObject[]>
 
 const fetchExport = (client: HttpClient) => client.get<Export>('/definitions', {}, categoriesShape)
 
-/** Returns the part of the complete export that belongs to a virtual host. */
+/**
+ * Exports the definitions of one virtual host: `GET /api/definitions/{vhost}`. If `findVhostExport` cannot use that
+ * endpoint, filters them from `GET /api/definitions`.
+ */
 async function fetchVhostExport(client: HttpClient, vhost: string): Promise<Export> {
   const response = (await findVhostExport(client, vhost, vhostCategories)) ?? (await fetchExport(client))
   const {rabbit_version, rabbitmq_version} = response
@@ -136,7 +142,10 @@ const listArgumentOwners = (definitions: Record<string, unknown>) =>
 const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
   `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
 
-/** Warns about each object whose arguments the API could not restore, before definitions are written to a file. */
+/**
+ * Warns about each exported object that a later import could not recreate intact, because an argument is null, binary or
+ * nested too deeply. Call it before writing the definitions to a file.
+ */
 export function warnOfUnwritable(client: HttpClient, definitions: Record<string, unknown>): void {
   for (const item of listArgumentOwners(definitions)) {
     const reason = describeUnwritable(item.arguments)
@@ -144,7 +153,10 @@ export function warnOfUnwritable(client: HttpClient, definitions: Record<string,
   }
 }
 
-/** Serialises an export. As in RabbitMQ's own, a null argument becomes text, because null would fail the whole import. */
+/**
+ * Serialises exported definitions as JSON. As in RabbitMQ's own exports, a null argument is written as a string, because
+ * null would make a later import of the whole file fail.
+ */
 export function serializeExport(client: HttpClient, definitions: JsonObject): Promise<string> {
   warnOfUnwritable(client, definitions)
   return stringify(withNullsAsText(definitions))
@@ -169,9 +181,9 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
 }
 
 /**
- * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
- * The import may change the caller's password or tags, so it is the last request: new virtual hosts, in which the
- * caller's permissions have to be reset, are imported first.
+ * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back. The
+ * import may change the authenticated user's password or tags, so no request may follow it. New virtual hosts are therefore
+ * imported first, in a separate request, after which the permissions that the API grants their creator are reset.
  *
  * @throws VhostNotFound (65) on 3.x
  * @throws UnsupportedFeature (69) before any change, for definitions that the RabbitMQ version would ignore
@@ -263,7 +275,8 @@ const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(
 /**
  * Creates the new virtual hosts of an import.
  *
- * @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite
+ * @returns an error to throw after the rest of the import, if the full permissions that the API grants the creator could not
+ *   be reset and the imported `permissions` will not replace them
  */
 async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
   const names = items.map(({name}) => String(name))

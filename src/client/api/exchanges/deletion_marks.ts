@@ -12,7 +12,7 @@ import * as parameters from '../parameters.js'
  */
 export const component = 'exchange-delete-in-progress'
 
-/** The runtime parameter that marks an exchange as being deleted. It has the name of the exchange. */
+/** The broker's `exchange-delete-in-progress` runtime parameter, which is named after the exchange that is being deleted. */
 export interface DeletionMark {
   vhost: string
   name: string

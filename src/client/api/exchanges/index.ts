@@ -26,10 +26,10 @@ export function list(client: HttpClient, vhost: string | undefined, fields: stri
 }
 
 /**
- * Lists the names of the exchanges that start with a prefix: `GET /api/exchanges/{vhost}`, filtered unless there are more
- * than fit on a page.
+ * Lists the names of the exchanges that start with a prefix: `GET /api/exchanges/{vhost}`. The broker filters the names, but
+ * if 500 or more match, all exchanges are listed and filtered here.
  *
- * @param prefix only letters and hyphens
+ * @param prefix only letters and hyphens, because it is put into a regular expression unescaped
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listNamesByPrefix(client: HttpClient, vhost: string, prefix: string): Promise<string[]> {
@@ -101,11 +101,12 @@ export async function get(client: HttpClient, vhost: string, name: string): Prom
 export type ExchangeDeclaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'internal' | 'arguments'>
 
 /**
- * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and the API reports a
- * mismatch only for some properties.
+ * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and success does not prove
+ * that it has the requested properties, because the broker does not compare them all.
  *
  * @throws VhostNotFound (65)
- * @throws ToolError (77) if the user lacks permissions, or may not clear the mark left by an interrupted deletion
+ * @throws ToolError (77) if the user lacks permissions, or may not clear the `exchange-delete-in-progress` runtime parameter
+ *   left by an interrupted deletion
  */
 export async function declare(
   client: HttpClient,
@@ -124,11 +125,10 @@ export async function declare(
 }
 
 /**
- * Declares an exchange with a request that the caller builds. Verifies a creation with
- * `GET /api/exchanges/{vhost}/{name}`.
+ * Declares an exchange with a request that the caller builds. Verifies a creation with `GET /api/exchanges/{vhost}/{name}`.
  *
- * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again if the mark of an interrupted
- *   deletion had to be cleared first
+ * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again if the
+ *   `exchange-delete-in-progress` runtime parameter of an interrupted deletion had to be cleared first
  */
 export async function declareWith(
   client: HttpClient,

@@ -96,8 +96,9 @@ async function toPublishError(
 }
 
 /**
- * Finds a queue that a message may reach, and whose node is down: `GET /api/nodes` and, during an outage, the queues and
- * the routes of the exchange. `isCertain` is false if headers or a plugin decide whether it gets the message.
+ * Finds a queue that a message may reach, and whose node is down: `GET /api/nodes` and, during an outage, the queues and the
+ * bindings that lead from the message's exchange. `isCertain` in the result is false if routing to the queue depends on
+ * headers or on a plugin's exchange type.
  */
 export async function findDownReceiver(
   client: HttpClient,
@@ -120,8 +121,8 @@ export async function findDownReceiver(
 export type AckMode = 'keep' | 'remove' | 'reject'
 
 /**
- * The API's `ackmode` for each AckMode. `reject_requeue_true` is never used, because each requeue would count as a
- * failed delivery.
+ * The API's `ackmode` for each AckMode. `reject_requeue_true` is never used, because the broker would count each of its
+ * requeues as a failed delivery.
  */
 const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
@@ -130,7 +131,10 @@ const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reje
  * them as JSON, which fails for a property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
  */
 export class UnreadableMessages extends HttpError {
-  /** Converts an empty 500 to UnreadableMessages. Returns any other error unchanged. */
+  /**
+   * Converts a 500 without a reason, in response to fetching messages, to UnreadableMessages. Returns any other error
+   * unchanged.
+   */
   static from(error: unknown, queue: string, count: number, ackMode: AckMode): unknown {
     if (!HttpError.is(error, 500) || error.reason !== '') return error
     const outcomes = {keep: 'requeued', remove: 'removed', reject: 'dead-lettered or dropped'}

@@ -27,8 +27,8 @@ function describeAmbiguousNumber(value: Json): string | undefined {
 }
 
 /**
- * Returns a reason if text has replacement characters. 3.10.8 sends them for a property or a header name that is not
- * UTF-8.
+ * Returns the phrase `may contain binary data` if text has the replacement character U+FFFD, or else `undefined`. 3.10.8
+ * substitutes it for bytes that are not UTF-8 in a message property or header name.
  */
 const describeReplaced = (text: Json): string | undefined =>
   typeof text === 'string' && text.includes('\ufffd') ? 'may contain binary data' : undefined
@@ -38,7 +38,7 @@ const describeReplacedName = (table: Json): string | undefined =>
 
 type ValueCheck = (value: Json) => string | undefined
 
-/** Applies a check recursively to arrays and tables, and returns the first problem. */
+/** Calls `check` on a header value and on every value nested in it, and returns the first problem that `check` describes. */
 function findProblem(value: Json, check: ValueCheck): string | undefined {
   const children = Array.isArray(value) ? value : isObject(value) ? Object.values(value) : []
   return children.map((child) => findProblem(child, check)).find(Boolean) ?? check(value)
@@ -103,9 +103,8 @@ export const getProperties = ({properties}: Pick<Message, 'properties'>): Messag
   Array.isArray(properties) ? {} : (properties as MessageProperties)
 
 /**
- * Returns a function that warns once if a header of the given messages may be null. It is for messages that are saved or
- * removed from their queue. The API shows null as the text `undefined`, and a message cannot be read again to tell the two
- * apart.
+ * Returns a function that takes batches of fetched messages, and warns once if a header value is the text `undefined`. The
+ * API shows null in the same way, so a saved copy of such a message may differ from the original.
  */
 export function createNullHeaderWarner(warn: (warning: string) => void): (messages: readonly Message[]) => void {
   let name: string | undefined

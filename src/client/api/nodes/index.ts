@@ -161,9 +161,9 @@ export async function assertRunning(client: HttpClient, name: string): Promise<v
 }
 
 /**
- * Completes a node name that has no host. The result is the serving node if its name matches, or else the only member
- * that matches. In Kubernetes, the name of a pod matches its node. Any other name is returned unchanged. The requests
- * are those of `assertRunning`.
+ * Expands a short node name such as `rabbit`, or the name of a Kubernetes pod, to a full one such as `rabbit@mq1`. Prefers
+ * the serving node; otherwise exactly one cluster node must match, or the name is returned unchanged. Sends
+ * `GET /api/overview` and, if needed, `GET /api/nodes` or `GET /api/vhosts`.
  *
  * @throws ToolError (77) if the user can see neither nodes nor virtual hosts
  */

@@ -38,8 +38,9 @@ export async function listActive(client: HttpClient, node: string): Promise<Plug
 }
 
 /**
- * Lists the enabled plugins of a node and their dependencies, reflecting even a change made in the last few seconds.
- * Unless `GET /api/config/effective` can verify the node's statistics, it waits up to five seconds for the next ones.
+ * Lists the enabled plugins of a node and their dependencies, reflecting even a change made in the last few seconds. The
+ * plugin list comes from the node's statistics, which lag, so it is compared with the running applications in
+ * `GET /api/config/effective`. If those cannot be read, it waits up to five seconds for the statistics to refresh.
  */
 export async function listCurrent(client: HttpClient, node: string): Promise<Plugin[]> {
   if ((await findEnvironment(client, node)) === undefined) await nodes.awaitNextStatistics(client, node)
@@ -104,9 +105,10 @@ export type RequiredPlugin = 'rabbitmq_federation' | 'rabbitmq_shovel' | 'rabbit
 
 /**
  * Whether a plugin runs on the serving node: `GET /api/extensions`, which lists the management plugins for any user.
- * If that does not decide, `GET /api/config/effective` or, a few seconds old, `GET /api/nodes/{name}`.
+ * Federation and shovels can run without their management plugins, so it falls back to `GET /api/config/effective`, and then
+ * to `GET /api/nodes/{name}`, which is a few seconds old.
  *
- * @returns `undefined` if the user may see neither
+ * @returns `undefined` if the user may read neither of the fallback endpoints
  */
 export async function isRunning(client: HttpClient, plugin: RequiredPlugin): Promise<boolean | undefined> {
   const extensions = await client.list<{javascript?: string}>('/extensions')

@@ -54,8 +54,8 @@ export interface NodeStatus {
   connections: number | undefined
   vhosts: number
   /**
-   * The application environment as printed Erlang terms. Only for the serving node, and only if the user and the
-   * RabbitMQ version permit it.
+   * The application environment as printed Erlang terms. Only for the serving node, and only if the user is an administrator
+   * and the RabbitMQ version has `GET /api/config/effective`.
    */
   environment: string | undefined
 }

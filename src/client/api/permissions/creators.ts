@@ -29,13 +29,14 @@ export class PermissionCleanupError extends ToolError {
 }
 
 /**
- * Creates virtual hosts and undoes a side effect of the API, which grants the caller `.*` in each (except on 3.6;
- * rabbitmqctl does not). Afterwards the caller has the permissions configured in `default_users`, or none:
+ * Creates virtual hosts and undoes a side effect of the API, which grants the authenticated user `.*` in each (except on
+ * 3.6; rabbitmqctl does not). Afterwards that user has the permissions configured in `default_users`, or none:
  * `GET /api/config/effective`, then `GET` and `PUT` or `DELETE /api/permissions/{vhost}/{user}`. With
  * `keep_creator_permissions`, nothing is undone.
  *
  * @param vhosts the names of virtual hosts that do not exist yet
- * @param create sends the request that creates them, passing `outcomeIfLost` as its option; must not modify the caller's user
+ * @param create sends the request that creates them, and must pass its argument to the client as the option `outcomeIfLost`;
+ *   must not modify the authenticated user
  * @throws PermissionCleanupError (3) if the permissions could not be reset; any error of `create`
  */
 export async function withoutCreatorPermissions(
@@ -112,8 +113,8 @@ type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read',
 export const grantTimeoutMs = 5000
 
 /**
- * Waits until the broker has granted the caller its permissions in the new virtual hosts. The broker completes an
- * import even if the connection is lost. It grants the permissions last, which must not happen after the reset.
+ * Waits until the broker has granted the user `caller` full permissions in the virtual hosts that it has created, after the
+ * response to their creation was lost. The broker grants them last, and a late grant would undo `resetPermissions`.
  */
 async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
   const hasAllGrants = async () => {

@@ -58,8 +58,10 @@ export const listForUser = (client: HttpClient, username: string) =>
 /**
  * Lists the permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`.
  *
- * @param vhostNames if there are few, only these are read: `GET /api/permissions/{vhost}/{user}`
- * @returns `undefined` if OAuth 2, LDAP or another backend authenticates the user, since the API does not know them
+ * @param vhostNames with up to `maxNamedObjects` names, only these virtual hosts are read:
+ *   `GET /api/permissions/{vhost}/{user}`
+ * @returns `undefined` if OAuth 2, LDAP or another backend authenticates the user, since the API does not know such a user's
+ *   permissions
  */
 export async function findOwn(client: HttpClient, vhostNames?: readonly string[]): Promise<Grant[] | undefined> {
   const {name, is_internal_user: isInternal = true} = await session.whoami(client)
@@ -238,7 +240,7 @@ const joinQuoted = (names: string[]) => names.map((name) => `'${name}'`).join(',
 /**
  * Clears the permissions of a user in a virtual host: `DELETE /api/permissions/{vhost}/{user}`.
  *
- * @throws UserNotFound (69) or VhostNotFound (65) up to 3.12; from 3.13 on, an unknown user or virtual host is not an
+ * @throws UserNotFound (69) or VhostNotFound (65) before 3.12; from 3.12 on, an unknown user or virtual host is not an
  *   error
  */
 export const clear = (client: HttpClient, vhost: string, username: string) =>
@@ -248,7 +250,7 @@ export const clear = (client: HttpClient, vhost: string, username: string) =>
  * Clears the topic permissions of a user, for one exchange or for all:
  * `DELETE /api/topic-permissions/{vhost}/{user}[/{exchange}]`.
  *
- * @throws UserNotFound (69) or VhostNotFound (65) up to 3.12
+ * @throws UserNotFound (69) or VhostNotFound (65) before 3.12
  * @throws InvalidName (65) for permissions on the default exchange, whose path would clear those of all exchanges
  */
 export async function clearTopics(client: HttpClient, vhost: string, user: string, exchange?: string): Promise<void> {
@@ -267,8 +269,8 @@ async function revoke(client: HttpClient, path: string, vhost: string, username:
 }
 
 /**
- * Checks that the user and the virtual host exist, on the versions whose rabbitmqctl requires that to clear
- * permissions.
+ * Checks that the user and the virtual host exist, but only before 3.12. Later versions of rabbitmqctl ignore a missing one
+ * when they clear permissions.
  */
 async function assertExistsIfRequired(client: HttpClient, vhost: string, username: string): Promise<void> {
   if (await nodeSupports(client, 'cliIgnoresMissingUsers')) return

@@ -122,8 +122,8 @@ export async function clear(client: HttpClient, kind: PolicyKind, vhost: string,
 }
 
 /**
- * The statuses that may mean an unknown virtual host. 4.0.5 responds with 500 when an operator policy is set or cleared
- * in an unknown virtual host.
+ * The HTTP statuses with which setting or clearing a policy may fail for an unknown virtual host. 4.0.5 responds with 500
+ * when an operator policy is set or cleared in an unknown virtual host.
  */
 const unknownVhostStatuses = [404, 500]
 

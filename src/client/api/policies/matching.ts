@@ -10,8 +10,8 @@ import {assertSupported} from '../versions.js'
 import * as policies from './index.js'
 
 /**
- * Lists the policies that match a queue by pattern, type and settings, the effective one first:
- * `GET /api/queues/{vhost}` and `GET /api/policies/{vhost}`.
+ * Lists the policies that match a queue's name and can apply to its type, the one in effect first: `GET /api/queues/{vhost}`
+ * and `GET /api/policies/{vhost}`.
  *
  * @throws QueueNotFound (64)
  * @throws ToolError (65) if a pattern cannot be evaluated, (69) before 3.10, which had other matching rules
@@ -41,8 +41,7 @@ export async function listForExchange(client: HttpClient, vhost: string, name: s
 }
 
 /**
- * Sorts policies by descending priority, with the effective policy first. Among policies of equal priority, the API
- * reveals only which one is in effect.
+ * Sorts policies by descending priority. Among policies of equal priority, the one in effect (`effectiveName`) comes first.
  */
 const sortEffectiveFirst = (matching: NamedPolicy[], effectiveName: string | null | undefined) =>
   matching.toSorted(

@@ -25,9 +25,9 @@ export async function fetchPolicyRules(client: HttpClient, vhost: string | undef
 }
 
 /**
- * Adds `operator_policy` and `effective_policy_definition` to queues. Before 4.2.5 only the statistics have these fields,
- * so they are derived from `GET /api/policies/{vhost}` and `GET /api/operator-policies/{vhost}`. A queue is returned
- * unchanged if the result would be uncertain.
+ * Adds `operator_policy` and `effective_policy_definition` to queues. Before 4.2.5 only the statistics have these fields, so
+ * they are derived from `GET /api/policies/{vhost}` and `GET /api/operator-policies/{vhost}`. A queue is returned unchanged
+ * if its policies cannot be read or matched, or if two operator policies tie for the highest priority.
  *
  * @param queues must have the fields `vhost`, `name`, `type` and `policy`
  */
@@ -41,8 +41,8 @@ export async function withEffectivePolicies(client: HttpClient, queues: Queue[])
 }
 
 /**
- * Fetches the policies of each virtual host, from the cluster-wide lists if there are many. A virtual host maps to
- * `undefined` if its policies cannot be read.
+ * Fetches the policies of each virtual host, from the cluster-wide lists if there are more than eight virtual hosts
+ * (`concurrency`). A virtual host maps to `undefined` if its policies cannot be read.
  */
 async function fetchRulesByVhost(client: HttpClient, vhosts: ReadonlySet<string>) {
   const fetchIfVisible = (vhost?: string) =>

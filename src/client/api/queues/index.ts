@@ -40,12 +40,13 @@ export type {Queue}
 export {hasStaleCounts, list}
 
 /**
- * Fetches fields of one queue, without waiting for its first statistics: `GET /api/queues/{vhost}/{name}`. Where that
- * response is unreliable, falls back to a filtered listing, which scans every queue in the virtual host.
+ * Fetches fields of one queue, without waiting for its first statistics: `GET /api/queues/{vhost}/{name}`. If the message
+ * counts in that response are absent or may be wrong (see `hasOwnCounts`), falls back to a filtered listing, which scans
+ * every queue in the virtual host.
  *
- * The fields determine how current the result is. If one of them needs the statistics, all may be seconds old.
- * Otherwise they are current, requesting a count adds the fields that `countOf` and `describeOutage` need, and a stream
- * has no counts, nor members before 3.13. `state` and `policy` are reliable only together with a count.
+ * The fields determine how current the result is. If one of them needs the statistics, all may be seconds old. Otherwise
+ * they are current, but a stream has no message counts, and before 3.13 no `members`. Requesting a current count also adds
+ * `availabilityFields`, which show whether the queue is down. `state` and `policy` are reliable only together with a count.
  *
  * @param findElsewhere a cheaper source of counts, which is tried before the listing
  * @returns `undefined` if the queue or its virtual host does not exist
@@ -144,8 +145,9 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
 }
 
 /**
- * Checks that a queue is not down, before a request to which the broker would not respond until a killed node is back
- * (4.0.5, 4.2.5): `GET /api/nodes`, and `GET /api/queues/{vhost}` unless all nodes are known to be running.
+ * Checks that a queue is not down: `GET /api/nodes`, and `GET /api/queues/{vhost}` unless all nodes are known to be running.
+ * Call it before purging, unbinding or fetching messages: if the queue's node was killed, those requests hang until the node
+ * is back (4.0.5, 4.2.5).
  *
  * @throws QueueUnavailable (69)
  */
@@ -279,9 +281,9 @@ export async function remove(
 }
 
 /**
- * Checks the conditions for deleting a queue, because the broker's own check is not enough. The broker ignores the
- * conditions for a stream, and for a classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). It rejects
- * both for a quorum queue.
+ * Checks `if-empty` and `if-unused` before a queue is deleted, where the broker would ignore them: for a stream, and for a
+ * classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). Throws for those, and for a classic queue that
+ * violates `if-empty`. For a quorum queue, the broker itself rejects both conditions as unsupported.
  *
  * @returns whether the queue exists
  */
@@ -303,9 +305,9 @@ async function assertConditions(
 }
 
 /**
- * Fetches a queue with its count, before a conditional deletion. Requests the single queue first, since a filtered
- * listing still scans every queue in the virtual host. That response has no count on 3.10.8, where the broker's check
- * is reliable.
+ * Fetches a queue with its number of ready messages, before a deletion with `if-empty` or `if-unused`. Requests the single
+ * queue first, since a filtered listing still scans every queue in the virtual host. On 3.10.8 the result may have no count,
+ * which is harmless, because that version enforces `if-empty` itself.
  *
  * @throws QueueUnavailable
  */
@@ -319,8 +321,8 @@ async function findBeforeDeletion(client: HttpClient, vhost: string, name: strin
 }
 
 /**
- * Determines the outcome of a deletion whose response was lost: `GET /api/queues/{vhost}/{name}`. A queue that still
- * exists may have been redeclared, so the deletion is retried only if the queue is empty.
+ * Determines the outcome of a queue deletion whose response was lost: `GET /api/queues/{vhost}/{name}`. A queue that still
+ * exists may have been deleted and then redeclared by an application, so the deletion is retried only if the queue is empty.
  */
 export async function checkDeletionOutcome(client: HttpClient, vhost: string, name: string): Promise<ChangeOutcome> {
   const queue = await find(client, vhost, name, ['messages'])

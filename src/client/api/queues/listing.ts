@@ -36,12 +36,12 @@ interface ListOptions extends NameFilter {
 
 /**
  * Lists queues, with each field from its most current source: up to three `GET /api/queues[/{vhost}]` in parallel. Like
- * rabbitmqctl, returns an empty array for an unknown virtual host. For a `name` without a `source`, it requests
- * `GET /api/queues/{vhost}/{name}` instead, if that is reliable.
+ * rabbitmqctl, returns an empty array for an unknown virtual host. With `options.name` and no `options.source`, it first
+ * tries `GET /api/queues/{vhost}/{name}`; see `listDirectly`.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param fields including `name`, and `vhost` for all virtual hosts. Requesting a count adds the fields that `countOf`
- *   and `describeOutage` need.
+ * @param fields must include `name`, and `vhost` if all virtual hosts are listed. Requesting a message count adds the fields
+ *   that show whether a queue is down.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  * @throws StatisticsDisabled (69) if only the statistics have one of the fields
  */
@@ -68,7 +68,8 @@ export async function list(
 /**
  * Fetches a few named queues, omitting any that does not exist: `GET /api/queues/{vhost}/{name}` for each.
  *
- * @returns `undefined` if only a listing has the counts of one of them; see `hasOwnCounts`
+ * @returns `undefined` if the caller must list the virtual host instead, as for a quorum queue in a cluster, whose message
+ *   counts may be wrong at this endpoint (see `listDirectly`)
  * @throws InvalidName (65) if a name is not a valid path segment
  */
 export async function listNamed(
@@ -84,10 +85,11 @@ export async function listNamed(
 }
 
 /**
- * Lists one queue with `GET /api/queues/{vhost}/{name}`, because a filtered listing still scans every queue of the
- * virtual host.
+ * Lists one queue with `GET /api/queues/{vhost}/{name}`, because a filtered listing still scans every queue of the virtual
+ * host.
  *
- * @returns `undefined` if a listing is needed anyway
+ * @returns `undefined` if the caller must list the virtual host after all: the message counts are absent or may be wrong
+ *   (`hasOwnCounts`), or a 404 may mean that the queue is down
  */
 async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'name'>, fields: readonly string[]) {
   const report = await queryQueue(client, queue, [...addPolicyFields(fields), 'messages'])

@@ -49,7 +49,8 @@ type StatisticsByKey = Map<string, Queue>
 
 /**
  * Lists queues with each field from its most current source: `GET /api/queues[/{vhost}[/{name}]]` with and without
- * statistics. The statistics are read only if a field needs them. For new queues, it waits about ten seconds for them.
+ * statistics. The statistics are read only if a field needs them. It waits up to about ten seconds for the first statistics
+ * of new queues.
  *
  * @throws StatisticsDisabled (69) if only the statistics have one of the fields
  */
@@ -92,8 +93,8 @@ class QueueSources {
   /** The first requested field that only the statistics have, if any. */
   readonly statisticsField: string | undefined
   /**
-   * Whether a queue lacks a requested field that other queues have without statistics, such as the message count of a
-   * stream.
+   * Whether a queue needs statistics for a requested field that most queues report directly, as a stream does for its
+   * message count.
    */
   readonly isIncomplete: (queue: Queue) => boolean
   readonly #client: HttpClient
@@ -130,7 +131,9 @@ class QueueSources {
     return indexByKey(await this.#request(this.#statisticsColumns, {}))
   }
 
-  /** Selects the pending queues: those that still exist, and need statistics that have not appeared yet. */
+  /**
+   * Selects the queues of `current` that still exist, and whose requested fields need statistics that have not appeared yet.
+   */
   selectPending(current: readonly Queue[], statistics: StatisticsByKey): Queue[] {
     const dependent = this.statisticsField ? current : current.filter(this.isIncomplete)
     return mergeStatistics(dependent, statistics).filter(
@@ -139,8 +142,8 @@ class QueueSources {
   }
 
   /**
-   * Waits for the statistics of the queues that still lack them, and then lists the queues of `current` again with all
-   * fields.
+   * Waits until the new queues among `current` have their first statistics, then returns fresh values for all queues of
+   * `current`, merged with their statistics.
    */
   async awaitPending(current: readonly Queue[], initial: StatisticsByKey): Promise<Queue[]> {
     const statistics = await awaitNewObjects({
@@ -163,7 +166,9 @@ class QueueSources {
     return isAvailable(queue) && !isTiedToClient(queue)
   }
 
-  /** Requests the statistics of one queue, to tell whether it is too early to repeat the whole listing. */
+  /**
+   * Whether a new queue still lacks statistics: `GET /api/queues/{vhost}/{name}`, which is cheaper to poll than a listing.
+   */
   async #isStillPending(queue: Queue): Promise<boolean> {
     const {listPath} = this.#options
     if (listPath === undefined) return false
@@ -175,8 +180,8 @@ class QueueSources {
 }
 
 /**
- * Creates a test for the queues that have a requested field only in their statistics, unlike other queues: the counts of
- * a stream, its members before 3.13, and policies that could not be resolved.
+ * Creates a predicate that is true for an available queue that lacks one of these requested fields, which must then come
+ * from the statistics: a stream's message counts, a stream's `members` before 3.13, or `effective_policy_definition`.
  */
 function createCompletenessTest(fields: readonly string[]): (queue: Queue) => boolean {
   const expected = [...totalFields, 'effective_policy_definition' as const].filter((field) => fields.includes(field))

@@ -24,8 +24,8 @@ export async function listUnsynchronised(client: HttpClient, vhost?: string): Pr
 }
 
 /**
- * Whether the mirrors of a queue are being synchronised. 3.13.7 reports the state `running` throughout, so that only
- * the progress shows a synchronisation.
+ * Whether the mirrors of a queue are being synchronised. 3.13.7 reports the state `running` instead of `syncing`, so the
+ * progress field `sync_messages` is checked too.
  */
 export const isSynchronising = ({state, sync_messages}: Partial<Queue>) =>
   state === 'syncing' || sync_messages !== undefined
@@ -83,7 +83,10 @@ export async function assertMirroringSupported(client: HttpClient): Promise<void
   )
 }
 
-/** Polls until all mirrors are synchronised. A state other than `syncing` may be stale. */
+/**
+ * Polls until all mirrors of a queue are synchronised. The reported state lags, so it gives up only after the queue has
+ * shown no sign of synchronising for `idleTimeoutMs`.
+ */
 async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {
   const isSynchronised = async (resetTimeout: () => void) => {
     const queue = await getClassicQueue(client, vhost, name)

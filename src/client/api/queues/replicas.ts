@@ -64,10 +64,11 @@ export async function add(
 }
 
 /**
- * Removes a replica from a quorum queue, if it exists: `DELETE /api/queues/quorum/{vhost}/{name}/replicas/delete`
- * (since 3.11.19 and 3.12.1).
+ * Removes a replica from a quorum queue, if it exists: `DELETE /api/queues/quorum/{vhost}/{name}/replicas/delete` (since
+ * 3.11.19 and 3.12.1).
  *
- * @throws the same errors as `add`
+ * @throws ToolError (65) if the queue does not exist, (69) if the change is rejected, (75) if it times out
+ * @throws MissingFromApi (69) on earlier versions
  */
 export async function remove(client: HttpClient, vhost: string, queue: string, node: string): Promise<void> {
   try {
@@ -101,9 +102,9 @@ export async function grow(client: HttpClient, node: string, options: GrowOption
 }
 
 /**
- * Adds replicas to each matching quorum queue until it has `count`, or as many as there are running nodes:
- * `GET /api/nodes`, then the requests of `grow`. Like rabbitmq-queues, it adds one replica per queue and round, and applies
- * the strategy in each round. A queue whose change fails is left out of later rounds.
+ * Adds replicas to each matching quorum queue until it has `count`, or as many as there are running nodes: `GET /api/nodes`,
+ * then the requests of `grow`. Like rabbitmq-queues, it adds one replica to each queue per round, and selects the queues by
+ * `options.strategy` (`all` or `even`) again in each round. A queue whose change fails is left out of later rounds.
  *
  * @returns one result for each attempted replica
  * @throws ToolError (77) unless the user is an administrator
@@ -302,8 +303,7 @@ export async function describeWrongType(client: HttpClient, queue: QueueRef, rea
 }
 
 /**
- * Creates the error (65) that rabbitmq-queues prints for a missing queue on 4.x, without its second line, which does
- * not apply over HTTP.
+ * Creates the error (65) for a missing queue, worded like the first line of the error that rabbitmq-queues prints on 4.x.
  */
 export const queueNotFoundError = (vhost: string, queue: string) =>
   new NoSuchObject(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError', {layout: 'bare'})

@@ -11,10 +11,16 @@ export interface NameFilter {
   prefix?: string
 }
 
-/** Whether fields of `GET /api/queues` include a message count that needs no statistics. */
+/**
+ * Whether `fields` include `messages`, `messages_ready` or `messages_unacknowledged`, which `GET /api/queues` can return
+ * without statistics.
+ */
 export const hasCounts = (fields: readonly string[]) => totalFields.some((field) => fields.includes(field))
 
-/** Sends one `GET /api/queues[/{vhost}]` for a fixed set of queues. */
+/**
+ * A function that sends one `GET /api/queues[/{vhost}]`. Its path and name filter are fixed when it is created, so that each
+ * call reads the same queues, with the given columns and query.
+ */
 export type QueueRequest = (
   columns: readonly string[],
   query: Record<string, string>,

@@ -18,13 +18,16 @@ export const maxNamedObjects = 20
  */
 export const queueTimeoutMs = 15_000
 
-/** How long a request waits for a queue that has already failed to respond to the same client. */
+/** The shortened timeout for querying a queue again after an `HttpClient` has found it unresponsive. */
 export const recheckTimeoutMs = 1000
 
 /** The queues that were unresponsive when a client last queried them. */
 const unresponsiveQueues = new WeakMap<HttpClient, Set<string>>()
 
-/** Whether any queue was unresponsive when `queryQueue` last sent `GET /api/queues/{vhost}/{name}` for it. */
+/**
+ * Whether this client knows of an unresponsive queue: one whose latest `GET /api/queues/{vhost}/{name}` (see `queryQueue`)
+ * timed out.
+ */
 export const hasFoundUnresponsive = (client: HttpClient): boolean =>
   Boolean(unresponsiveQueues.get(client.unguarded)?.size)
 
@@ -65,7 +68,10 @@ export async function queryQueue(
   }
 }
 
-/** Removes `members` and `online` from a queue in a response, unless they are lists. A queue without them may have `''`. */
+/**
+ * Removes `members` and `online` from a queue in a response, unless they are lists. The API may return `''` for these fields
+ * if they do not apply to the queue.
+ */
 export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): T {
   for (const field of ['members', 'online'] as const)
     if (queue?.[field] !== undefined && !Array.isArray(queue[field])) delete queue[field]
@@ -73,9 +79,9 @@ export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): 
 }
 
 /**
- * Whether the message counts in the response for a single queue are reliable. They are only for a classic queue, or if
- * `GET /api/nodes` (cached) shows a single node. Any node but the leader reports 0 for a quorum queue, or the count from
- * when it last led (3.13.7, 4.2.5).
+ * Whether the message counts in the response to `GET /api/queues/{vhost}/{name}` are present and can be trusted. That holds
+ * only for a classic queue, or if `GET /api/nodes` (cached) shows a single node. Any node but the leader reports 0 for a
+ * quorum queue, or the count from when it last led (3.13.7, 4.2.5).
  */
 export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
   countOf(queue, field) !== 'unknown' && (queue.type === 'classic' || (await countNodes(client)) === 1)
@@ -89,8 +95,8 @@ export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boo
   !(await clusterSupports(client, 'bindingsOfDownQueues'))
 
 /**
- * Whether a 404 for a queue proves that it does not exist, with the requests of `treatsDownQueuesAsMissing` and
- * `vhosts.assertNotHidden`. Otherwise only a listing tells.
+ * Whether a 404 for a queue proves that it does not exist: `GET /api/overview` and `GET /api/exchanges/{vhost}/amq.default`.
+ * False before 3.13, where a queue whose node is down also gets a 404, and appears only in listings.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */

@@ -29,7 +29,7 @@ type QueuePage = {items: MonitoredQueue[]; filtered_count: number}
 /** The filter, sort order and page size of a queue listing, which the broker applies. */
 export interface QueueSelection {
   vhost?: string | undefined
-  /** A substring of the queue name. */
+  /** The text that a queue's name must contain for the queue to be listed. */
   filter: string
   sort: 'messages_ready' | 'messages_unacknowledged' | 'name' | 'vhost'
   isDescending: boolean
@@ -68,8 +68,9 @@ export async function listFirstPage(
 }
 
 /**
- * Lists the unavailable queues that match a virtual host and a name filter: `GET /api/queues[/{vhost}]`. `listFirstPage`
- * may miss them. The request is not paginated, so send it only while a node is down.
+ * Lists the unavailable queues that match a virtual host and a name filter: `GET /api/queues[/{vhost}]`. `listFirstPage` may
+ * miss them, because it returns only one page, ordered by the statistics. This request is not paginated, so send it only
+ * while a node is down.
  */
 export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
   const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
@@ -98,8 +99,8 @@ const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_
 const replyTimeoutMs = 2000
 
 /**
- * Adds statistics to a queue, and the current counts of a classic queue: `GET /api/queues/{vhost}/{name}` for each.
- * Returns the queue unchanged if it has been deleted.
+ * Adds a queue's statistics and, for a classic queue, its current message counts. Each takes one
+ * `GET /api/queues/{vhost}/{name}`. Returns the queue unchanged if it has been deleted.
  */
 export async function addDetails(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   const query = {...trendQuery, columns: queueColumns}

@@ -15,11 +15,11 @@ import {hasFoundUnresponsive, hasOwnCounts, queryQueue, queueTimeoutMs, recheckT
 const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
 
 /**
- * Lists queues with the counts that they report themselves:
- * `GET /api/queues?disable_stats=true&enable_queue_totals=true`. Streams have no counts.
+ * Lists queues with the counts that they report themselves: `GET /api/queues?disable_stats=true&enable_queue_totals=true`.
+ * Streams have no counts.
  *
- * That response omits some fields, and unresponsive queues, such as those of a killed node (3.13.7 to 4.3.6). They are
- * added from a parallel request without totals, so these queues have no counts.
+ * A parallel request without `enable_queue_totals` supplies the fields and queues that the first omits. The omitted queues
+ * are the unresponsive ones, such as those of a killed node (3.13.7 to 4.3.6), and are returned without counts.
  */
 export async function listWithTotals(
   client: HttpClient,
@@ -64,20 +64,19 @@ async function correctStates(client: HttpClient, request: QueueRequest, records:
 }
 
 /**
- * Returns how much longer a listing of queues may take with message counts than without, besides a millisecond per queue.
- * That is ten seconds, or less if --timeout is short or a queue is already known to be unresponsive.
+ * Returns how long to wait for a queue listing with message counts once the parallel listing without counts has arrived: ten
+ * seconds, or less if --timeout is short or a queue is known to be unresponsive. The caller adds a millisecond per queue.
  */
 const getListingTimeoutMs = (client: HttpClient) =>
   Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
 
 /**
- * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`. One unresponsive queue
- * blocks the first for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and after
- * that by queue.
+ * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`. One unresponsive queue blocks
+ * the request with totals for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and
+ * after that by queue.
  *
- * @param mayOmitRecords whether to skip the request without totals if `findCompleteReports` shows that it would add
- *   nothing
- * @returns what the queues report themselves, and their records in the metadata store
+ * @param mayOmitRecords whether to skip the request without totals if `findCompleteReports` shows that it would add nothing
+ * @returns the list with totals, which the queues report themselves, and the list without, from the metadata store
  */
 export async function listWithAndWithoutTotals(
   client: HttpClient,
@@ -128,8 +127,8 @@ export async function listWithAndWithoutTotals(
 }
 
 /**
- * Returns the listing with message counts if it needs no second listing to find omitted queues, or else `undefined`. That
- * requires that it arrives in time, all its queues are running, and `GET /api/nodes` has only one node.
+ * Awaits a queue listing with message counts, and returns it if it cannot have omitted a queue that is down: it arrives
+ * within `timeoutMs`, all its queues are running, and `GET /api/nodes` has only one node. Otherwise returns `undefined`.
  */
 async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
   // A reverse proxy may block this request. Any other failure recurs in the listings.
@@ -151,14 +150,14 @@ async function findCompleteReports(client: HttpClient, response: Promise<Queue[]
 const maxUnresponsiveQueues = 16
 
 /**
- * The most queues that are queried again one by one, to update their counts or states. Querying more would take so long
- * that the first results are stale again.
+ * The maximum number of queues that are queried individually to correct outdated counts or states in a listing. Querying
+ * more would take so long that the first results are stale again.
  */
 const maxRequeriedQueues = 200
 
 /**
- * Queries queues one by one, in place of a listing. A queue without current counts is marked with
- * `countsFromStatistics`.
+ * Queries queues one by one, in place of a listing that an unresponsive queue has blocked. A queue without current counts is
+ * marked with `countsFromStatistics`.
  */
 async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
   let unresponsiveCount = 0
@@ -190,9 +189,9 @@ async function queryEach(client: HttpClient, queues: readonly Queue[], fields: r
 
 /**
  * Waits for the statistics to refresh, if the setting `wait_for_statistics` is on and a requested count in a response to
- * `GET /api/queues` may be stale. That depends on the queue type.
+ * `GET /api/queues` may be stale. The counts of quorum queues and streams may be; see `hasStaleCounts`.
  *
- * @returns whether it has waited, so that the request must be repeated
+ * @returns whether it has waited, in which case the caller must fetch the queues again
  */
 export const awaitCounts = async (client: HttpClient, queues: readonly Queue[], fields: readonly string[]) =>
   hasCounts(fields) && queues.some(hasStaleCounts) && client.awaitStatistics()

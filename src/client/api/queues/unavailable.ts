@@ -16,12 +16,14 @@ import {isNotFoundConclusive, maxNamedObjects, queryQueue, treatsDownQueuesAsMis
 const fields = ['vhost', 'name', ...availabilityFields]
 
 /**
- * Lists the queues of a virtual host that are down, unresponsive or have lost quorum, with the fields that
- * `describeOutage` needs: `GET /api/queues/{vhost}/{name}` for each of a few names. If that is not conclusive, it
- * requests `GET /api/queues/{vhost}` with and without totals, since each reports some of them as running.
+ * Lists the queues of a virtual host that are down, unresponsive or have lost quorum, with the fields that `describeOutage`
+ * needs: `GET /api/queues/{vhost}/{name}` for each of up to `maxNamedObjects` names. Otherwise, or if one of them may be
+ * down, it requests `GET /api/queues/{vhost}` with and without `enable_queue_totals`, since either alone reports some
+ * unavailable queues as running.
  *
  * @param names defaults to all queues
- * @param isSuspect selects queues to return although they seem available. It applies only if the virtual host is listed.
+ * @param isSuspect selects queues to return although they seem available. It applies only to the results of
+ *   `GET /api/queues/{vhost}`.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listUnavailable(
@@ -51,7 +53,7 @@ export async function listUnavailable(
 /**
  * Queries the named queues one by one, and returns the unresponsive ones.
  *
- * @returns `undefined` unless each of the other queues is known to be running or missing
+ * @returns `undefined` if one of the named queues may be down or have lost quorum, which only a listing shows
  */
 async function listUnresponsive(client: HttpClient, vhost: string, names: readonly string[]) {
   const results = await mapConcurrently(names, (name) => queryQueue(client, {vhost, name}, ['messages']))

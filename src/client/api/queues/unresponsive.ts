@@ -11,15 +11,15 @@ import {createRequest, indexByKey} from './request.js'
 import {queryQueue, recheckTimeoutMs} from './single.js'
 
 /**
- * Whether a queue is a quorum queue or a stream. The API reports these from a cache or from their members, so a blocked
- * process goes unnoticed (seen on 4.2.5).
+ * Whether a queue is a quorum queue or a stream. The API takes their state from a cache or from their replicas, so it cannot
+ * show that such a queue is unresponsive (seen on 4.2.5).
  */
 export const isReplicated = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'
 
 /**
  * Selects the classic queues that do not respond in time, and the quorum queues and streams that are unavailable:
- * `GET /api/queues[/{vhost}]?enable_queue_totals=true` (since 3.8). If that is blocked, it is split by virtual host, and then
- * into `GET /api/queues/{vhost}/{name}` for each queue.
+ * `GET /api/queues[/{vhost}]?enable_queue_totals=true` (since 3.8). If an unresponsive queue makes that request time out, it
+ * is split by virtual host, and then into `GET /api/queues/{vhost}/{name}` for each queue.
  *
  * @param queues records with `vhost` and `availabilityFields`
  * @throws MissingFromApi (69) if a queue is unresponsive, but the API cannot tell which, as before 3.13.1
@@ -57,9 +57,11 @@ async function fetchReports(client: HttpClient, queues: readonly Queue[], timeou
 }
 
 /**
- * Lists the states and counts that the queues report themselves.
+ * Lists the states and message counts that the queues report themselves:
+ * `GET /api/queues[/{vhost}]?enable_queue_totals=true`.
  *
- * @returns `undefined` if a queue blocks the listing, and no reports if the virtual host has been deleted
+ * @returns `undefined` if an unresponsive queue delays the response beyond `timeoutMs`, and an empty array if the virtual
+ *   host has been deleted
  */
 function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: number): Promise<Queue[] | undefined> {
   const request = createRequest(client.withResponseTimeout(timeoutMs), toListPath('queues', vhost))
@@ -71,7 +73,8 @@ function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: n
 /**
  * Queries queues one by one for their states and counts.
  *
- * @returns `undefined` if a request has not reached its queue, which the absence of a count shows
+ * @returns `undefined` if a running classic queue has no message count, which means that the broker has answered without
+ *   asking the queue, as it does before 3.13.1
  */
 async function queryEach(
   client: HttpClient,

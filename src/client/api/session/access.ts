@@ -57,8 +57,8 @@ export async function findPermittedVhosts(
 }
 
 /**
- * Lists the names of all virtual hosts, provided that a cluster-wide list can be split into one request for each:
- * `GET /api/vhosts`, and the request of `listAccessibleVhosts` for a monitoring user.
+ * Lists the names of all virtual hosts, so that a cluster-wide list, such as that of connections, can be fetched one virtual
+ * host at a time: `GET /api/vhosts`, and `GET /api/exchanges` for a monitoring user.
  *
  * @returns `undefined` if the user may lack permissions in one, or if a name is not a valid path segment
  */

@@ -3,8 +3,8 @@ import type {HttpClient} from '../../http/client.js'
 import {parseTags, whoami} from './index.js'
 
 /**
- * Tells whether an error means that the broker has refused the login or a permission, with `GET /api/whoami` (cached) if
- * its reason is ambiguous.
+ * Classifies an error as a login or a permission that the broker has refused. If the response could also mean that the user
+ * lacks a tag such as policymaker, it reads the user's tags: `GET /api/whoami` (cached).
  *
  * @returns `undefined` for a missing tag, for a refusal by rmqctl, a gateway or a tunnel, and for any other error
  */

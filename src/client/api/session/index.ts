@@ -22,7 +22,8 @@ export function whoami(client: HttpClient): Promise<CurrentUser> {
 
 /**
  * Returns the OAuth 2 issuer of the management UI, or `undefined` if it has none: `GET /api/auth`, and for 3.12 and later
- * `GET /js/oidc-oauth/bootstrap.js`. Neither needs credentials. The result is untrusted, but has only harmless characters.
+ * `GET /js/oidc-oauth/bootstrap.js`. Neither needs credentials. The broker could name any URL, so only an HTTPS URL of
+ * letters, digits and `_.:/~-` is returned.
  */
 export async function findAdvertisedIssuer(client: HttpClient): Promise<string | undefined> {
   const findIn = (text: string) =>

@@ -116,7 +116,8 @@ async function list<T extends Partial<StreamClient>>(
 }
 
 /**
- * Fetches the tracking information of a stream: `GET /api/stream/{vhost}/{name}/tracking` (since 3.13).
+ * Fetches the stored consumer offsets and last publishing IDs of a stream: `GET /api/stream/{vhost}/{name}/tracking` (since
+ * 3.13).
  *
  * @throws StreamUnavailable (69), PluginDisabled (69)
  * @throws ToolError (69) before 3.13

@@ -16,9 +16,10 @@ export interface Partition {
 }
 
 /**
- * Builds one partition per binding key, named as the stream plugin does.
+ * Builds one partition of a super stream per binding key, named `{name}-{key}` as by the stream plugin.
  *
- * @param useLegacyQuotes whether to quote errors as before 3.13
+ * @param useLegacyQuotes whether error messages quote their detail as `'text'`, like the CLI tools before 3.12, instead of
+ *   `~c"text"`
  * @throws SuperStreamRefused (70) for an invalid name or a duplicate key
  */
 export function buildPartitions(name: string, keys: readonly string[], useLegacyQuotes: boolean): Partition[] {

@@ -42,8 +42,8 @@ export const list = (client: HttpClient, fields: string[]) =>
   client.list<User>('/users', {columns: fields.join(',')}, {name: 'string'})
 
 /**
- * Lists the user names that start with a prefix: one filtered page of `GET /api/users`, or all of them where that is
- * not enough or the RabbitMQ version has no pages.
+ * Lists the user names that start with a prefix: one filtered page of `GET /api/users`, or the whole list if more than 500
+ * users match or the RabbitMQ version cannot paginate it.
  */
 export async function listNamesByPrefix(client: HttpClient, prefix: string): Promise<string[]> {
   const query = {columns: 'name', name: prefix, page: '1', page_size: '500'}
@@ -89,8 +89,8 @@ const listExported = async (client: HttpClient) =>
 const minHashBytes = 20
 
 /**
- * Returns a user with its password hash, or `undefined` if the hash or its algorithm is absent, or if the hash is a
- * placeholder such as `****`.
+ * Returns a user with its password hash, or `undefined` if the hash or its algorithm is absent, or if the hash looks like a
+ * placeholder: not Base64, such as `****`, or shorter than `minBytes`.
  */
 function withKnownHash(user: UserResponse, minBytes = 1): UserWithHash | undefined {
   const {name, tags, password_hash: hash, hashing_algorithm: algorithm, has_password: hasPassword} = user
@@ -161,7 +161,7 @@ export async function create(client: HttpClient, name: string, password: Passwor
  * authentication.
  *
  * @param tags comma-separated
- * @throws ToolError (65) if the API would alter a tag
+ * @throws ToolError (65) if the API would trim or corrupt a tag
  */
 export async function put(client: HttpClient, name: string, password: Password, tags: string): Promise<void> {
   await assertStorableTags(client, 'user', parseTags(tags))
@@ -187,11 +187,11 @@ const hasSamePassword = async (client: HttpClient, name: string, password: Passw
     : (await getWithHash(client, name)).password_hash === password.password_hash
 
 /**
- * Changes the password of a user: `GET`, then `PUT /api/users/{name}`. The tags are sent back, since the PUT would
- * replace them.
+ * Changes the password of a user: `GET`, then `PUT /api/users/{name}`. The tags are sent back, since the PUT would replace
+ * them.
  *
  * @throws UserNotFound (69)
- * @throws ToolError (65) if the API would alter a tag, (70) if the user was deleted concurrently
+ * @throws ToolError (65) if the API would trim or corrupt a tag, (70) if the user was deleted concurrently
  */
 export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
   update(client, name, async () => {
@@ -206,7 +206,7 @@ export const setPassword = (client: HttpClient, name: string, password: Password
  * otherwise clear the password.
  *
  * @throws UserNotFound (69)
- * @throws ToolError (65) if the API would alter a tag, (70) if the user was deleted concurrently
+ * @throws ToolError (65) if the API would trim or corrupt a tag, (70) if the user was deleted concurrently
  * @throws MissingFromApi (69) if the API does not return the hash
  */
 export async function setTags(client: HttpClient, name: string, tags: string[]): Promise<void> {

@@ -9,11 +9,12 @@ import type {CurrentUser} from '../session/index.js'
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>
 
 /**
- * Checks whether changes to users would lock out the user that rmqctl logs in as. Only if that user is changed, it
- * sends `GET /api/whoami` and `GET /api/users`.
+ * Checks whether changes to users would lock out the user that rmqctl logs in as. Only if that user is changed, it sends
+ * `GET /api/whoami` and `GET /api/users`.
  *
  * @returns a warning, if rmqctl's credentials will no longer be those of an administrator
- * @throws NothingChanged (2) if no internal administrator could log in afterwards, unless `allow_lockout` is set
+ * @throws NothingChanged (2) if no administrator in the broker's internal user database could log in afterwards, unless
+ *   `allow_lockout` is set
  */
 export async function checkLockout(client: HttpClient, changes: UserChanges): Promise<string | undefined> {
   const login = await client.login.getCredentials()
