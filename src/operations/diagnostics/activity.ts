@@ -7,9 +7,9 @@ import type {Snapshot} from '../snapshot/snapshot.js'
 import {ClusterView} from './cluster_view.js'
 
 /**
- * Adds recent statistics samples to a snapshot, for the health rules: those of stalled channels, of queues that have
- * messages or may lose them, and of their dead-letter queues. Such a queue is removed if it has been deleted since it was
- * listed, because it would seem to have lost its consumers and bindings.
+ * Adds recent statistics samples to a snapshot, for the `doctor` rules: those of stalled channels, of queues that have
+ * messages or may lose them, and of their dead-letter queues. A queue that turns out to have been deleted is dropped from the
+ * snapshot, where it would seem to have lost its consumers and bindings.
  *
  * @param queueName restricts the queues to this one and its dead-letter queues
  */
@@ -83,7 +83,10 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
   return takesMessages || queue.messages_ready === 0 || queue.messages_ready !== queue.messages
 }
 
-/** Whether a queue was polled continuously, but not in the last ten seconds. A worker that runs at intervals has gaps. */
+/**
+ * Whether a queue was polled with `basic.get` continuously, but not in the last ten seconds. Requiring continuous polls
+ * excludes scheduled jobs, for which a pause is normal.
+ */
 function hasPollingStopped({message_stats: stats, messages_unacknowledged: heldCount}: QueueSnapshot): boolean {
   if (heldCount) return false
   const emptyPolls = listIncreases(stats?.get_empty_details)
@@ -92,7 +95,10 @@ function hasPollingStopped({message_stats: stats, messages_unacknowledged: heldC
   return quietIntervals >= 2 && isSustained(polls.slice(quietIntervals, quietIntervals + 3))
 }
 
-/** Whether a quorum queue has `expires`, and no worker that renews it. A declaration renews only a classic queue. */
+/**
+ * Whether a quorum queue is heading for deletion by `expires`, because no client consumes from it or polls it. Declaring a
+ * queue again restarts that timer only for classic queues.
+ */
 export const isAgeing = (cluster: ClusterView, queue: QueueSnapshot): boolean =>
   queue.type === 'quorum' &&
   queue.consumers === 0 &&

@@ -73,13 +73,16 @@ export class ClusterView {
     return this.#connections.get(name ?? '')
   }
 
-  /** Returns the channels that may poll a queue. */
+  /**
+   * Returns all channels in a queue's virtual host that use `basic.get`, or none if the queue is not polled. By default, the
+   * broker does not report which channel polls which queue.
+   */
   findPollingChannels(queue: QueueSnapshot): ChannelSnapshot[] {
     this.#pollingChannels ??= this.snapshot.channels.filter((channel) => countPolls(channel) > 0)
     return findPollingChannels(queue, this.inVhost(this.#pollingChannels, queue.vhost))
   }
 
-  /** Returns the applications that consume from a queue, or else those that may poll it. */
+  /** Returns the applications that consume from a queue or, if it has no consumers, those that may poll it with `basic.get`. */
   findWorkers(queue: QueueSnapshot): ClientApplication[] {
     if (queue.consumers) return this.findConsumingApplications([queue])
     const channels = this.findPollingChannels(queue)

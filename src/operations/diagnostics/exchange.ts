@@ -14,7 +14,7 @@ export interface ExchangeDescription {
   vhost: string
   exchange: Exchange
   messages: Messages
-  /** Whether the messages are routed to at least one queue. */
+  /** Whether messages with the given routing key and headers reach at least one queue. */
   routed: Certainty
   routes: Route[]
   /**

@@ -16,7 +16,7 @@ const endTexts = {
   missing: 'does not exist',
 } as const
 
-/** Formats the routes as a tree, followed by a summary. */
+/** Formats the output of `describe_exchange`: a tree of the exchanges and queues that messages pass, followed by a summary. */
 export function formatExchangeDescription(description: ExchangeDescription, isAscii: boolean): string[] {
   const {exchange, messages, routes, queues} = description
   const {middle, last, through} = branches[isAscii ? 'ascii' : 'unicode']

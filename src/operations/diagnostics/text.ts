@@ -10,7 +10,10 @@ import type {Output} from '../../output/io.js'
 import {escapeLineForTerminal, wrapLine} from '../../output/terminal.js'
 import {type Finding, type FindingSubject, isError, type Severity} from './finding.js'
 
-/** The number of similar items shown without `--verbose`. */
+/**
+ * The most findings per rule, and applications per finding, shown without `--verbose`. Also limits the object names in a
+ * finding.
+ */
 const maxListed = 5
 
 export interface FindingStyle {

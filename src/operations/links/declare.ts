@@ -32,10 +32,10 @@ export interface LinkKind {
   /** The current name of each key that RabbitMQ has renamed. */
   renamedKeys?: Readonly<Record<string, string>>
   /**
-   * Returns how declaring the link may lose messages, as a clause, or `undefined`.
+   * Returns how declaring the shovel or federation upstream may lose messages, as a clause, or `undefined`.
    *
    * @param liveValue the value of the existing link, if there is one
-   * @throws ToolError if the link cannot work
+   * @throws ToolError if it cannot work, for example because a shovel's queue does not exist
    */
   check(client: HttpClient, link: Link, liveValue: JsonObject | undefined): Promise<string | undefined>
 }
@@ -83,9 +83,10 @@ export async function declareLink(
 }
 
 /**
- * Checks whether a shovel or an upstream may be declared.
+ * Checks whether a shovel or a federation upstream may be declared.
  *
- * @throws AlreadyApplied if an equivalent link exists, ToolError if the options do not allow the declaration
+ * @throws AlreadyApplied if an equivalent one exists; ToolError if it would overwrite a different one without --replace, or
+ *   may lose messages without --allow-data-loss
  */
 async function checkDeclaration(
   client: HttpClient,

@@ -91,7 +91,7 @@ async function assertNoLoop(client: HttpClient, link: Link): Promise<void> {
   }
 }
 
-/** Returns the candidates whose source may receive what a shovel publishes. */
+/** Returns the shovels in `candidates` that may consume the messages which the shovel `link` publishes. */
 async function findSuccessors(client: HttpClient, link: Link, candidates: readonly Link[]): Promise<Link[]> {
   const {locations, localVhost, queue, exchange, key, address} = toEnd(link, 'dest')
   const select = (isFed: (source: End) => boolean) =>

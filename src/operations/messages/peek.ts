@@ -31,13 +31,19 @@ const smallPeekCount = 30
 
 /** How fetching and requeuing messages (a peek) affects their order and their delivery limit in one queue. */
 export interface PeekPlan extends DeliveryLimitPlan {
-  /** The lowest delivery limit that may apply without the temporary policy; `Infinity` if there is none. */
+  /**
+   * The queue's delivery limit before rmqctl raises it: the lowest if several policies may apply, and `Infinity` if there is
+   * none.
+   */
   limit: number
   /** How many messages at the head of the queue a peek can requeue without raising their delivery count. */
   uncounted: number
   /** The most messages that one peek may fetch without `--allow-data-loss`. */
   maxCount: number
-  /** If the limit cannot be raised, the queues that keep the messages which exceed it. */
+  /**
+   * The dead-letter queues that keep the messages which exceed the delivery limit. Filled only if rmqctl cannot raise the
+   * limit.
+   */
   deadLetterQueues: readonly string[]
   /**
    * How a peek changes the order of messages, if it does. A quorum queue puts requeued messages behind the other
@@ -47,7 +53,7 @@ export interface PeekPlan extends DeliveryLimitPlan {
   reorders?: 'redelivered' | 'requeued' | 'all' | undefined
 }
 
-/** The plan for a queue that has no delivery limit and keeps its order. */
+/** The `PeekPlan` for a queue that has no delivery limit and keeps requeued messages in order, such as a classic queue. */
 export const plainPeek: PeekPlan = {
   limit: Number.POSITIVE_INFINITY,
   uncounted: 0,
@@ -56,9 +62,11 @@ export const plainPeek: PeekPlan = {
 }
 
 /**
- * Determines how to keep a queue from dropping the messages of a peek. Changes nothing.
+ * Determines how to keep a queue from dropping messages at its delivery limit when they are fetched and requeued. Changes
+ * nothing.
  *
- * @param requiredCount the `maxCount` that the caller needs, which may take seconds to establish
+ * @param requiredCount how many messages the caller wants per peek. If they may exceed the delivery limit, the room in the
+ *   dead-letter queues is measured, which can take seconds.
  */
 export async function planPeek(client: HttpClient, queue: Queue, requiredCount = 0): Promise<PeekPlan> {
   if (queue.type !== 'quorum') return plainPeek
@@ -85,11 +93,17 @@ function findReordering(version: string, limits: readonly number[]): PeekPlan['r
   return limits.every(Number.isFinite) ? 'redelivered' : 'all'
 }
 
-/** Returns how often a message was requeued before. On its first delivery, the header stems from another queue. */
+/**
+ * Returns how often a message was requeued in its current queue, from `x-delivery-count`. The header is ignored unless the
+ * message is redelivered, since it then stems from a previous queue.
+ */
 export const countRequeues = (message: ReceivedMessage): number =>
   message.redelivered ? Number(getProperties(message).headers?.['x-delivery-count']) || 0 : 0
 
-/** Selects the messages that the queue has dropped or dead-lettered after a peek. From 4.3, that is only probable. */
+/**
+ * Selects the peeked messages that exceeded the delivery limit when they were requeued, so that the queue has dropped or
+ * dead-lettered them. From RabbitMQ 4.3, where not every requeue counts, the result is an estimate.
+ */
 export const selectExceeded = ({risk, limit, uncounted}: PeekPlan, peeked: readonly ReceivedMessage[]) =>
   risk ? peeked.slice(uncounted).filter((message) => countRequeues(message) >= limit) : []
 
@@ -103,8 +117,8 @@ function mayHoldMessages(error: unknown): boolean {
 }
 
 /**
- * Runs `work` with a function that raises the queue's delivery limit, if planned, before each request that requeues
- * messages. Restores the limit afterwards, or before an early exit.
+ * Runs `work` with a wrapper for requests that fetch and requeue messages. The wrapper first sets `plan.temporaryPolicy`, if
+ * any, to raise the queue's delivery limit. The policy is deleted afterwards, or before an early exit.
  */
 export async function withPeeks<T>(
   client: HttpClient,

@@ -41,8 +41,8 @@ export interface TranslatedVhost {
 }
 
 /**
- * Compares the queues that the new cluster is about to get with those of the old one, and derives the policies that
- * preserve their settings. What the new cluster has already stays as it is; `findSwitchRisks` checks those queues.
+ * Derives the policies that the queues about to be created on the new cluster need in order to keep their settings from the
+ * old one. Queues that already exist on the new cluster are left alone, and checked by `findSwitchRisks` instead.
  */
 export async function preserveBehaviour(
   clusters: ClusterClients,

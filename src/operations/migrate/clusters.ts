@@ -45,11 +45,12 @@ export class OldCluster {
   }
 
   /**
-   * Returns the API host with the AMQP port of the serving node. Other nodes may use other ports.
+   * Returns the old cluster's AMQP address for the shovels, such as `amqp://mq1:5672`: the host of the management URL, with
+   * the port of the node that answers there.
    *
-   * @param mayUseNodeName whether to fall back on the host in another node's name, because a drained node has no
-   *   listener. On the new cluster, that name may resolve to a different machine.
-   * @throws ToolError (69) if there is no such listener, (64) if the API is reached through a tunnel
+   * @param mayUseNodeName whether to fall back on another node (`mq2` for `rabbit@mq2`) if the answering one has no listener,
+   *   as when it is drained. On the new cluster, that hostname may resolve to a different machine.
+   * @throws ToolError (69) if no AMQP listener is found, (64) if the API is reached through a tunnel
    */
   async fetchAmqpAddress(mayUseNodeName: boolean): Promise<string> {
     // At the far end of a tunnel, a host such as localhost may be the old cluster. For the shovels it is the new one.

@@ -40,7 +40,7 @@ import type {ClusterClients} from './sides.js'
 /** The properties of the new cluster that determine which definitions it accepts. */
 interface MigrationTarget {
   version: string
-  /** Password hashes by username. */
+  /** The password hashes of the users that already exist on the new cluster, by username. */
   users: ReadonlyMap<string, string>
   /** Default queue types by virtual host. */
   vhosts: ReadonlyMap<string, string | undefined>
@@ -182,14 +182,18 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
     })
 }
 
-/** Returns notes about the users who could not republish the messages that the shovels deliver. */
+/**
+ * Returns notes about the users who may consume migrated messages, but lack the write permission to republish them to the
+ * exchange through which they arrive (`QUEUE.rmqctl`).
+ */
 function listPermissionNotes({items}: TranslatedVhost, deliveries: readonly Delivery[]): string[] {
   const grants = items.filter(({kind}) => kind === permission).map(({item}) => item as Grant)
   return describeDeniedConsumers(grants, deliveries)
 }
 
 /**
- * Returns notes about the queues that a shovel cannot join seamlessly: streams, and queues that reject publishes when full.
+ * Returns notes about streams, whose messages stay on the old cluster, and about queues that reject publishes when full,
+ * whose back pressure does not immediately reach publishers on the other cluster.
  */
 function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): string[] {
   return vhosts.flatMap(({items}) => {
@@ -250,8 +254,8 @@ function translateParameter(item: JsonObject): ItemTranslation {
 }
 
 /**
- * Adapts a user. A user that exists on the new cluster keeps its password, which clients or this command may use. If
- * the password hashes match, it is an earlier copy, and gets only its limits.
+ * Adapts a user's definition to the new cluster. A user that exists there keeps its password, which clients or this command
+ * may be using. If both clusters have the same password hash, the user was copied earlier, and only its limits are set.
  */
 function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslation {
   const name = String(item.name)

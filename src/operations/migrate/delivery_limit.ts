@@ -59,7 +59,7 @@ async function assertReplicasRun(client: HttpClient, vhost: string): Promise<voi
 }
 
 /**
- * Deletes the selected operator policies among those that `disableDefaultDeliveryLimit` created.
+ * Deletes the operator policies that `disableDefaultDeliveryLimit` created and that `isSelected` accepts.
  *
  * @param onlyVhost `undefined` for all virtual hosts
  */

@@ -24,14 +24,17 @@ import {removeShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
 import {listMigrationExchanges, type MigrationLink, markerName, type StoredLinks, toLinkName} from './stored_links.js'
 
-/** How the shovels of a virtual host connect to the old cluster. Nothing in it comes from an existing shovel. */
+/**
+ * The address and credentials with which migration shovels connect to the old cluster. They are never read from an existing
+ * shovel, which another user could have altered.
+ */
 interface ShovelAccess {
   credentials: PasswordCredentials
   /** The AMQP address of the old cluster, such as `amqps://mq1:5671`. */
   address: URL
   /**
-   * Whether the user has specified the address. It then also replaces the address in shovels whose credentials are up to
-   * date.
+   * Whether `address` comes from --from-amqp. If so, existing shovels with another address are updated. Otherwise, a
+   * different address alone is no reason to restart a shovel.
    */
   isAddressExplicit: boolean
 }
@@ -78,7 +81,7 @@ type ExchangeLookup = (queue: ResourceRef) => string
 /**
  * Chooses the exchange through which each queue on one cluster receives shovelled messages, normally `QUEUE.rmqctl`.
  *
- * @throws ToolError (65) if a queue can have none
+ * @throws ToolError (65) if every possible name for a queue's exchange is taken by a different exchange
  */
 function chooseLastingNames(topology: ExchangeTopology, queues: readonly ResourceRef[]): ExchangeLookup {
   const names = queues.map(({name}) => name)
@@ -116,7 +119,10 @@ function toOldUri({vhost}: ResourceRef, {address, credentials: {username, passwo
 /** Whether a queue was switched with --gradual, so that its shovel consumes at a low priority. */
 export const isGradual = ({value}: MigrationLink): boolean => value['src-consumer-args'] !== undefined
 
-/** Builds the shovel parameter of a queue. It copies no setting of an existing shovel, which is untrusted. */
+/**
+ * Builds the runtime parameter of the shovel that moves a queue's messages to the cluster `active`. It copies no setting of
+ * an existing shovel, which another user could have altered.
+ */
 function toShovel(
   queue: ResourceRef & {value?: JsonObject},
   active: ClusterSide,
@@ -144,9 +150,9 @@ function toShovel(
 }
 
 /**
- * Returns a predicate that tests whether the broker has started the shovel of a link in the configured direction. If a
- * run was killed during its request, the broker may have only stored the parameter, so that no shovel runs or the
- * opposite one still does.
+ * Returns a predicate for whether the broker has started a migration shovel in its configured direction. If `migrate` was
+ * killed while setting the shovel's parameter, the broker may have only stored it, so that no shovel runs or the opposite one
+ * still does.
  */
 export async function fetchStartedPredicate(client: HttpClient): Promise<(link: MigrationLink) => boolean> {
   const findStatus = await fetchShovelStatuses(client)
@@ -213,8 +219,8 @@ export async function waitForLinks(clusters: ClusterClients, links: readonly Mig
 }
 
 /**
- * Finds the links whose shovels fail or are blocked. A shovel that fails at a message is running for a moment after each
- * reconnect, so the shovels are observed for a second.
+ * Finds the migrating queues whose shovels fail or are blocked. It polls for a second, because a shovel that keeps failing on
+ * one message is reported as running for a moment after each reconnect.
  */
 export async function findFailingLinks(
   clusters: ClusterClients,

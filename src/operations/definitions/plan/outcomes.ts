@@ -12,8 +12,8 @@ export class Outcomes {
   /** The estimated share of the work that is done, from 0 to 1, for each queue whose replacement has begun. */
   readonly shares = new Map<Change, number>()
   /**
-   * The object on the broker after the first step of a two-step change, such as raised limits. It supersedes
-   * `Change.live`.
+   * The interim limits of each virtual host whose limits `apply` raises first and lowers later. For the second step, they
+   * replace `Change.live` as the broker's current value.
    */
   readonly interimItems = new Map<Change, JsonObject>()
   /** The replaced quorum queues whose reported counts may not yet include the messages that were moved back. */

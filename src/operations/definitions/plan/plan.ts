@@ -53,9 +53,12 @@ export type Effects = Readonly<{
   /** The number of messages in the affected queue or virtual host. */
   messages?: Count
   consumers?: Count
-  /** Why the queue, or a queue in the virtual host, is unavailable, such as that its node is down. Absent if none is. */
+  /**
+   * Why the affected queue, or a queue in the affected virtual host, is unavailable: for example, its node is down. Absent if
+   * they are all available.
+   */
   outage?: string | undefined
-  /** The keys of all objects in a virtual host that is being deleted. */
+  /** The identities (`itemKeyOf`) of all objects in a virtual host that is being deleted. */
   contents?: ReadonlySet<string>
   /** The number of queues that a policy applies to, or that a deleted virtual host contains. */
   queues?: number
@@ -70,7 +73,7 @@ export type Effects = Readonly<{
   hasLastingExchange?: boolean
   /** The exchange, such as `orders.rmqctl`, through which messages are moved back to a replaced queue. */
   returnExchange?: string
-  /** Whether the plan may lose messages of this object, or of one in the deleted virtual host. */
+  /** Whether the plan may lose messages at the changed queue or exchange or, if a virtual host is deleted, anywhere in it. */
   hasRisk?: boolean
   /** How a replaced or migrated queue, or a virtual host with a new default type, will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
@@ -111,10 +114,10 @@ export function movesMessages(change: Change): boolean {
   return replacesQueue(change) && (live?.type !== 'classic' || effects.messages !== 0 || isBound)
 }
 
-/** Whether a kind is that of policies or of operator policies. */
+/** Whether an object type (`Kind`) is `policy` or `operatorPolicy`. */
 export const isPolicyKind = (kind: Kind): boolean => kind === policy || kind === operatorPolicy
 
-/** Whether a risk concerns the object of a change, or one in the virtual host that it deletes. */
+/** Whether a risk of message loss is about the queue or exchange being changed, or lies in a virtual host being deleted. */
 export const isRiskOf = ({kind, action, item}: Change, risk: Risk): boolean =>
   kind === vhost
     ? action === 'delete' && item.name === risk.vhost
@@ -130,18 +133,24 @@ export const keepsMessages = ({action, live, effects}: Change): boolean =>
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 /**
- * The part of a plan that finishes an interrupted replacement of queues or exchanges, before any other change. The plan
- * decides what the run's objects become: an object without a change only gets its messages and bindings back.
+ * The part of a plan that finishes an interrupted replacement of queues or exchanges, before any other change. They get the
+ * definitions in the current plan; one that the plan does not change only gets its messages and bindings back.
  */
 export interface Recovery {
   run: UnfinishedRun
-  /** The changes of the plan that create or replace the queues and exchanges of the interrupted run. */
+  /** The changes of the plan that create or replace the queues and exchanges whose replacement was interrupted. */
   changes: Map<ItemRef, Change>
   /** The users whose clients are blocked while the recovery applies its `changes`. */
   blockedUsers: string[]
-  /** The default queue type to set during the recovery, if the plan and the interrupted run both ask for it. */
+  /**
+   * The default queue type to give the virtual host, if the current plan and the interrupted replacement ask for the same
+   * one.
+   */
   defaultType: string | undefined
-  /** What the recovery does besides its `changes`, for display, as clauses without control characters. */
+  /**
+   * What finishing the interrupted replacement involves besides `changes`, such as blocking clients. Each entry is a clause
+   * for display, without control characters.
+   */
   steps: string[]
   needs: RequiredFlag[]
   /** The risks to the messages that the interrupted replacement left in temporary queues. */
@@ -164,13 +173,13 @@ export type Plan = Readonly<{
    * It is unknown if only the objects of the files were read.
    */
   unmanaged: Count
-  /** Whether `--prune` may delete any unmanaged object. */
+  /** Whether `--prune` was omitted, but might delete objects that exist only on the broker. */
   isPrunable: boolean
   /** Unmanaged objects that `--prune-vhosts` or `--prune-users` would delete if the broker did not protect them. */
   protectedItems: DefinitionItem[]
   /** The number of objects in the files that RabbitMQ creates itself. */
   builtIn: number
-  /** The number of bindings in an export whose queue or exchange does not exist. */
+  /** The number of bindings in an exported definitions file that are ignored, because their queue or exchange does not exist. */
   dangling: number
   /** The changes made by `--override` files. */
   overrides: Override[]
@@ -320,8 +329,8 @@ function shouldPrune({kind, item}: DefinitionItem, {scopes}: DesiredState, live:
 }
 
 /**
- * Whether `--prune` keeps an object. A binding of an exempt queue or exchange is exempt too, because it may belong to a
- * connected client.
+ * Whether `--prune` keeps an object although no file lists it, such as an exclusive queue or an auto-delete exchange. Their
+ * bindings are kept too, because they may belong to a connected client.
  */
 const isExemptFromPrune = (kind: Kind, item: JsonObject, live: LiveState): boolean =>
   kind.isExemptFromPrune?.(item) === true ||

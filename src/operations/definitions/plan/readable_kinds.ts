@@ -9,8 +9,8 @@ import type {Kind} from '../kinds/kind.js'
 import {ItemFilter} from './item_filter.js'
 
 /**
- * Returns the user tag needed to list the objects of a kind. Operator policies and limits count as parameters, with
- * which they share a list: `--prune` would delete them if a dump lacked them.
+ * Returns the user tag needed to list the objects of a type. Operator policies and limits need `policymaker`, since they are
+ * in the `parameters` list of a dump: if that list lacked them, applying it with `--prune` would delete them.
  */
 function tagToRead(kind: Kind): AccessLevel {
   if (kind === vhost) return 'management'

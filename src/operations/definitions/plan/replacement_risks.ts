@@ -14,8 +14,8 @@ import {type Change, keepsMessages, movesMessages, replacesQueue} from './plan.j
 import {predictState} from './prediction.js'
 
 /**
- * Finds the risks of message loss during the replacement of queues and exchanges: while they are missing, clients are
- * blocked, and messages wait in temporary queues.
+ * Finds how messages may be lost while queues and exchanges are deleted and declared again. For example, dead letters may be
+ * sent to an exchange while it is missing, or messages may be dropped while they wait in a temporary queue.
  */
 export function findReplacementRisks(before: VhostState, after: VhostState, changes: readonly Change[]): Risk[] {
   const replacements = changes.filter(({action}) => action === 'replace')

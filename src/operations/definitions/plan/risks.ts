@@ -25,7 +25,7 @@ import {findReplacementRisks} from './replacement_risks.js'
 export const removesObject = ({kind, action}: Step): boolean =>
   [queue, exchange, binding, vhost].includes(kind) && (action === 'replace' || action === 'delete')
 
-/** Whether a change can make its virtual host lose messages. */
+/** Whether checking a change for message loss needs a `VhostState`: it changes a policy, or deletes or replaces an object. */
 export const needsState = (change: Step): boolean => isPolicyKind(change.kind) || removesObject(change)
 
 /**
@@ -44,8 +44,8 @@ export async function loadPlanState(
 }
 
 /**
- * Starts or continues to watch the quorum queues that are to be deleted for activity, in order to prove them empty. They
- * are watched together, so that all virtual hosts share one wait.
+ * Starts or continues to watch the quorum queues that `changes` delete. Their counts lag, so a count of 0 proves one empty
+ * only after a period without activity. All are watched together, so that the virtual hosts share one wait.
  */
 export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[]): Promise<IdlePeriod[]> {
   const deletions = changes.filter(({action, effects}) => action === 'delete' && !effects.hasRisk)
@@ -89,11 +89,14 @@ interface Forecast {
   /** The predicted states of the virtual host while the plan is partly applied. */
   stages: VhostState[]
   after: VhostState
-  /** The final state if replaced queues kept their types. It reveals the side effects of a conversion. */
+  /**
+   * The virtual host after the plan, if replaced queues kept their old types. Comparing it with `after` shows which risks
+   * come from a change of queue type alone.
+   */
   withOldTypes: VhostState
   /** The definitions of all objects that the plan changes. */
   plannedItems: ReadonlySet<unknown>
-  /** The names of the queues that are replaced by classic queues, and have no clients to block. */
+  /** The names of the queues that the plan replaces by classic queues without having to block any user's clients meanwhile. */
   unusedClassicReplacements: ReadonlySet<unknown>
 }
 
@@ -112,8 +115,8 @@ function createForecast(before: VhostState, changes: readonly Change[]): Forecas
 }
 
 /**
- * Finds the risks of message loss at exchanges that need `--allow-data-loss`. The states of a partly applied plan are
- * checked only for exchanges that are not deleted.
+ * Finds how a plan may make exchanges lose messages, in ways that need `--allow-data-loss`. An exchange that outlasts the
+ * plan is also checked in each intermediate state (`Forecast.stages`).
  */
 function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
   const risks = (before.facts.topology?.exchanges ?? []).flatMap(({name}) => {
@@ -125,7 +128,7 @@ function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
 
 interface QueueRisk {
   risk: Risk
-  /** Whether the risk arises while the queue has been neither replaced nor deleted. */
+  /** Whether the risk affects the existing queue, for example through a new policy, rather than its replacement or deletion. */
   isUpdate: boolean
 }
 
@@ -157,7 +160,10 @@ function omitExemptRisks(forecast: Forecast, live: QueueRecord, found: readonly 
   return found.filter((each) => !isAllowed(each) && !isUnreachableLimit(forecast, each.risk)).map(({risk}) => risk)
 }
 
-/** Whether the `message-ttl` of a queue comes from a policy that the plan sets, whichever policy may apply. */
+/**
+ * Whether the plan itself sets the policy that gives a queue its `message-ttl`. If it is uncertain which policy will apply,
+ * this must hold for every candidate.
+ */
 const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueRecord): boolean =>
   resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
     [effective.policy, effective.operatorPolicy].some(
@@ -165,26 +171,30 @@ const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueReco
     ),
   )
 
-/** Whether the dead-lettered or rerouted messages of a risk go to an existing queue that is already full. */
+/** Whether any queue in `Risk.displaced`, which would get dead-lettered or rerouted messages, exists and is already full. */
 const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): boolean =>
   displaced.some((name) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before))
 
 /**
- * Whether a risk is a delivery limit that no message can reach: the queue has no clients, the replacement raises the limit
- * for its own deliveries, and the new classic queue has none.
+ * Whether a `delivery-limit` risk of a replaced queue can be ignored, because no message can reach the limit: the queue has
+ * no clients, rmqctl raises the limit while it moves the messages, and the new classic queue has no such limit.
  */
 const isUnreachableLimit = ({before, unusedClassicReplacements}: Forecast, {cause, name}: Risk): boolean =>
   cause === 'delivery-limit' && unusedClassicReplacements.has(name) && before.consumers(name) === 0
 
-/** Creates a risk for each queue that dead-lettered or rerouted messages may overflow. The user must accept it separately. */
+/**
+ * Creates a `displacement` risk for each existing queue that dead-lettered or rerouted messages may overflow, so that
+ * accepting loss for the queue that they come from does not also accept it for the queue that they fill.
+ */
 const findDisplacementRisks = (before: VhostState, risks: readonly Risk[]): Risk[] =>
   [...new Set(risks.flatMap((risk) => risk.displaced ?? []))]
     .filter((name) => before.findQueue(name))
     .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
 
 /**
- * Selects the queues whose risks need analysing. It omits empty queues that can only lose a dead-letter route on which no
- * message waits: that risk needs no `--allow-data-loss`, and is slow to work out for a chain of delay queues.
+ * Selects the queues to analyse for message loss, normally all. If the changes can only remove routing and no delay queue
+ * holds messages, it skips the empty queues that stay. At worst they lose their dead-letter destination, which needs no
+ * `--allow-data-loss` and is slow to work out for a chain of delay queues.
  */
 function selectExposedQueues(before: VhostState, after: VhostState, changes: readonly Change[]): QueueRecord[] {
   const mayAddRoutes =
@@ -196,8 +206,8 @@ function selectExposedQueues(before: VhostState, after: VhostState, changes: rea
 }
 
 /**
- * Lists the intermediate points of a plan, each as the changes applied so far. It includes only the stages that may
- * remove a route or a setting which a later stage restores.
+ * Lists the points at which a partly applied plan may lose messages, each as the changes applied so far. They follow the
+ * steps that change a policy or replace an object, which may break routing or a setting until a later step restores it.
  */
 function listStages(changes: readonly Change[]): Change[][] {
   const ofKind = (selected: Kind) => changes.filter(({kind}) => kind === selected)
@@ -217,8 +227,8 @@ const withOldType = (change: Change): Step =>
   replacesQueue(change) ? {...change, item: omitFields(change.item, ['type'])} : change
 
 /**
- * Selects the creations of queues and bindings that will receive from the dead-letter or alternate exchanges which the plan
- * sets on existing objects. They are created before the policies, because the broker would drop messages until they exist.
+ * Selects the changes that create the queues and bindings behind a dead-letter or alternate exchange which the plan sets on
+ * existing objects. `apply` makes them before it sets policies, or the exchange would drop messages meanwhile.
  */
 export const selectNewRoutes = (changes: readonly Change[]): Change[] =>
   groupValues(changes, vhostNameOf).flatMap((group) => {

@@ -20,7 +20,7 @@ import {duringReplacement} from './replacement_risks.js'
 
 const toKey = ({kind, vhost, name}: ItemRef) => itemKeyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 
-/** Returns a filter that selects interrupted replacements by the queues and exchanges in the given definitions. */
+/** Returns a filter for the interrupted replacements that involve a queue or an exchange in `items`. */
 export function toSelection(items: readonly DefinitionItem[]): RunSelection {
   const resources = items.filter(({kind}) => kind === queue || kind === exchange)
   const keys = new Set(resources.map(({kind, item}) => itemKeyOf(kind, item)))
@@ -57,8 +57,8 @@ export async function planRecoveries(
 }
 
 /**
- * Whether a change could disturb a run of which only the virtual host is known. Permissions are exempt, so that a tenant
- * cannot keep its access by forging a journal.
+ * Whether a change could disturb an unfinished replacement of unknown queues or exchanges in `vhostName`. Changes of
+ * permissions never count, or a tenant could keep its access by forging the record of a replacement (`Journal`).
  */
 function mayDisturbRun({kind, item, action}: Change, vhostName: string): boolean {
   if (kind === vhost) return action === 'delete' && item.name === vhostName
@@ -103,7 +103,7 @@ function mayLoseTemporaryMessages(
   return change?.action === 'delete' || Boolean(item.allowsLoss && (change || isReplaced))
 }
 
-/** Whether a plan changes or blocks a user whom an unfinished replacement has blocked. */
+/** Whether any of `changes` modifies or blocks a user whose clients the unfinished replacement in `journal` has blocked. */
 export const concernsUsers = (journal: Journal, changes: readonly Change[]): boolean =>
   changes.some(({kind, item, effects: {blockedUsers}}) =>
     journal.blockedUsers.some((blocked) =>

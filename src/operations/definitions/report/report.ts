@@ -40,14 +40,14 @@ export interface PlanEntry {
 }
 
 /**
- * The entries of a plan under one heading: a virtual host or `cluster`. Headings are not unique, because a virtual host
- * can be named like a redacted reference.
+ * The entries of a plan under one heading: a virtual host or `cluster`. Headings are not unique: a virtual host can be
+ * literally named `${env:X}`, which is also shown for one whose name comes from that variable.
  */
 export type PlanGroup = [heading: string, entries: PlanEntry[]]
 
 const marks: Readonly<Record<ChangeAction, string>> = {create: '+', update: '~', replace: '±', delete: '-'}
 
-/** A plan, and what is known about applying it. */
+/** A plan to print, with the options that it still needs, any reason why it cannot be applied, and its results if it was. */
 export interface PlanReport {
   cluster: string
   plan: Plan
@@ -177,8 +177,8 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
 }
 
 /**
- * Formats the summary lines of a plan: the numbers of planned or applied changes, the ignored objects, the overrides
- * and the missing flags.
+ * Formats the summary lines of a plan: the numbers of planned or applied changes and of ignored objects, the changes made by
+ * `--override` files, and the options that must be added to apply it.
  */
 export function formatSummary({plan, missingFlags, failure, outcomes}: PlanReport): string[] {
   const {recoveries, changes, unchanged, unmanaged, builtIn, dangling} = plan

@@ -42,7 +42,10 @@ function describeCounts({cause, when, messages, backlog, outage}: Risk): string 
   return `loses ${backlog !== 'unknown' && messages < backlog ? `${messages} of ${backlog}` : describeMessages(messages)}`
 }
 
-/** Groups the changes of behaviour and the risks of a plan by cause. The most serious come last, next to the summary. */
+/**
+ * Builds the sections printed between a plan's changes and its summary, least serious first: "Changes in behaviour", "Risk of
+ * breaking clients" and "Risk of message loss". Each groups its objects by cause; empty ones are omitted.
+ */
 export function listPlanSections(plan: Plan): PlanSection[] {
   const {changes, risks} = plan
   const vhosts = new Set([...changes.flatMap(({item}) => item.vhost ?? []), ...risks.map(({vhost}) => vhost)])

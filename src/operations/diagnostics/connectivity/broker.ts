@@ -77,7 +77,7 @@ export async function checkBroker(
     : [errorToResult('http', error)]
 }
 
-/** Whether a node responds to a request for which it needs no other node. */
+/** Whether a node answers `GET /api/whoami`, which it can do without contacting the other nodes. */
 async function respondsAlone(endpoint: Endpoint, timeBudget: TimeBudget, credentials: Credentials): Promise<boolean> {
   const {response} = await endpoint.send({method: 'GET', path: '/api/whoami'}, timeBudget, credentials)
   return response?.status === 200
@@ -95,8 +95,8 @@ async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, cre
 }
 
 /**
- * Checks whether the version in an overview response is tested. Returns `undefined` if the response is not from
- * RabbitMQ.
+ * Warns if rmqctl is not tested with the RabbitMQ version in a `GET /api/overview` response. Returns `undefined` if the
+ * response is not from RabbitMQ.
  */
 function checkVersion(response: HttpResponse): ConnectivityResult | undefined {
   if (response.status !== 200 || isHtml(response)) return undefined
@@ -164,7 +164,10 @@ async function checkStatistics(client: HttpClient): Promise<ConnectivityResult[]
   return [failedResult('statistics', detail, advice)]
 }
 
-/** Checks that the selected node is running in the cluster. Otherwise, every other command fails. */
+/**
+ * Checks that the node that the user has named, as with `-n`, is running in the cluster. If not, all commands but `doctor`
+ * fail.
+ */
 async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<ConnectivityResult> {
   try {
     await nodes.assertRunning(client, await nodes.qualifyName(client, name))

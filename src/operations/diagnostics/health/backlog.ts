@@ -15,8 +15,8 @@ import {mayBeCelery} from './clients.js'
 import {findReachedLimit} from './limits.js'
 
 /**
- * Returns the queue length samples of the last minute, newest first. The most recent sample may be premature, and is
- * omitted.
+ * Returns the queue length samples of the last minute, newest first. The broker's latest sample is omitted, because its value
+ * may not be final yet.
  */
 const lengthSamples = ({messages_details: details}: Pick<QueueSnapshot, 'messages_details'>) =>
   details?.samples?.slice(1) ?? []
@@ -184,7 +184,10 @@ function isDelayLevel(cluster: ClusterView, queue: QueueSnapshot): boolean {
   return onlyDelays(queue) && cluster.findDeadLetterQueues(queue).some(isNextLevel)
 }
 
-/** Returns a consumed queue that the messages of a queue reach when they expire, directly or through delay queues. */
+/**
+ * Returns a queue with a consumer or a polling client that gets the expired messages of `queue`, directly or through delay
+ * queues.
+ */
 function findConsumedSuccessor(cluster: ClusterView, queue: QueueSnapshot): QueueSnapshot | undefined {
   const reached = new Set([...cluster.findDeadLetterQueues(queue), ...cluster.findCcQueues(queue)])
   for (const next of reached) {

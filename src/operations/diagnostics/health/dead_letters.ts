@@ -82,7 +82,10 @@ function judgeDeadEnd(
   return {severity: 'warning', outcome: `${verb} be lost${exception}`}
 }
 
-/** Whether a queue has messages with a short TTL, and no worker that would take them in time. */
+/**
+ * Whether a queue holds or receives messages that will expire: its `message-ttl` is at most an hour, and no client consumes
+ * from it or polls it.
+ */
 const hasExpiringMessages = (cluster: ClusterView, queue: QueueSnapshot) =>
   cluster.retention(queue).limit('message-ttl') <= maxUsualDelayMs &&
   (Boolean(queue.messages_ready) || isReceiving(queue)) &&
@@ -107,7 +110,10 @@ function isRejecting(cluster: ClusterView, queue: QueueSnapshot): boolean {
   return isSustained(unsettled) && unsettled.reduce((sum, count) => sum + count, 0) > maxHeld
 }
 
-/** Whether messages have left a delay queue, although no queue behind its dead-letter exchange has ever had one. */
+/**
+ * Whether a delay queue's dead letters seem to lack the `CC` header that they need to be routed: messages have left it, but
+ * no queue that such a header could select has ever had a message.
+ */
 function hasCcRoutedNothing(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const targets = cluster.findCcQueues(queue)
   const hasHadNoMessage = (target: QueueSnapshot) =>
@@ -147,9 +153,9 @@ export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (c
 const maxInFlight = 32
 
 /**
- * Whether the dead letters that a queue holds may just be in flight, as in any busy queue. A queue that only receives
- * dead letters has no publish rate, so a few are accepted while more messages follow, or if the queue was shorter
- * within the last minute.
+ * Whether the `count` unconfirmed dead letters of a queue may be in flight rather than stuck. True if they are at most one
+ * second of its publishes. A queue that is fed by dead-lettering has no publish rate, so also true for up to `maxInFlight`,
+ * if it has ready messages or held fewer than `count` within the last minute.
  */
 function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
   if (Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= count) return true

@@ -5,8 +5,9 @@ import {healthRule} from '../cluster_view.js'
 import {queueFinding} from '../finding.js'
 
 /**
- * The largest `expires - message-ttl` at which a delay queue in use is reported as losing messages. The queue forwards
- * only the messages that arrive within that period after its creation, and the API does not report its age.
+ * A quorum delay queue is deleted `expires` after its creation, so only messages that arrive in its first
+ * `expires - message-ttl` are dead-lettered in time. The API does not report a queue's age, so `doctor` assumes that one in
+ * use is losing messages if that period is at most this long.
  */
 const shortSafePeriodMs = 60_000
 

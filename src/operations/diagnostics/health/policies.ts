@@ -57,8 +57,8 @@ function groupQueuesByPolicy(cluster: ClusterView, uncheckedVhosts: ReadonlySet<
 }
 
 /**
- * Explains why a policy has no effect on the queues that it matches. Returns `undefined` if it matches none or is an
- * intended fallback.
+ * Explains why a policy has no effect on the queues that it matches. Returns `undefined` if it matches none, or is a
+ * catch-all that is only overridden by narrower policies of higher priority.
  */
 function explainIneffectivePolicy(
   policy: NamedPolicy,

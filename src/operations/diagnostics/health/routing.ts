@@ -91,8 +91,9 @@ function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], 
 }
 
 /**
- * Suggests a command to investigate unroutable messages. `trace_tail` prints the routing keys, which are needed to add
- * a binding, but cannot tap every exchange.
+ * Suggests a command to investigate unroutable messages. `trace_tail` shows their routing keys, but binds a queue, so it is
+ * suggested only for a single topic exchange without auto-delete, a policy or an alternate exchange. Otherwise
+ * `list_bindings`.
  */
 function suggestCommand(vhost: string, [exchange, ...others]: readonly ExchangeSnapshot[]): string[] {
   const canTap =

@@ -72,7 +72,10 @@ export const upgradeRules = [
   ]),
 ]
 
-/** Runs the selected rules that concern a version on the upgrade path, in the order of `upgradeRules`. */
+/**
+ * Runs those of the `selected` rules that have no `since` version, or whose `since` the upgrade crosses, in the order of
+ * `upgradeRules`.
+ */
 function runApplicable(selected: readonly UpgradeRule[], upgrade: UpgradeContext): Finding[] {
   const isApplicable = ({name, since}: UpgradeRule) =>
     selected.some((rule) => rule.name === name) && (since === undefined || crossesVersion(upgrade, since))

@@ -127,8 +127,8 @@ export const khepriRule: UpgradeRule = {
 }
 
 /**
- * Reports transient queues that make it unsafe to enable Khepri on 4.2. The rule is not among `upgradeRules`, because
- * it applies only if all feature flags are to be enabled right after the upgrade.
+ * Reports transient non-exclusive queues before an upgrade to 4.2: once Khepri is enabled, they keep 4.3 from starting. The
+ * rule is not among `upgradeRules`, because it applies only to `rolling_restart --enable-feature-flags`.
  */
 export const prematureKhepriRule: DiagnosticRule<UpgradeContext> = {
   name: 'khepri-with-transient-queues',

@@ -23,7 +23,8 @@ function listSufficientPermissions(version: string): readonly (keyof Permissions
 }
 
 /**
- * Returns a predicate for the names on which a grant gives any of `permissions`. An empty list permits every name.
+ * Returns a predicate for the queue and exchange names on which a user (`grant`) has any of `permissions`, such as `read`. If
+ * `permissions` is empty, every name passes.
  *
  * @throws ToolError (65) if a pattern cannot be evaluated
  */
@@ -48,7 +49,7 @@ interface AffectedUser {
   isCertain: boolean
 }
 
-/** Lists the queues and exchanges that any connection could declare, by virtual host. */
+/** Groups the exchanges and the non-exclusive queues by virtual host. Only its own connection can declare an exclusive queue. */
 const groupObjects = ({queues, exchanges}: Snapshot) =>
   groupBy<FindingSubject, string | undefined>(
     [

@@ -72,9 +72,9 @@ export const transientQueuesRule: UpgradeRule = {
 }
 
 /**
- * Suggests a command that lists transient queues, or deletes them if they are abandoned. Empty is not enough: any
- * client of the virtual host might publish to an empty queue or poll it. `messages=0` is checked again when the command
- * runs and, unlike `--if-empty`, counts unacknowledged messages.
+ * Suggests `delete_queue` for transient queues if all are empty and unused and their virtual host has no connections, since
+ * any client might publish to them or poll them; otherwise `list_queues`. The deletion has `--where messages=0` which, unlike
+ * `--if-empty`, counts unacknowledged messages.
  */
 function buildCleanupCommand(cluster: ClusterView, queues: readonly [Queue, ...Queue[]]): string[] {
   const [{vhost}] = queues
@@ -109,15 +109,18 @@ export function listMirroredQueues(cluster: ClusterView): Queue[] {
     .filter((queue) => 'ha-mode' in cluster.resolvePolicy(queue).definition)
 }
 
-/** Returns the command that converts the queues of a virtual host. Its dry run needs the same options. */
+/**
+ * Returns the `convert_queues` command for a virtual host, with `--disconnect` if it has clients. A `--dry-run` needs that
+ * too.
+ */
 export function toConversionCommand(cluster: ClusterView, vhost: string): string[] {
   const hasClients = cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
   return ['convert_queues', '-p', vhost, ...(hasClients ? ['--disconnect'] : [])]
 }
 
 /**
- * Advises converting all classic queues of a virtual host. Only then does the default queue type change, without which
- * clients that send no type get 406.
+ * Advises running `convert_queues` on a whole virtual host, because only then does it make `quorum` the default queue type.
+ * Otherwise, clients that declare a converted queue without `x-queue-type` get 406 PRECONDITION_FAILED.
  */
 function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
   const command = toConversionCommand(cluster, vhost)
@@ -237,9 +240,9 @@ export const consumerTimeoutRule: UpgradeRule = {
 const undefinedTypeSource = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
 
 /**
- * Reports queues with `x-queue-type: "undefined"`, which clients cannot redeclare after the upgrade. The old broker
- * adds the default type `undefined` to every declaration, so that it matches the queue. The new one adds `classic`. The
- * queue and the default have to change together, which `convert_queues` does.
+ * Reports queues with `x-queue-type: "undefined"`, which clients cannot redeclare after the upgrade. If a client sends no
+ * type, the old version fills in the virtual host's default, the string `undefined`, which matches; the new one fills in
+ * `classic`. `convert_queues` changes the queue and the default together.
  */
 export const undefinedQueueTypeRule: UpgradeRule = {
   name: 'undefined-queue-type',

@@ -17,7 +17,7 @@ export interface UpgradeContext {
   /** The Erlang version of the serving node. */
   erlangVersion?: string | undefined
   featureFlags?: readonly FeatureFlag[] | undefined
-  /** The names of the deprecated features in use, including uses that the user cannot otherwise see. */
+  /** The deprecated features that the broker reports as in use, even by queues or policies that the user may not list. */
   usedDeprecatedFeatures?: readonly string[] | undefined
   /** The deprecated features that `rabbitmq.conf` permits. */
   permittedFeatures?: ReadonlySet<string> | undefined
@@ -36,7 +36,7 @@ export interface UpgradeContext {
 export interface UpgradeRule extends Omit<DiagnosticRule<UpgradeContext>, 'category'> {
   /** The version that introduces the change; `undefined` if the rule applies to every upgrade. */
   since?: string
-  /** Where the change is documented, or the versions on which it was observed. */
+  /** Where the RabbitMQ change behind this rule is documented, or the versions on which it was observed. */
   source: string
 }
 

@@ -19,8 +19,8 @@ interface RejectedSetting {
 }
 
 /**
- * The settings that keep a newer node from starting, taken from the differences between the schema files of the
- * versions, in `priv/schema`. Defaults are from the Makefiles.
+ * The `rabbitmq.conf` settings that keep a newer node from starting, found by comparing RabbitMQ's `priv/schema` files
+ * between versions. The defaults in `harmlessValue` are from RabbitMQ's Makefiles.
  */
 export const rejectedSettings: readonly RejectedSetting[] = [
   {

@@ -50,8 +50,8 @@ export function findUpgradePath(from: string, to: string): string[] | undefined 
 }
 
 /**
- * Returns the next version to install on the way to the newest known series. Without a known upgrade path, it returns that
- * series; if `from` has already reached it, `undefined`.
+ * Returns the next version to install on the way from `from` to the newest of `knownSeries`. Returns the newest series itself
+ * if no upgrade path is known, and `undefined` if `from` is already that new.
  */
 export function findNextVersion(from: string): string | undefined {
   const newest = String(knownSeries.at(-1))

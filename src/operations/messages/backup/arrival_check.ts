@@ -7,19 +7,22 @@ import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} fr
 import {loadVhost} from '../../state/load.js'
 import {measureRisks} from '../../state/risks.js'
 
-/** A queue, and the dead-letter route that messages with one routing key take from there. */
+/** A queue that messages are restored to, with the data needed to follow where it dead-letters those with one routing key. */
 interface Route {
   queue: string
   /** The routing key of the messages; `undefined` for any key. */
   routingKey: string | undefined
-  /** The virtual host as it was before the first message took this route. */
+  /** The virtual host as it was before the first message with `routingKey` was restored to `queue`. */
   state: VhostState
 }
 
 const findRisks = ({queue, routingKey, state}: Route, incoming: Incoming = unknownVolume) =>
   state.findQueue(queue) ? findArrivalRisks(state, queue, {...incoming, routingKey}) : []
 
-/** Whether the queue that a routing key names has to be loaded, because a queue dead-letters to the default exchange. */
+/**
+ * Whether the queue named by a message's routing key must be loaded too: a queue in `state` dead-letters to the default
+ * exchange without replacing the key, and `state` does not have all queues.
+ */
 const needsNamedQueue = (state: VhostState): boolean =>
   !state.facts.hasAllQueues &&
   [...state.facts.queues.values()]
@@ -48,7 +51,7 @@ function listNextHops(state: VhostState, {name, key}: Hop): Hop[] {
   })
 }
 
-/** Lists the queues that messages may reach once the queue of their route has dead-lettered them. */
+/** Lists the queues that the dead letters of `queue` may reach, directly or by being dead-lettered again. */
 function listTargets({queue, routingKey, state}: Route): string[] {
   const targets = new Set<string>()
   const hops = new Map([['', {name: queue, key: routingKey}]])
@@ -61,10 +64,7 @@ function listTargets({queue, routingKey, state}: Route): string[] {
   return [...targets]
 }
 
-/**
- * The number and size of the restored messages that go to one queue, and may be dead-lettered from there to the same
- * `targets`.
- */
+/** The number and size of the messages restored to `queue` whose possible dead-letter queues are `targets`. */
 interface Flow {
   queue: string
   targets: readonly string[]
@@ -82,7 +82,7 @@ function sumIncoming(flows: readonly Flow[], queue: string): Incoming {
 export class ArrivalCheck {
   readonly #flows = new Map<string, Flow>()
   readonly #routes = new Map<string, Promise<Route>>()
-  /** The routes in use whose dead letters could overflow a queue, by the name of that queue. */
+  /** By the name of a dead-letter queue, the restored queues and routing keys (`Route`) whose dead letters could overflow it. */
   readonly #routesByTarget = new Map<string, Set<Route>>()
   readonly #client: HttpClient
   readonly #vhost: string
@@ -93,9 +93,10 @@ export class ArrivalCheck {
   }
 
   /**
-   * Adds a message to the total for its queue, and checks that the queue keeps them all. Calls must not overlap.
+   * Counts one more message as restored to `queue`, and checks that none counted so far would be lost. Calls must not
+   * overlap.
    *
-   * @param message its only routing key, if it has only one, and the size of its body
+   * @param message the routing key, or `undefined` if the message has several, and the size of the body
    * @returns why this message or an earlier one would be lost, as a clause
    */
   async add(queue: string, message: {routingKey: string | undefined; bytes: number}): Promise<string | undefined> {
@@ -131,8 +132,8 @@ export class ArrivalCheck {
   }
 
   /**
-   * Returns the cached dead-letter route for a queue and a routing key. All keys share one route, unless the queue may lose
-   * messages when they expire.
+   * Returns the cached `Route` for a queue and a routing key. The key is ignored unless the queue may lose expired messages,
+   * since it then decides whether their dead letters reach a queue.
    */
   async #findRoute(queue: string, routingKey: string | undefined): Promise<Route> {
     const general = await getOrCompute(this.#routes, JSON.stringify([queue]), () => this.#load(queue))
@@ -146,7 +147,7 @@ export class ArrivalCheck {
   }
 
   /**
-   * Loads a queue with its dead-letter route, and the message counts that its risks depend on.
+   * Loads a queue, its dead-letter exchanges and queues, and the counts needed to tell whether they would lose messages.
    *
    * @param backlog what the queue held before the restore; a new count would include restored messages
    */

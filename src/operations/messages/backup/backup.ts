@@ -13,7 +13,7 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile'
   print: (messages: ReceivedMessage[]) => Promise<void>
   /** The file to which the messages are written instead of being printed. */
   file?: BackupFile | undefined
-  /** Whether to stop at the first message that could not be restored from the output. */
+  /** Whether to stop at the first message that a later restore could not republish intact; see `findRestoreBlocker`. */
   isBackup: boolean
 }
 
@@ -21,7 +21,8 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile'
  * Prints messages and then removes them from the queue. If the process is interrupted, reports how many were removed.
  *
  * @returns the number of messages that were ready in the queue after the last removal
- * @throws ToolError (65) at a message that `isBackup` excludes; see also `Drain.run`
+ * @throws ToolError (65) if `isBackup` is set and a later restore could not republish the next message intact; see also
+ *   `Drain.run`
  */
 export async function backUpMessages(
   client: HttpClient,
@@ -55,7 +56,7 @@ export async function backUpMessages(
   return drain.remainingCount
 }
 
-/** Warns of messages that were saved, but that the queue has dropped itself or that this command has not removed. */
+/** Warns of saved messages that the queue has itself dropped at its delivery limit, or that may still be in the queue. */
 function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: string): void {
   if (exceededCount > 0)
     io.warn(

@@ -35,7 +35,7 @@ export interface DrainOptions {
 }
 
 interface PeekResult {
-  /** The messages that may be removed: those before the first one that must stay in the queue. */
+  /** The peeked messages that may be removed. They end before the first one that `DrainOptions.findBlocker` objects to. */
   chunk: Received[]
   blocker?: string
 }
@@ -70,7 +70,7 @@ export class Drain {
   /** The number of messages that are saved but not yet removed, by fingerprint. */
   readonly #pendingRemoval = new Map<string, number>()
   readonly recoveryBuffer = new RecoveryBuffer()
-  /** The most recent request that removes messages. */
+  /** The latest HTTP request that removes messages from the queue. `stop` waits for it. */
   #removalRequest: Promise<Received[]> | undefined
   #isStopped = false
   readonly #client: HttpClient
@@ -91,8 +91,8 @@ export class Drain {
   }
 
   /**
-   * Stops the drain and waits for the removal in flight, so that its outcome is known. `run` never resolves if it has
-   * more to remove.
+   * Stops removing messages, and waits for the request in flight, so that its outcome is known. For use during shutdown: a
+   * pending `run()` with more to remove then never resolves.
    */
   async stop(): Promise<void> {
     this.#isStopped = true
@@ -127,7 +127,12 @@ export class Drain {
     await this.#save([])
   }
 
-  /** Fetches and requeues the next messages. @returns `undefined` if they have to be removed first */
+  /**
+   * Fetches and requeues the next messages.
+   *
+   * @returns `'too large'` if fewer must be requested; `undefined` if the queue's reordering makes a peek useless and
+   *   --allow-data-loss permits removing messages before saving them
+   */
   async #peek(count: number): Promise<PeekResult | 'too large' | undefined> {
     const {isChunked, isLossAllowed, plan} = this.#options
     try {
@@ -145,7 +150,8 @@ export class Drain {
   }
 
   /**
-   * Selects the peeked messages that may be removed, in their original order.
+   * Selects the peeked messages before the first that `findBlocker` objects to, in their original order. If there is such a
+   * message and the peek has shuffled the queue, selects none.
    *
    * @param firstSeen the original position of each reordered message, by fingerprint
    */
@@ -220,8 +226,8 @@ export class Drain {
   }
 
   /**
-   * Saves the messages that have left the queue unsaved, and a chunk that is about to be removed. Skips messages that were
-   * saved earlier and have returned to the head of the queue.
+   * Saves `#unsaved`, which have already left the queue, and `chunk`, which is about to be removed. Skips the messages of
+   * `chunk` that were saved after an earlier peek.
    */
   async #save(chunk: readonly Received[]): Promise<void> {
     const alreadySaved = new Map(this.#pendingRemoval)
@@ -262,7 +268,7 @@ export class Drain {
   /**
    * Checks that the messages dropped at the delivery limit can be restored from their saved copies.
    *
-   * @throws ToolError (3) if the queue has dropped a message that should have stayed in it
+   * @throws ToolError (3) if `findBlocker` reports that one of them could not be republished intact
    */
   async #assertRestorable(exceeded: Iterable<Received>): Promise<void> {
     const {name, findBlocker} = this.#options
@@ -275,8 +281,8 @@ export class Drain {
   }
 
   /**
-   * Returns a sentence for an error, with a leading space, on how reading has affected the delivery counts or the order; ''
-   * if it has not.
+   * Returns a sentence to append to an error, with a leading space: that each peek counts toward the delivery limit, or that
+   * this one has put the first message at the tail. Returns '' if neither applies.
    */
   #describeAttempt(): string {
     const {risk, uncounted, limit, reorders} = this.#options.plan
@@ -291,7 +297,10 @@ export class Drain {
   }
 }
 
-/** Explains why no peek can tell which messages a removal would take, and what to do instead. */
+/**
+ * Returns the error text, with workarounds, for a quorum queue that reorders peeked messages, so that the messages removed
+ * next would not be those that were just saved.
+ */
 function describeReordering(client: HttpClient, {vhost, name, plan: {reorders, maxCount}}: DrainOptions): string {
   const cause =
     reorders === 'all'

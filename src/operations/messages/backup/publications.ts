@@ -12,11 +12,14 @@ const gracePeriodMs = 3000
 /** Publishes messages with limited concurrency, and knows which lines of their file have been published. */
 export class Publications {
   count = 0
-  /** The errors so far. No message is started after the first. */
+  /** The errors of the failed publishes. After the first error, `add` publishes nothing more. */
   readonly errors: unknown[] = []
   readonly #limit: number
   readonly #inFlight = new Set<Promise<void>>()
-  /** The lines that were started but not confirmed, in ascending order, and whether each may have been published. */
+  /**
+   * The file line numbers of the messages whose publish began but is unconfirmed, in ascending order, and whether the broker
+   * may have received each.
+   */
   readonly #unconfirmed = new Map<number, boolean>()
   readonly #pendingLines = new Set<number>()
   #lastLine = 0
@@ -33,7 +36,7 @@ export class Publications {
   }
 
   /**
-   * Starts to publish a message, and waits until there is room for the next.
+   * Starts to publish a message, and waits until the number of publishes in flight is below the concurrency limit.
    *
    * @param line its line number, if it is from a file of messages
    */
@@ -66,10 +69,11 @@ export class Publications {
   }
 
   /**
-   * Starts no more messages, and waits briefly for those in flight. The outcome of an aborted publish is unknown, and the
-   * broker can leak its connection (seen on 4.2.5).
+   * Stops publishing, and waits up to `gracePeriodMs` for the publishes in flight. Aborting one would leave its outcome
+   * unknown, and can make the broker leak a connection (seen on 4.2.5).
    *
-   * @param isSending whether the broker may have a request. Otherwise the remaining messages wait for a rate limiter.
+   * @param isSending whether a publish request may have reached the broker. If not, the pending messages are only waiting for
+   *   a rate limiter, and count as unpublished.
    */
   async interrupt(isSending: () => boolean): Promise<void> {
     this.#isInterrupted = true

@@ -7,8 +7,8 @@ import {stringify} from '../../../lib/json.js'
 import {isStdoutPiped} from '../../../output/signals.js'
 
 /**
- * The payload characters that a pipe and its reader are assumed to buffer at most. A reader that forwards its input may
- * buffer megabytes.
+ * How many characters of printed payloads are kept for recovery if stdout is a pipe, because the pipe or its reader may still
+ * be buffering them. A reader that forwards its input may buffer megabytes.
  */
 const maxBufferedChars = 16_000_000
 
@@ -27,7 +27,10 @@ export class RecoveryBuffer {
     this.#messages = []
   }
 
-  /** Discards the messages that have reached their destination. For a pipe, keeps those that may still be buffered. */
+  /**
+   * Forgets the held messages once they have been printed. If stdout is a pipe, keeps the last `maxBufferedChars` of payload,
+   * which its reader may not have stored yet.
+   */
   trim(): void {
     let remainingChars = isStdoutPiped() ? maxBufferedChars : 0
     let startIndex = this.#messages.length

@@ -22,7 +22,7 @@ import {ArrivalCheck} from './arrival_check.js'
  * exchange is used only if it routes nowhere else, and the exchange `QUEUE.rmqctl` otherwise.
  */
 export class MessageRestorer {
-  /** The exchange to publish to, by the original exchange and queue of a message. */
+  /** Caches the exchange through which messages are restored, keyed by their original exchange and queue (`originKey`). */
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
   /** By queue name, the exchange (`QUEUE.rmqctl`) for messages that cannot be restored through their original exchange. */
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
@@ -81,10 +81,11 @@ export class MessageRestorer {
   }
 
   /**
-   * Checks that a queue keeps a message, together with the earlier ones. If its request is delayed, `publish` checks again.
+   * Checks that a queue would lose neither this message nor those restored before it. `publish` repeats the check if a retry
+   * or a rate limiter delays the message.
    *
-   * @param target by default, all queues that the message may reach with its own exchange and routing keys
-   * @throws ToolError (2) if one of them would lose messages
+   * @param target the queue to restore to; `undefined` for all that the message's own exchange and routing keys may reach
+   * @throws ToolError (2) if a receiving queue would lose messages
    */
   async assertKept(target: string | undefined, message: messages.Message): Promise<void> {
     if (this.#isLossAllowed) return

@@ -7,14 +7,18 @@ import {peekAtQuorumQueue} from './peek_all.js'
 
 /** The message counts of a source before a move. */
 export interface Backlog extends QueueDepth {
-  /** The `clock.now()` time at which counting began. The counts of the destination need not be more recent. */
+  /**
+   * The `clock.now()` time at which counting the source began. Any later count of the destination queue is fresh enough to
+   * check whether the messages fit.
+   */
   since: number
 }
 
 /**
- * Counts the source of a move. A quorum queue refreshes its counts only at each tick, so this can take seconds. A move
- * that raises the delivery limit waits for a tick at its end anyway. It skips the wait here if the last count covers
- * the move, or if a peek confirms a single message. A larger peek would mark all its messages as redelivered.
+ * Counts the messages in the source queue of a move. A quorum queue refreshes its counts only every few seconds, so this
+ * normally waits for a refresh. A move that raises the delivery limit waits for one at its end anyway, so it uses the last
+ * count if that is at least `wanted`, or is 1 and a peek confirms it. A larger peek would mark all its messages as
+ * redelivered.
  *
  * @param wanted the number of messages to move; `Infinity` for all
  * @throws ToolError as `fetchDepth` does

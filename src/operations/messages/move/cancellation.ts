@@ -7,11 +7,12 @@ import {ToolError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 
 export interface Cancellation {
-  /** Aborted by Ctrl-C, SIGTERM or --timeout, and before a fixed token expires. */
+  /** Aborted by Ctrl-C, SIGTERM or --timeout, and shortly before an OAuth 2 token that cannot be renewed expires. */
   signal: AbortSignal
   /**
-   * Reports how far the move has come and ends the process, if it was interrupted.
-   * @returns whether it was interrupted
+   * If Ctrl-C or SIGTERM has interrupted the move, prints `summary` and exits.
+   *
+   * @returns whether the move was interrupted
    * @throws ToolError (75) if --timeout has ended the move before it was complete, (3) if an expiring token has ended it
    */
   report(summary: string, isComplete: boolean): boolean

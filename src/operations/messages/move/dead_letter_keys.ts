@@ -36,8 +36,8 @@ interface KeyedRoute {
   targets: ReadonlySet<string>
   isRouted: (messages: Messages) => Promise<boolean>
   /**
-   * Whether the dead-letter exchange routes the queue's name as a key. The application then seems to publish through
-   * the default exchange.
+   * Whether the dead-letter exchange routes a message whose routing key is the queue's name. That suggests that the queue's
+   * publishers use the default exchange, which gives messages that key.
    */
   isKeyedByName: boolean
 }
@@ -45,7 +45,7 @@ interface KeyedRoute {
 /**
  * Warns of each destination queue whose dead-letter exchange has no route for the routing key of a moved message.
  *
- * @param state has the receivers, and the routes of the destination exchange
+ * @param state the virtual host, loaded with the queues in `receivers` and the bindings behind any destination exchange
  * @see https://www.rabbitmq.com/docs/dlx#routing
  */
 export async function warnOfUnroutableDeadLetters(
@@ -74,7 +74,7 @@ export async function warnOfUnroutableDeadLetters(
   }
 }
 
-/** Narrows messages down to those that an exchange may route to a queue. */
+/** Narrows a description of messages by routing key (`Messages`) to the keys that `exchange` may route to `queue`. */
 function selectReceived(
   {routing, topology}: VhostState,
   exchange: string,
@@ -139,7 +139,7 @@ async function fetchSourceKeys(
   return peeked && total <= maxPeekedMessages ? {known} : {known, bound: await listBoundMessages(client, source)}
 }
 
-/** Describes, by routing key, the messages that each binding of a queue can route to it. */
+/** Returns, for each binding of the queue `source`, the routing key or topic pattern of the messages that arrive through it. */
 async function listBoundMessages(client: HttpClient, source: ResourceRef): Promise<Messages[]> {
   const attached = await bindings.listAttached(client, {...source, kind: 'queue'})
   const byExchange = groupBy(attached, (binding) => binding.source)

@@ -136,8 +136,9 @@ export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): Del
 }
 
 /**
- * Sets the temporary policy that raises a queue's delivery limit, unless it exists, and deletes abandoned policies of that
- * kind in its virtual host. Call it before each shovel or peek: a later move deletes the policy of a paused command.
+ * Sets the temporary policy that raises a queue's delivery limit, unless it exists, and deletes those that killed moves have
+ * left in the virtual host. Call it before each shovel or peek: if this command was suspended, another move may have taken it
+ * for killed and deleted its policy.
  */
 export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: DeliveryLimitPlan): Promise<void> {
   if (!temporaryPolicy) return

@@ -18,8 +18,8 @@ import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /**
- * How long an earlier move must have no shovel to count as ended, since polls can miss a short shovel. `withCounts` is
- * for a move out of a quorum queue and for a rollback, which wait up to twice for a message count.
+ * How long an earlier move must be seen without a shovel to count as ended, since polls can miss a short-lived shovel.
+ * `withCounts` applies if it has a quorum source or is returning staged messages: it may then pause for two count refreshes.
  */
 const quietPeriodsMs = {default: 6000, withCounts: 15_000}
 
@@ -27,12 +27,12 @@ type Source = ResourceRef & {type: string}
 
 const maxAttempts = 20
 
-/** The longest random delay before a move tries again, after it has given way to a simultaneous move. */
+/** The longest random delay before a move starts again, after it has found another move out of the same queue. */
 const maxBackoffMs = 500
 
 /**
- * Runs a move after the other moves out of its source have ended. Starts it again if it finds that another has started at
- * the same time, so `move` must count the messages itself.
+ * Calls `move` after all other moves out of the queue `source` have ended, and again if it throws CompetingMoveError. `move`
+ * must count the messages on each call, since the competing move may have taken some.
  *
  * @param vhost the virtual host of the destination, which has the temporary exchanges
  * @param move receives an error if the messages of an earlier move could not be returned to the source
@@ -58,7 +58,7 @@ export async function runAfterEarlierMoves<T>(
  * Checks that a source queue is not empty merely because another move holds its messages in temporary queues. A move of no
  * messages skips the usual check for other moves.
  *
- * @throws CompetingMoveError if a move out of the queue has a route in its virtual host
+ * @throws CompetingMoveError if the temporary exchange of another move out of the queue exists
  */
 export async function assertNoOtherMove(client: HttpClient, source: ResourceRef): Promise<void> {
   const names = await exchanges.listNamesByPrefix(client, source.vhost, movePrefix)
@@ -66,9 +66,9 @@ export async function assertNoOtherMove(client: HttpClient, source: ResourceRef)
 }
 
 /**
- * Waits for earlier moves out of a queue, returns their staged messages to it, and deletes what they have left, for
- * example because rmqctl was killed. Their last shovel would otherwise take messages from this move, or wait for more
- * forever. A move that is alive but has paused stops before its next shovel; see `TemporaryRoute.assertOpen`.
+ * Waits for earlier moves out of a queue, returns the messages in their staging queues to it, and deletes the temporary
+ * objects left by killed ones. An old shovel would otherwise compete for messages, or wait for more forever. An earlier move
+ * that was only suspended fails before its next shovel; see `TemporaryRoute.assertOpen`.
  *
  * @returns an error (3) if staged messages could not return. Throw it after the move, which may make room for them.
  * @throws ToolError as `waitForEarlierShovel` does
@@ -160,7 +160,7 @@ async function waitForMoveShovel(client: HttpClient, source: ResourceRef, {name,
 /**
  * Deletes the temporary objects of a killed move, and returns its staged messages to the source.
  *
- * @returns an error if its staging queues have to stay
+ * @returns an error if its staging queues could not be emptied or deleted, for example because the source is full
  */
 async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: string, moveName: string) {
   const leftovers = await listLeftovers(client, vhost, (name) => name.startsWith(moveName))
@@ -186,8 +186,8 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: s
 /**
  * Returns the staged messages of a killed move to their source, and deletes the staging queues.
  *
- * @param action what the killed move may have been doing with its staging queues
- * @returns an error if the staging queues have to stay
+ * @param action whether the move may have been killed while creating or while deleting a staging queue
+ * @returns an error if the staging queues could not be emptied or deleted, for example because the source is full
  */
 async function returnStaged(client: HttpClient, staging: Staging, action: 'create' | 'delete') {
   try {

@@ -25,8 +25,8 @@ import {type BindingPattern, StagedRoute} from './staged_route.js'
 import {type TransferTarget, toExchangeTarget} from './staging_queues.js'
 
 /**
- * Checks that no node failure can make one of the queues unroutable, as it can before 3.13. rmqctl can add a rejecting
- * alternate exchange for that case only to its own exchanges.
+ * Checks that no queue in `names` loses its bindings if a node stops during the move, as an unmirrored classic queue does
+ * before 3.13. A user's exchange would then drop the messages: rmqctl adds a protective alternate exchange only to its own.
  *
  * @throws ToolError (2) if one of the queues may become unroutable
  */
@@ -42,7 +42,10 @@ async function findUnguardedQueue(client: HttpClient, source: MoveSource, vhost:
   return undefined
 }
 
-/** Returns the name of a queue whose bindings disappear with its consumer or its node. */
+/**
+ * Returns a queue in `names` that may lose its bindings during a move, because its client leaves or, before 3.13, its node
+ * stops.
+ */
 const findUnreliableQueue = async (
   client: HttpClient,
   source: MoveSource,
@@ -73,7 +76,9 @@ function routesAll(state: VhostState, exchange: string, routingKey?: string): bo
 
 const toKey = (pattern: BindingPattern) => toCanonicalJson([pattern.routing_key, pattern.arguments])
 
-/** Whether every message that matches one of the patterns reaches a queue. */
+/**
+ * Whether `exchange` routes to a queue every message that matches one of `patterns` (routing keys and arguments of bindings).
+ */
 function routesPatterns(state: VhostState, exchange: string, patterns: readonly BindingPattern[]): boolean {
   const routed = listOutgoing(state, exchange).filter((binding) => leadsToQueue(state, binding))
   const keys = new Set(routed.map(toKey))
@@ -84,8 +89,8 @@ const loadRoutes = (client: HttpClient, {vhost, name}: ResourceRef, request: Mov
   loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
 
 /**
- * Whether one request shows that an exchange routes as before: all its earlier bindings lead straight to queues, and still
- * exist. That avoids reloading all its routes, which lists the virtual host if the exchange has many queues.
+ * Whether the `earlier` bindings of an exchange all lead straight to queues and still exist, so that it routes as before.
+ * This takes one request, whereas reloading everything behind an exchange with many queues lists the virtual host.
  */
 async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef, earlier: readonly Binding[]) {
   const isToQueue = (binding: Binding) => binding.destination_type === 'queue'
@@ -95,11 +100,12 @@ async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef
 }
 
 /**
- * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source wherever the route can return
- * them, even if loss is allowed. The caller must close the route.
+ * Checks the destination exchange of a move, and opens a `TemporaryRoute` to it, which the caller must close. Even with
+ * --allow-data-loss, unroutable messages return to the source if the exchange is of a built-in type and in the source's
+ * virtual host, all its bindings lead to queues, and --routing-key is not given.
  *
- * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
- *   unavailable, (2) if it or a queue behind it may drop messages
+ * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is unavailable, (2)
+ *   if it or a queue behind it may drop messages
  */
 export async function openExchangeDestination(
   client: HttpClient,
@@ -132,7 +138,7 @@ export async function openExchangeDestination(
   return open(client, exchange, destination, request)
 }
 
-/** The destination exchange of a move, as it was before the move. */
+/** The destination exchange of a move, with the bindings and queues that it had before the move began. */
 interface LoadedExchange extends ResourceRef {
   type: string
   internal: boolean
@@ -169,7 +175,7 @@ async function loadExchange(
 /**
  * Checks that the destination exchange can route messages.
  *
- * @throws ToolError (69) if an exchange routes no message at all, or none with the routing key
+ * @throws ToolError (69) if it has neither bindings nor an alternate exchange, or routes `routingKey` to no queue
  */
 function assertHasRoute({name, bindings, alternate, state}: LoadedExchange, routingKey: string | undefined): void {
   if (bindings.length === 0 && alternate === undefined)
@@ -251,8 +257,8 @@ async function openUnsortedDestination(
 }
 
 /**
- * Stages the messages that match a binding of an exchange, and then publishes them to the exchange itself, so that consumers
- * see its name. The others return to the source.
+ * Opens a `StagedRoute` that collects the messages which match a binding of the destination exchange in a staging queue, and
+ * publishes them from there to that exchange, so that consumers see its name. Unmatched messages return to the source.
  */
 async function openSortedDestination(
   client: HttpClient,
@@ -281,14 +287,20 @@ async function openSortedDestination(
   }
 }
 
-/** Corrects the result of a staged move to an exchange, in which unroutable messages count as rejected. */
+/**
+ * Corrects the result of a move to an exchange through staging queues: unroutable messages count as `rejected`, and those
+ * that --header did not select as `returned`.
+ */
 function recountRouted({returned}: StagedRoute, result: MoveResult, moved: number): MoveResult {
   const total = result.total - returned.unselected
   const rejected = result.wasRejected ? total - moved : Math.max(result.rejected, returned.unmatched)
   return {...result, total, moved, returned: returned.unselected, rejected}
 }
 
-/** Routes through a copy of an exchange, whose alternate exchange returns unroutable messages to the source. */
+/**
+ * Opens a `StagedRoute` that publishes to a temporary copy of the destination exchange, with the same type and bindings. The
+ * copy's alternate exchange collects unroutable messages, which return to the source queue.
+ */
 async function openExchangeCopy(
   client: HttpClient,
   {type, bindings}: LoadedExchange,

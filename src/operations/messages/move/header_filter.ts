@@ -42,11 +42,12 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
 export const smallestSelection = {messages: 1, bytes: 0}
 
 /**
- * Checks that a source could take back the messages that a filter does not select. It can be over its limit if that was
- * lowered, or if it is a quorum queue, which overshoots. Sizes are estimated from `GET /api/queues/{vhost}/{name}`.
+ * Checks that the source queue has room to take back the messages that --header does not select. It may hold more than its
+ * length limit if the limit was lowered, or if it is a quorum queue, which enforces the limit late. Sizes are estimated from
+ * `GET /api/queues/{vhost}/{name}`.
  *
- * @param messages the most that may return
- * @throws ToolError (2)
+ * @param messages the largest number of messages that may return to the source
+ * @throws ToolError (2) if they may not fit
  */
 export async function assertUnselectedFit(
   client: HttpClient,

@@ -27,7 +27,7 @@ export const moveRequirements = {
   publishes: true,
 } as const satisfies Requirements
 
-/** What a move needs to route messages by their headers. */
+/** The requirements of a move that sorts messages by header: `moveRequirements`, and bindings that can match `x-` headers. */
 export const sortingRequirements: Requirements = {
   ...moveRequirements,
   features: ['matchingOfXHeaders', ...moveRequirements.features],
@@ -37,7 +37,7 @@ export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listNotes' 
   source: MoveSource
   /** The number of messages to move. */
   total: number
-  /** The message counts of the source, from before the destination was checked. */
+  /** The message counts of the source queue from `countBacklog`. They may be outdated when the first shovel starts. */
   backlog: Backlog
   /** Ends the move after the messages in flight. */
   signal: AbortSignal
@@ -56,15 +56,15 @@ export const createResult = (total: number): MoveResult => ({
 })
 
 /**
- * The number of messages that one shovel moves, even if the command is interrupted. A shovel that restarts after a node
- * or connection failure resets its count, so it may move up to this many extra messages.
+ * The number of messages that each shovel of a move transfers; Ctrl-C lets the current shovel finish. A shovel that restarts
+ * after a node or connection failure resets its count, so it may move up to this many extra messages.
  */
 const defaultChunkSize = 1000
 
 /**
- * Whether the source is a classic queue in a cluster. On another node than the shovel, such a queue can miss the last
- * acknowledgements, and requeues those messages (seen on 3.13.7 and 4.2.5). The next shovel would count them again, and
- * leave as many others behind.
+ * Whether the source is a classic queue in a cluster. If it runs on another node than a shovel, it can miss the shovel's last
+ * acknowledgements, and requeues those messages (seen on 3.13.7 and 4.2.5). A further shovel would spend part of its quota on
+ * these duplicates, and leave as many unmoved messages in the source.
  */
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
@@ -151,8 +151,9 @@ class Move {
   }
 
   /**
-   * Whether another move may have filled the destination since it was checked. That is assumed if the source's count has
-   * changed, and for a quorum source whose delivery limit is not raised, because moves do not wait for its count to refresh.
+   * Whether a concurrent move may have filled the destination since its capacity was checked. True if the source's count has
+   * changed since then. Always true for a quorum source whose delivery limit is not raised: a move out of it ends without
+   * waiting for its count to refresh, so an unchanged count proves nothing.
    */
   get #mayHaveBeenOvertaken(): boolean {
     const {source, backlog} = this.options
@@ -188,7 +189,10 @@ class Move {
     return moved >= total || isStarved || wasRejected
   }
 
-  /** Decides whether the messages are split into chunks of the default size, or one shovel may move them all. */
+  /**
+   * Returns the most messages for one shovel: `defaultChunkSize`, or all of them if further shovels could drop messages at
+   * the source's delivery limit or duplicate them (`mayMissAcknowledgements`).
+   */
   async #planLargestChunk(): Promise<Chunk> {
     const {source} = this.options
     const {total} = this.result

@@ -11,7 +11,10 @@ export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', '
 
 /** The queue in which a message has failed. */
 export interface Origin {
-  /** The name of the queue; `undefined` if the headers name no eligible queue. */
+  /**
+   * The name of the queue; `undefined` if it is ambiguous, missing, exclusive, a stream, rmqctl's own, or the queue being
+   * emptied.
+   */
   queue: string | undefined
   evidence: (typeof evidenceKinds)[number]
   /** The headers that name the queue. */
@@ -20,12 +23,15 @@ export interface Origin {
 
 /**
  * Finds the queue in which each message of a dead-letter or error queue has failed (its origin). A publisher can forge any
- * header, so an origin is always a queue of an application in the same virtual host.
+ * header, so only queues in the same virtual host are accepted, and never streams, exclusive queues or rmqctl's own.
  *
  * @see https://www.rabbitmq.com/docs/dlx#effects
  */
 export class Origins {
-  /** The queues that dead-letter to the source, other than delay queues that serve several queues. */
+  /**
+   * The queues that dead-letter to the source queue, except those with a `message-ttl` and several dead-letter queues: these
+   * are shared delay queues, in which messages wait rather than fail.
+   */
   readonly deadLettering: readonly string[]
   /**
    * The likely queues of origin: those that dead-letter to the source, and `orders` if the source is named `orders_error`.
@@ -46,7 +52,10 @@ export class Origins {
 
   deadLettersHere = (queue: string): boolean => this.#listDeadLetterQueues(queue).includes(this.#source)
 
-  /** Whether messages may return to a queue without the user's confirmation. */
+  /**
+   * Whether messages may return to `queue` without the user's confirmation: it dead-letters to the source queue, or the
+   * source is named `QUEUE_error` after it.
+   */
   isTrusted = (queue: string): boolean => this.deadLettersHere(queue) || this.expected.includes(queue)
 
   /**
@@ -100,8 +109,8 @@ export class Origins {
   }
 
   /**
-   * Finds the origin from the exchange and routing key in Spring's headers. That route may also lead to other consumer
-   * groups, so the result is `undefined` if several queues qualify.
+   * Finds the queue in which a message has failed, by routing Spring's `x-original-exchange` and `x-original-routingKey`.
+   * Prefers queues tied to the source by dead-lettering or by name, and returns `undefined` unless exactly one remains.
    */
   #findReceiver(exchange: string, routingKey: string): string | undefined {
     const receivers = this.#state.findReceivers(exchange, {routingKey})
@@ -111,8 +120,8 @@ export class Origins {
   }
 
   /**
-   * Follows the dead-letter routes from a queue, and returns the queue on them that dead-letters to the source: `firstQueue`
-   * if none does, and `undefined` if several do.
+   * Follows the chain of dead-letter queues from `firstQueue`, and returns the one that dead-letters directly to the source
+   * queue: `firstQueue` if none does, and `undefined` if several do.
    */
   #findLastHop(firstQueue: string): string | undefined {
     return getOrCompute(this.#lastHops, firstQueue, () => {

@@ -63,7 +63,11 @@ export async function peekAtQuorumQueue(
   }
 }
 
-/** Counts how many of the first messages a filter selects. @returns `undefined` if not all of them can be read */
+/**
+ * Counts how many of the first `count` messages of a queue match the --header filter.
+ *
+ * @returns `undefined` if `peekAll` cannot read that many
+ */
 export async function countSelected(
   client: HttpClient,
   source: ResourceRef & {type: string},

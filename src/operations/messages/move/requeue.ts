@@ -21,8 +21,8 @@ interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
   /**
-   * Asks the user whether messages may go to queues that only their headers name; `undefined` if no confirmation is
-   * needed.
+   * Asks the user whether messages may go to queues that a header names as their origin, but that the topology does not
+   * confirm (`Origins.isTrusted`); `undefined` to allow it without asking.
    */
   confirm: ((queues: readonly string[]) => Promise<boolean>) | undefined
 }
@@ -31,7 +31,10 @@ export interface RequeueResult {
   result: MoveResult
   /** The number of messages returned to each queue of origin, by queue name. */
   requeued: Map<string, number>
-  /** The number of selected messages that stay in the source, because their queue of origin is unknown or unconfirmed. */
+  /**
+   * The number of messages that stay in the source because their queue of origin is unknown, or the user has not confirmed
+   * it. Excludes those that --header does not select.
+   */
   unmatched: number
   /** The queues that message headers name as their origin, but that the user has not confirmed as destinations. */
   unconfirmed: string[]
@@ -42,8 +45,8 @@ export interface RequeueResult {
 /**
  * Moves the messages of a dead-letter or error queue back to the queues in which they have failed.
  *
- * @throws ToolError as `moveMessages` does; before any change, (2) if an origin may lose messages and (69) if it is
- *   unavailable; (3) if that turns out during the move
+ * @throws ToolError as `moveMessages` does. Before any change: (2) if a receiving queue may lose messages, (69) if one is
+ *   unavailable. Once the move has begun: (3) for either.
  */
 export async function requeueMessages(
   client: HttpClient,
@@ -101,8 +104,8 @@ class Requeue {
   }
 
   /**
-   * Selects the queues to which messages may return, and asks the user about those that only a header names. Warns of their
-   * consumers that cannot republish.
+   * Returns the queues that messages may be sent back to: those that pass `Origins.isTrusted`, and others unless the user
+   * declines when asked. Warns of their consumers that may not republish to the delivering exchange, `QUEUE.rmqctl`.
    *
    * @throws ToolError (65) if every name for the exchange that delivers to a queue is taken
    */
@@ -118,7 +121,10 @@ class Requeue {
     return approved
   }
 
-  /** Returns why one of the queues would lose messages if it got all of them, unless that is allowed. */
+  /**
+   * Returns why one of `queues` would lose messages if it received the full number of `messages`. Returns `undefined` if none
+   * would, or with --allow-data-loss.
+   */
   async #findLoss(state: VhostState, queues: readonly string[], messages: number, since?: number) {
     const {source, filter, isLossAllowed} = this.options
     if (isLossAllowed) return undefined
@@ -131,8 +137,8 @@ class Requeue {
   }
 
   /**
-   * Checks that the queues of origin known before the move are available and would keep the messages. A queue that is found
-   * later is checked before its delivery.
+   * Checks that the queues of origin known before the move are available and would keep the messages. `RequeueRoute` checks a
+   * queue that it discovers during the move right before it delivers to that queue.
    */
   async #checkOrigins(queues: readonly string[]): Promise<Pick<MoveOptions, 'findLoss' | 'fetchCapacity'>> {
     const {client} = this

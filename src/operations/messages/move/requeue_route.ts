@@ -26,11 +26,11 @@ interface RequeueRouteOptions extends StagingOptions {
 const maxPageSize = 100
 
 /**
- * A route that sorts messages by their origin.
+ * A `StagedRoute` that sorts messages by the queue in which they have failed (their origin).
  *
  * ```text
  * source ─┬─ dead letter of a known origin ───────────────┬─▶ staging queue of the origin
- *         └─ other ─┬─▶ unsorted ─▶ kinds of evidence ─┬──┘
+ *         └─ other ─┬─▶ unsorted ─▶ headers exchanges ─┬──┘
  *                   └─▶ copies                         └────▶ back to the source
  * ```
  *
@@ -59,9 +59,9 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Declares the exchanges and staging queues of the route.
+   * Declares the temporary exchanges and staging queues that sort messages by the queue in which they have failed.
    *
-   * @param queues the origins that are known and checked in advance
+   * @param queues the queues of origin that are known before the move, and were checked for availability and message loss
    * @throws ToolError as `openStaged` does
    */
   async openTo(queues: readonly string[]): Promise<void> {
@@ -84,7 +84,10 @@ export class RequeueRoute extends StagedRoute {
     if (deadLetter?.queue) await this.bind(this.sortingExchange, staging, '', toMatchArguments(deadLetter.headers))
   }
 
-  /** Predicts the header by which a message is recognised that this queue has dead-lettered to the source. */
+  /**
+   * Predicts the `Origin` of a message that `queue` has dead-lettered to the source, including the header that identifies it:
+   * `x-last-death-queue` or, before 3.13, `x-first-death-queue`.
+   */
   async #predictDeadLetter(queue: string): Promise<Origin | undefined> {
     const namesLastDeath = await clusterSupports(this.#client, 'lastDeathHeaders')
     return this.#options.origins.find({[namesLastDeath ? 'x-last-death-queue' : 'x-first-death-queue']: queue})
@@ -109,8 +112,8 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Consumes the copies of the messages that no binding has matched, and returns the new queues of origin that their headers
-   * name.
+   * Consumes `count` copies of unsorted messages from `#copies`, and returns an `Origin` for each combination of their
+   * headers that has no binding yet.
    */
   async #readNewOrigins(count: number): Promise<Origin[]> {
     const found = new Map<string, Origin>()

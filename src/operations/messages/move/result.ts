@@ -11,7 +11,7 @@ interface MoveReport {
   result: MoveResult
   source: ResourceRef
   cancellation: Cancellation
-  /** The destination queue or exchange; `undefined` if there are several. */
+  /** The destination queue or exchange; `undefined` if there are several, as with `requeue_messages`. */
   destination?: Pick<MoveDestination, 'name' | 'queue' | 'countUnroutable'>
 }
 
@@ -47,7 +47,10 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   return `${pluralize(moved, 'message')} moved`
 }
 
-/** Creates the error (3) for a move whose own counts are unreliable. It states the current counts of the queues. */
+/**
+ * Creates the error (3) for a move during which the broker or a shovel failed. The number of moved messages is then unknown,
+ * so it states the current lengths of the source and destination queues.
+ */
 async function createDisruptionError(client: HttpClient, {source, destination}: MoveReport): Promise<ToolError> {
   const {name, queue} = destination ?? {}
   const sourceCount = await fetchCountIfKnown(client, source)

@@ -40,12 +40,13 @@ export interface MoveResult extends ShovelOutcome {
   total: number
   moved: number
   /**
-   * The number of messages left in the source because they were rejected or unroutable, or because a receiver is full.
+   * The number of messages left in the source because they were rejected or unroutable, or because a destination queue is
+   * full.
    */
   rejected: number
   /**
-   * The number of messages that were republished to the source, for example because --header did not select them. The other
-   * counts omit them.
+   * The number of messages that were republished to the source, for example because --header did not select them. `total`,
+   * `moved` and `rejected` omit them.
    */
   returned: number
 }
@@ -56,15 +57,17 @@ export interface BindingDestination {
 }
 
 /**
- * The exchange that a shovel publishes to, and the temporary objects behind it.
- *
- * If the destination queue is deleted, its exchange is auto-deleted, the shovel fails, and the messages stay in the
- * source. They also stay there if the node of the queue goes down; see `#addRejectingExchange`.
+ * The exchange that the shovel of a move publishes to, and the temporary exchanges, queues and policies behind it. If the
+ * destination queue is deleted, the exchange is auto-deleted, the shovel fails, and the messages stay in the source queue.
+ * They also stay there if the destination queue's node goes down; see `#addRejectingExchange`.
  */
 export class TemporaryRoute {
-  /** The name of the route's first temporary exchange, and the prefix of its other objects. */
+  /**
+   * The name of the move's first temporary exchange, normally `rmqctl-move-TIME-RANDOM-HASH`, and the prefix of its other
+   * objects.
+   */
   readonly name: string
-  /** The entry exchange, to which the shovel publishes. Consumers see its name. */
+  /** The exchange to which the shovel publishes. Consumers see its name as the `exchange` of the moved messages. */
   exchange: string
   /** The destination queue, if the shovel publishes to that queue's own exchange (`QUEUE.rmqctl`). */
   #queue: string | undefined
@@ -74,8 +77,8 @@ export class TemporaryRoute {
   readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
   /**
-   * By queue name, the exchange in front of each queue that loses its bindings while its node is down. Its alternate
-   * exchange then rejects the messages.
+   * The guard exchanges from `#ensureGuard`, by queue name. Each has messages rejected instead of dropped while its queue's
+   * node is down.
    */
   readonly #guards = new Map<string, Promise<string>>()
   #rejectingExchange: Promise<string> | undefined
@@ -85,8 +88,8 @@ export class TemporaryRoute {
 
   /**
    * @param source the queue that the shovel consumes from
-   * @param name of the route, if the caller cleans up after killed runs itself. Otherwise the name is generated, and
-   *   the route deletes abandoned exchanges with such names.
+   * @param name the name prefix of the temporary objects, if the caller itself deletes those left by a killed command. By
+   *   default, an `rmqctl-move-*` name is generated, and abandoned exchanges with such names are deleted.
    */
   constructor(
     client: HttpClient,
@@ -120,7 +123,10 @@ export class TemporaryRoute {
     return route
   }
 
-  /** Opens a route to an exchange, through a temporary exchange if it is internal. */
+  /**
+   * Opens a `TemporaryRoute` to `exchange`. A shovel cannot publish to an internal exchange, so that gets a temporary one in
+   * front.
+   */
   static async toExchange(
     client: HttpClient,
     source: ResourceRef,
@@ -139,7 +145,10 @@ export class TemporaryRoute {
     return route
   }
 
-  /** Declares an exchange that routes nothing, but shows later moves that this one has not ended. */
+  /**
+   * Declares an unbound exchange named `this.name`, whose existence tells other moves out of the source queue that this one
+   * is running.
+   */
   async #announce(): Promise<void> {
     if (this.#hasGeneratedName) await this.addExchange('fanout')
   }
@@ -164,7 +173,7 @@ export class TemporaryRoute {
     })
   }
 
-  /** Calls `declare` to build the route. Rolls back if that fails. */
+  /** Calls `declare` to create the temporary exchanges, queues and bindings, and deletes them again if it throws. */
   async open(declare: () => Promise<unknown>): Promise<void> {
     this.#sourceNodes = await fetchSourceNodes(this.#client, this.#source)
     try {
@@ -176,8 +185,8 @@ export class TemporaryRoute {
   }
 
   /**
-   * Looks for other moves out of the source, and deletes abandoned exchanges. Each move declares its first exchange before
-   * it looks, so at least one of two simultaneous moves sees the other.
+   * Checks that no other move out of the source queue is running, and deletes abandoned `rmqctl-move-*` exchanges. Each move
+   * declares such an exchange before it lists them, so at least one of two simultaneous moves sees the other.
    *
    * @throws CompetingMoveError if there is another move
    */
@@ -193,8 +202,8 @@ export class TemporaryRoute {
   /**
    * Declares an auto-delete exchange and returns its name.
    *
-   * @param suffix appended to the name of the route. Omit it for the first exchange.
-   * @throws CompetingMoveError for the first exchange, if another move has the same source
+   * @param suffix appended to `this.name`. Omit it for the move's first exchange, by which other moves detect this one.
+   * @throws CompetingMoveError if `suffix` is omitted and another move out of the same queue is running
    */
   async addExchange(
     type: string,
@@ -213,13 +222,13 @@ export class TemporaryRoute {
     return name
   }
 
-  /** Declares a queue that is deleted with the route, whatever it holds. */
+  /** Declares a temporary queue that `close` deletes, even if it holds messages. */
   protected async addDisposableQueue(name: string, declaration: queues.QueueDeclaration): Promise<void> {
     this.#declaredQueues.add(name)
     await queues.declare(this.#client, this.vhost, name, declaration)
   }
 
-  /** Keeps a queue from `addDisposableQueue` from being deleted when the route is closed. */
+  /** Prevents `close` from deleting a queue that was declared with `addDisposableQueue`. */
   protected keepQueue(name: string): void {
     this.#declaredQueues.delete(name)
   }
@@ -234,7 +243,10 @@ export class TemporaryRoute {
     await this.#createBinding(source, target, routingKey, args)
   }
 
-  /** Puts an exchange in front of a queue that may become unroutable, to give it an alternate exchange. */
+  /**
+   * Returns a fanout exchange bound only to `queue`, and declares it on first use. If the binding vanishes with the queue's
+   * node (before 3.13), its alternate exchange has the messages rejected, so that they stay in the source.
+   */
   #ensureGuard(queue: BindingDestination): Promise<string> {
     const addGuard = async (suffix: string) => {
       this.#rejectingExchange ??= this.#addRejectingExchange()
@@ -248,8 +260,8 @@ export class TemporaryRoute {
   }
 
   /**
-   * Declares the alternate exchange for queues that may become unroutable. It routes to queues that reject every publish,
-   * so that the shovel requeues the messages in the source.
+   * Declares the alternate exchange that gets the messages for a queue whose node is down (before 3.13). It is bound to
+   * temporary queues that reject every publish, so that the shovel requeues the messages in the source.
    */
   async #addRejectingExchange(): Promise<string> {
     const exchange = await this.addExchange('fanout', {suffix: 'reject'})
@@ -268,23 +280,26 @@ export class TemporaryRoute {
     return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args}, outcomeIfLost)
   }
 
-  /** Runs the shovel of one chunk, and returns when its messages have passed the whole route. */
+  /** Calls `runShovel` to move one chunk of messages, after checking that the exchange that it publishes to is intact. */
   async carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
     await this.assertOpen()
     return runShovel()
   }
 
-  /** Delivers any messages that the route holds back until the end of the move. Only a `StagedRoute` has any. */
+  /**
+   * Called after the last chunk of a move. Does nothing here; `StagedRoute` returns the messages that it has set aside to the
+   * source.
+   */
   async flush(_signal: AbortSignal): Promise<{wasDisrupted: boolean}> {
     return {wasDisrupted: false}
   }
 
   /**
-   * Checks that the route is intact. A shovel that publishes to a missing exchange requeues its messages until they
-   * reach their delivery limit.
+   * Checks that the exchanges of the move still exist. A shovel that publishes to a missing exchange requeues its messages
+   * until they reach their delivery limit.
    *
-   * @throws ToolError (3) if the route's exchange is gone, for example because the process was suspended and a later move
-   *   took it for killed, or if the lasting exchange no longer leads to exactly its queue
+   * @throws ToolError (3) if one is gone, for example because rmqctl was suspended and a later move cleaned up after it, or
+   *   if the exchange `QUEUE.rmqctl` is no longer bound to exactly its queue
    */
   async assertOpen(): Promise<void> {
     const createError = (reason: string) =>
@@ -331,7 +346,8 @@ export async function fetchSourceNodes(client: HttpClient, {vhost, name}: Resour
 }
 
 /**
- * Returns whether a single node failure can make a queue unroutable while the source keeps running.
+ * Returns whether one node failure can remove the bindings of a queue while the shovel's source queue keeps running. Before
+ * 3.13, that can happen to a classic queue without a synchronised mirror.
  *
  * @param sourceNodes the result of `fetchSourceNodes`
  * @throws QueueNotFound

@@ -27,15 +27,15 @@ export interface ChunkOptions {
   shovelName: string
   /** Called after each poll with the number of ready messages in the source. */
   onProgress?: (ready: number) => void
-  /** Ends the wait for a broker that does not respond. */
+  /** If aborted, a broker outage fails the move at once, instead of being waited out. See also `isCancellable`. */
   signal?: AbortSignal | undefined
   /** Whether the signal also deletes the shovel. The messages in flight may then be in both queues. */
   isCancellable?: boolean
 }
 
 /**
- * The backoff between polls. Most shovels end within 100 ms; frequent polling would slow the broker down for the
- * others.
+ * The growing delay between polls of a shovel. It starts short, because most shovels end within 100 ms, and grows so that
+ * polling a long-running one does not slow the broker down.
  */
 const pollDelayMs = (pollCount: number): number => Math.min(50 * 1.25 ** pollCount, countIntervalMs)
 /** The interval at which the source is counted while a shovel runs. */
@@ -60,8 +60,8 @@ const outpacedTimeoutMs = 120_000
 const outageTimeoutMs = 120_000
 
 /**
- * Whether shovels may reconnect after a failure. From RabbitMQ 4.3.5, such a shovel runs again, with its old definition,
- * if its name is reused between its deletion and the exit of its process.
+ * Whether a move's shovels may have a `reconnect-delay`, which is only before RabbitMQ 4.3.5. From then on, a finished shovel
+ * with that setting runs again, with its old definition, if its name is reused before its Erlang process has exited.
  */
 const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(client, 'transientShovels')
 
@@ -111,7 +111,7 @@ class ShovelMonitor {
   readonly #outcome: ShovelOutcome = {isStarved: false, wasDisrupted: false}
   #lastDepth: QueueDepth
   #countedAt = clock.now()
-  /** When the counts last proved that messages were consumed. */
+  /** When the source queue's message counts last changed in a way that only a consumer can cause, or an outage last ended. */
   #consumedAt = clock.now()
   /** When the shovel last seemed to work. The idle and stall timeouts count from here. */
   #activeAt = clock.now()
@@ -152,7 +152,7 @@ class ShovelMonitor {
   /**
    * Records that a poll has found the broker unavailable.
    *
-   * @throws MoveInProgressError (3) if the outage has lasted too long, or the wait is cancelled
+   * @throws MoveInProgressError (3) if the outage has lasted over `outageTimeoutMs`, or `ChunkOptions.signal` is aborted
    */
   #recordOutage(error: ToolError): void {
     this.#outcome.wasDisrupted = true
@@ -179,7 +179,12 @@ class ShovelMonitor {
     return depth.messages_unacknowledged <= this.chunk.initialDepth.messages_unacknowledged
   }
 
-  /** Deletes the shovel if it is cancelled, idle or stalled. @returns its outcome, or `undefined` if it may run on */
+  /**
+   * Deletes the shovel if it is cancelled, has held no message for `idleTimeoutMs`, or has made no progress for
+   * `stallTimeoutMs`.
+   *
+   * @returns its outcome, or `undefined` if it is left running
+   */
   async #removeIfCancelledOrStuck(depth: QueueDepth): Promise<ShovelOutcome | undefined> {
     const {client, shovel, chunk} = this
     const outcome = this.#outcome
@@ -200,8 +205,8 @@ class ShovelMonitor {
 }
 
 /**
- * Waits for a shovel of an earlier command or step, and warns if it did not end by itself. It may never have started; see
- * `shovels.listUnstarted`.
+ * Waits for the end of a shovel that is already defined, for example by a killed command. Warns of possible duplicates if it
+ * was idle, stalled or disrupted. The broker may have stored the shovel without starting it; see `shovels.listUnstarted`.
  *
  * @throws ToolError as `waitForShovel` does, except IdleShovelError
  */
@@ -237,8 +242,8 @@ const toShovelDefinition = ({
 })
 
 /**
- * Counts the source, then checks whether the shovel still exists. A broker that is starting knows its shovels before
- * its queues, so the queue must be found first.
+ * Fetches the message counts of the source queue, then checks whether the shovel still exists. The order matters: a booting
+ * broker loads shovels before queues, so a missing shovel has really ended only if the queue was found first.
  *
  * @param isBrokerDown whether the previous poll failed
  * @param cachedDepth the counts to return if no recount is due
@@ -262,7 +267,8 @@ async function pollShovel(
 }
 
 /**
- * Deletes a shovel that takes no messages, and returns why it was idle.
+ * Deletes a shovel that takes no messages. Returns `isStarved` if its source queue has no ready messages, and `wasDisrupted`
+ * if its connection has crashed.
  *
  * @throws IdleShovelError (69) if the source has ready messages that the shovel cannot consume
  */

@@ -84,7 +84,7 @@ export interface MoveDestination {
   route: TemporaryRoute
   /** The queue that the shovel publishes to, if there is exactly one. */
   queue?: ResourceRef | undefined
-  /** The names of all queues that may receive messages, in the virtual host of the route. */
+  /** The names of all queues that may receive the moved messages, in the destination's virtual host. */
   receivers: readonly string[]
   /**
    * Returns how many messages the destination can accept.
@@ -95,8 +95,8 @@ export interface MoveDestination {
   /** Loads the receiving queues again. Returns why they would not keep this number of messages, unless loss is allowed. */
   findLoss: (messages: number) => Promise<string | undefined>
   /**
-   * Checks whether a destination exchange still routes every message to a queue. Only set if the shovel publishes straight
-   * to it.
+   * Checks whether the destination exchange still routes every message to a queue. Only set if the shovel publishes straight
+   * to that exchange, without a staging queue.
    */
   stillRoutes?: TransferTarget['stillRoutes']
   /** Whether messages may return to the source, because they are rejected. */
@@ -122,15 +122,15 @@ export interface MoveRequest {
   filter?: HeaderFilter | undefined
   /** The number of messages that the filter selects, if it is known. */
   selected?: number | undefined
-  /** The earliest `clock.now()` time from which a message count of the destination is recent enough. */
+  /** A `clock.now()` time. The check whether the messages fit uses only counts of the destination queues from then or later. */
   since: number
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
   isLossAllowed: boolean
   /**
-   * Shows a warning before any change, and throws if the user declines.
+   * Shows a warning before the move changes anything, and throws if the user declines to continue. Prompts at most once.
    *
-   * @returns whether it has waited for an answer, which outdates the checks. It asks only once.
+   * @returns whether it waited for an answer. The destination may have changed meanwhile, and must be checked again.
    */
   acceptWarning: (warning: string) => Promise<boolean>
 }
@@ -192,8 +192,8 @@ export const describeStaged = (name: string, route: StagedRoute): MoveDestinatio
 })
 
 /**
- * Adds the queue that `--routing-key` names to the queues to load. It gets the messages that are dead-lettered to the
- * default exchange.
+ * Appends the value of `--routing-key` to the names of the queues to load. A queue of that name would get any moved message
+ * that is later dead-lettered to the default exchange.
  */
 export const withKeyedQueue = (names: readonly string[], {routingKey}: MoveRequest) =>
   routingKey ? [...names, routingKey] : names
@@ -204,7 +204,7 @@ function measureMoveRisks(client: HttpClient, state: VhostState, names: readonly
   return measureArrivalRisks(client, state, names, {source, routingKey, ...volume}, since)
 }
 
-/** Returns the members of a `MoveDestination` that depend on its receiving queues. */
+/** Builds the part of a `MoveDestination` that checks the queues in `receivers` for free capacity and message loss. */
 export const describeReceivers = (
   client: HttpClient,
   state: VhostState,
@@ -245,7 +245,10 @@ export async function assertNoLoss(
   throw dataLossError(`${describeRisk(risk)}${advice}`)
 }
 
-/** Whether the dead letters of a queue keep their routing keys, and reach a queue with only some of them. */
+/**
+ * Whether the routing key of a message decides if it survives expiry: the queue has a `message-ttl` and no dead-letter
+ * routing key, and its dead-letter exchange routes only some keys.
+ */
 function routesSomeKeys(state: VhostState, name: string): boolean {
   return state.possibleRetentions(name).some((retention) => {
     const {deadLetterExchange: exchange, deadLetterKey} = retention

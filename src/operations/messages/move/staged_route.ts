@@ -39,25 +39,37 @@ import {
   WouldLoseMessages,
 } from './staging_queues.js'
 
-/** Why messages return to the source: the filter has not selected them, or no binding has matched them. */
+/**
+ * Why messages return to the source queue: --header has not selected them (`unselected`), or they match no binding of the
+ * destination exchange or no queue of origin (`unmatched`).
+ */
 type ReturnReason = 'unselected' | 'unmatched'
 
 interface Layout {
   /** The type of the temporary exchange that sorts messages into the staging queues. */
   type: string
-  /** The name suffix of the sorting exchange's alternate exchange. */
+  /**
+   * The name suffix, such as `unmatched`, of the alternate exchange that gets what `StagedRoute.sortingExchange` cannot
+   * route.
+   */
   alternate?: string
-  /** The number of temporary queues that the caller will declare, for the check of `max-queues`. */
+  /**
+   * The number of temporary queues that the caller of `openStaged` will declare. They must fit the virtual host's
+   * `max-queues`.
+   */
   queueCount: number
 }
 
 /** A temporary staging queue, and the queue or exchange to which its messages are delivered. */
 interface Lane extends Omit<Transfer, 'count'> {
-  /** Whether the target was checked for all messages before the move. Otherwise it is checked for each transfer. */
+  /**
+   * Whether it was verified before the move that the destination (`to`) would lose no message. If not, each delivery verifies
+   * it.
+   */
   isChecked: boolean
   /**
-   * The queue that keeps copies of the staged messages until the target is known to have routed them; see
-   * `TransferTarget.stillRoutes`.
+   * The queue that keeps copies of the staged messages until the destination exchange is known to have routed them, in case a
+   * binding is deleted meanwhile; see `TransferTarget.stillRoutes`.
    */
   copies?: StagingQueue | undefined
 }
@@ -68,16 +80,16 @@ export type BindingPattern = Pick<Binding, 'routing_key' | 'arguments'>
 type TransferResult = Awaited<ReturnType<typeof transferStaged>>
 
 /**
- * A route that sorts messages into a staging queue for each target. Consumers see the exchange that a shovel publishes to,
- * so a second shovel takes each group to its target. The other messages return to the source after the last chunk: a
- * priority queue would otherwise deliver them again, ahead of those that have not been sorted.
+ * A `TemporaryRoute` that sorts messages into a temporary staging queue for each destination. A second shovel delivers each
+ * queue, so that consumers do not see the name of the temporary sorting exchange. Messages without a destination return to
+ * the source only after the last chunk: a priority queue would otherwise deliver them again, ahead of the unsorted ones.
  */
 export class StagedRoute extends TemporaryRoute {
   /** The number of messages delivered to each queue or exchange, by name. Those that got none are absent. */
   readonly delivered = new Map<string, number>()
   /** The number of messages that have returned to the source. */
   readonly returned: Record<ReturnReason, number> = {unselected: 0, unmatched: 0}
-  /** The exchange that gets the selected messages, and routes them to the staging queues. */
+  /** The temporary exchange that routes messages to the staging queues. With --header, it gets only the matching messages. */
   readonly sortingExchange: string
   readonly #client: HttpClient
   readonly #options: StagingOptions
@@ -88,8 +100,8 @@ export class StagedRoute extends TemporaryRoute {
   readonly #createdAt = clock.now()
   #declaration!: queues.QueueDeclaration
   /**
-   * The `clock.now()` time from which all staging queues can hold messages safely. A new quorum queue needs a moment for
-   * that.
+   * The `clock.now()` time from which the staging queues may be relied on. In its first second, a quorum queue may lose all
+   * its messages if the broker is killed.
    */
   #durableAt = 0
   /** Whether a failure may have left messages in a staging queue, or a staging queue undeclared. */
@@ -130,9 +142,9 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Corrects the result of a move with the numbers of messages actually delivered. The first shovel's count includes
-   * rejected messages, and is an estimate if that shovel was deleted. `total` and `moved` omit the messages returned to the
-   * source.
+   * Corrects the result of a move with the numbers of messages that the staging queues have delivered. `sorted` counts what
+   * left the source, including messages rejected later, and is an estimate if a shovel was deleted early. The corrected
+   * `total` and `moved` omit the messages returned to the source.
    */
   recount(sorted: MoveResult): MoveResult {
     const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
@@ -187,9 +199,10 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Declares the staging queue for a move with a single destination, and binds it to the sorting exchange with each pattern.
+   * Declares the staging queue for a move with a single destination, and binds it to `sortingExchange` with each routing key
+   * and set of arguments in `patterns`.
    *
-   * @throws ToolError (77) if the user may not deliver to the target
+   * @throws ToolError (77) if the user lacks the permissions to publish to `to`
    */
   async addOnlyTarget(to: TransferTarget, patterns: readonly BindingPattern[]): Promise<void> {
     const from = await this.addStagingQueue()
@@ -223,8 +236,9 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Declares a queue for copies of staged messages. It survives the same node failures as they do, and has no dead-letter
-   * exchange: rejecting or dead-lettering a copy would duplicate its message.
+   * Declares a queue for copies of the messages in a staging queue, with the same type, so that it survives the same node
+   * failures. It has no length limit or dead-letter exchange: rejecting or dead-lettering a copy would duplicate the
+   * original.
    */
   protected async addQueueForCopies(): Promise<StagingQueue> {
     const name = `${toStagingPrefix(this.name)}-copies`
@@ -238,10 +252,10 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Checks that the user may declare and bind the exchange through which messages return to the source (`QUEUE.rmqctl`).
-   * Declares it if the permissions cannot be read.
+   * Checks that the user may declare and bind the exchange through which messages return to the source (`QUEUE.rmqctl`). If
+   * the user's permissions cannot be read, finds out by declaring the exchange.
    *
-   * @throws ToolError (77) if staged messages could not return through it
+   * @throws ToolError (77) if a permission is missing
    */
   async #assertMessagesCanReturn(): Promise<void> {
     const {source} = this.#staging
@@ -260,10 +274,10 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Runs the shovel that sorts one chunk of messages into the staging queues, and then delivers each queue to its target. A
-   * target that fails does not hold up the others.
+   * Runs the shovel that sorts one chunk of messages into the staging queues, and then empties each into its destination
+   * queue or exchange. A destination that fails does not hold up the others.
    *
-   * @throws ToolError (3) if a target is deleted or unavailable, or would lose messages
+   * @throws ToolError (3) if a destination is deleted or unavailable, or would lose messages
    */
   override async carry(runShovel: () => Promise<ShovelOutcome>, signal: AbortSignal): Promise<ShovelOutcome> {
     this.#hasFailed = true
@@ -293,7 +307,10 @@ export class StagedRoute extends TemporaryRoute {
     return {...outcome, wasDisrupted, wasRejected}
   }
 
-  /** Lets a subclass sort the messages of a chunk further, before they are delivered. */
+  /**
+   * A hook that runs between filling the staging queues and delivering them. `RequeueRoute` uses it to sort the messages
+   * whose queue of origin was not known in advance.
+   */
   protected async sortStaged(_signal: AbortSignal): Promise<TransferResult | undefined> {
     return undefined
   }
@@ -339,8 +356,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Recovers a transfer during which the target exchange has lost a route, and so may have confirmed and dropped
-   * messages. Their copies take their place in the staging queue, from where `close` returns them to the source.
+   * Recovers messages that the destination exchange may have confirmed and dropped, because it lost a binding during their
+   * delivery. Moves their copies into the staging queue, from where `close` returns them to the source.
    *
    * @throws ToolError (3) if the exchange may have dropped messages
    */
@@ -377,8 +394,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Whether a later move has taken over. Such a move deletes all exchanges of this route before it returns the staged
-   * messages.
+   * Whether a later move out of the same queue has taken this one for killed, and is returning its staged messages. The sign
+   * is that all temporary exchanges of this move are gone.
    */
   async #wasTakenOver(): Promise<boolean> {
     return (await exchanges.listNamesByPrefix(this.#client, this.vhost, this.name)).length === 0
@@ -404,8 +421,8 @@ export class StagedRoute extends TemporaryRoute {
 const hasLostRoute = async ({stillRoutes}: TransferTarget) => stillRoutes !== undefined && !(await stillRoutes())
 
 /**
- * Rethrows an error. After an outage, adds that messages may stay staged: the broker finishes only the running shovel
- * by itself.
+ * Rethrows an error. To a `MoveInProgressError` it adds that messages may wait in staging queues until the command is
+ * repeated: after an outage, the broker finishes the running shovel, but starts none to deliver them.
  */
 function explainOutage(error: unknown): never {
   if (!(error instanceof MoveInProgressError)) throw error
@@ -419,6 +436,6 @@ function explainStop(error: unknown): never {
   throw new ToolError(`the move stopped: ${error.message}`, 'partial', {cause: error})
 }
 
-/** Returns a line for each target that has received messages. */
+/** Returns a line such as `5 messages moved to 'invoices'` for each queue or exchange in `delivered`. */
 export const describeDeliveries = (delivered: ReadonlyMap<string, number>, verb: 'moved' | 'requeued'): string[] =>
   [...delivered].map(([name, count]) => `${pluralize(count, 'message')} ${verb} to '${name}'`)

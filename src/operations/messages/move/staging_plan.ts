@@ -70,7 +70,7 @@ export async function planStagingQueues(
  * Checks that no operator policy makes the staging queues lose messages.
  *
  * @param previousTtlMs the message TTL of the source
- * @throws ToolError (2)
+ * @throws ToolError (2) if one may, for example by a length limit or a delivery limit
  */
 async function assertQueuesKeepMessages(
   client: HttpClient,

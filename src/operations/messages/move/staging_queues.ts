@@ -41,7 +41,7 @@ export const toStagingPrefix = (moveName: string): string => `${moveName}-stagin
 /** How long a classic queue may take to process the last acknowledgements of a shovel that has ended. */
 const settleTimeoutMs = 5000
 
-/** Returns the current number of messages in a staging queue. No shovel may be running. */
+/** Returns the current number of messages in a staging queue. Call it only while no shovel fills or empties the queue. */
 export async function countStaged(client: HttpClient, queue: StagingQueue): Promise<number> {
   if (queue.type === 'quorum') return countReady(client, queue)
   const depth = await poll(() => fetchDepth(client, queue), {
@@ -59,8 +59,8 @@ export interface TransferTarget extends ResourceRef {
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
   /**
-   * The kind of transfer, which decides the risks of loss that are accepted. `return` sends messages back to the source,
-   * whose TTL and expiry applied before the move too.
+   * Selects the risks of message loss that are tolerated; see `findRefusal`. Default: `move`. For `return`, which sends
+   * messages back to the source queue, only immediate loss counts: its TTL and expiry applied before the move too.
    */
   operation?: 'move' | 'requeue' | 'return'
   /** Checks whether the target exchange still routes every staged message to a queue. Not set for rmqctl's own exchanges. */
@@ -88,18 +88,18 @@ export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly
   openRoute: async (client, from) => new TemporaryRoute(client, from, vhost, name),
 })
 
-/** The messages of a staging queue, on their way to their target. */
+/** A pending delivery of `count` messages from a staging queue to a queue or an exchange. */
 export interface Transfer {
   from: StagingQueue
   to: TransferTarget
   count: number
 }
 
-/** Thrown, before any staged message is sent to a target, if the target would lose messages. */
+/** Thrown before a staging queue is emptied into a queue or an exchange, if a receiving queue would lose messages. */
 export class WouldLoseMessages extends ToolError {}
 
 /**
- * Checks that the target of a transfer would keep its messages.
+ * Checks that the queues in `to.receivers` would lose nothing if they got `count` messages from the staging queue `from`.
  *
  * @throws WouldLoseMessages (3), or ToolError (65) if a receiving queue does not exist
  */
@@ -114,8 +114,9 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
 }
 
 /**
- * Returns how many messages a target can take before a rejection duplicates one: the staging queue keeps a rejected message,
- * although another receiver, or the dead-letter queue of `reject-publish-dlx`, has it too.
+ * Returns how many staged messages can be sent before a full queue in `receivers` causes a duplicate. A message that it
+ * rejects stays in the staging queue, although another receiving queue, or the dead-letter queue of `reject-publish-dlx`, has
+ * it too.
  */
 async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: TransferTarget): Promise<number> {
   if (receivers.length === 0) return Number.POSITIVE_INFINITY
@@ -128,11 +129,10 @@ async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: Transfe
 }
 
 /**
- * Moves the messages of a staging queue to their target.
+ * Moves the messages of the staging queue `from` to the queue or exchange `to`.
  *
- * @param guard a check that runs before the request that starts the first shovel
- * @returns the exchange through which they arrive, and the number of messages that remain because the destination has
- *   rejected them
+ * @param guard repeats the caller's check for message loss if the request that starts the first shovel is delayed
+ * @returns the exchange through which the messages arrive, and how many remain because the destination has rejected them
  * @throws ToolError as `moveChunk` does, (69) if the destination is unavailable
  */
 export async function transferStaged(
@@ -171,10 +171,10 @@ export async function transferStaged(
 }
 
 /**
- * Returns the staged messages of a move that has failed or was killed to the back of its source, and deletes the staging
- * queues. Nothing may route to them any more, and no shovel may be running.
+ * Returns the messages in the staging queues of a failed or killed move to the back of its source queue, and deletes the
+ * staging queues. Call it only after the move's exchanges have been deleted and its shovels have ended.
  *
- * @throws ToolError if a queue is unavailable, or (3) if the source has no room for them
+ * @throws ToolError if a queue is unavailable, or (3) if the source has no room for the messages
  */
 export async function rollBackStaging(client: HttpClient, staging: Staging): Promise<void> {
   let total = 0

@@ -66,9 +66,9 @@ export const tapPrefix = 'rmqctl-trace-'
 /**
  * Enables tracing in a virtual host if it is off and `mayEnable` is set.
  *
- * @returns the name prefix for the tap queue: `autoDisableTapPrefix` if `mayEnable` is set and this or a concurrent run
- *   enabled tracing, otherwise `tapPrefix`
- * @throws ToolError (69) if tracing is off and may not be enabled
+ * @returns the name prefix for the `TapQueue`: `autoDisableTapPrefix` if `mayEnable` is set and this or a concurrent
+ *   `trace_tail --enable` turned tracing on, otherwise `tapPrefix`
+ * @throws ToolError (69) if tracing is off and `mayEnable` is not set
  */
 export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
   const isEnabled = (await listNamedVhosts(client, [vhost], ['tracing']))[0]?.tracing
