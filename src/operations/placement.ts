@@ -10,11 +10,11 @@ import type {Queue} from '../model/queue.js'
 const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
 
 /**
- * Chooses the `node` of a queue declaration: the one with the fewest leaders in the virtual host, or else in the
- * cluster. Each choice counts toward the following ones. A classic queue stays on its previous node.
+ * Chooses the `node` of a queue declaration: the one with the fewest leaders in the virtual host, with ties broken by the
+ * leaders in the whole cluster. Each choice counts as a leader in later calls. A classic queue stays on its previous node.
  *
- * By default, the broker puts every queue that is declared over HTTP on the serving node. Unlike
- * `x-queue-leader-locator`, the field is not stored, so clients need not repeat it.
+ * By default, the broker puts every queue that is declared over HTTP on the node that serves the request. Unlike
+ * `x-queue-leader-locator`, `node` is not stored, so clients need not repeat it.
  *
  * @returns `undefined` if the broker is to choose, as for a queue whose arguments or policy have a locator
  * @see https://www.rabbitmq.com/docs/clustering#replica-placement

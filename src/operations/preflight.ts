@@ -19,7 +19,10 @@ import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities
 /** The user tag that an operation needs. A higher one is accepted too. */
 export type AccessLevel = 'administrator' | 'policymaker' | 'management'
 
-/** A resource permission. An administrator needs it too, where the API acts as an AMQP client. */
+/**
+ * A permission that an operation needs on a queue or an exchange. Even an administrator needs it for requests that the API
+ * performs as an AMQP client, such as publishing.
+ */
 export interface ResourceAccess {
   vhost: string
   access: 'configure' | 'write' | 'read'
@@ -39,7 +42,7 @@ export interface Requirements {
   permissions?: readonly ResourceAccess[]
   /** The virtual hosts that the operation creates and then fills. */
   newVhosts?: readonly string[]
-  /** The user's permissions that the operation itself sets before it needs them. */
+  /** The permissions that the operation will grant to the current user before it needs them. They count as already granted. */
   plannedGrants?: readonly permissions.Grant[]
   plugins?: readonly plugins.RequiredPlugin[]
   /** Whether the operation has to see consumers or clients. */
@@ -141,7 +144,10 @@ export const checkTag: Check = async (client, {purpose, tag}) => {
   return hasTag ? undefined : `user '${name}' needs the ${tag} tag to ${purpose}`
 }
 
-/** Whether `preflight` can read the user's permissions in a virtual host. */
+/**
+ * Whether `preflight` can read the current user's permissions in a virtual host, which the API reveals only to an
+ * administrator in the internal user database.
+ */
 export async function canCheckPermissions(client: HttpClient, vhost: string): Promise<boolean> {
   return (
     session.isAdministrator(await session.whoami(client)) && (await permissions.findOwn(client, [vhost])) !== undefined
@@ -193,8 +199,8 @@ const checkStatistics: Check = async (client, {purpose, needsStatistics}) =>
     : undefined
 
 /**
- * Checks that a majority of the nodes is in service. Only users with the monitoring tag see the nodes. For others, the
- * broker rejects what it cannot do.
+ * If `needsMajority` is set, checks that most nodes are running and not drained. It always passes for users without the
+ * monitoring tag, who cannot see nodes; they get the broker's error during the operation instead.
  */
 const checkNodes: Check = async (client, {purpose, needsMajority}) => {
   if (!needsMajority) return undefined

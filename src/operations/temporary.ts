@@ -35,8 +35,8 @@ export const migrationPrefix = `${prefix}migrate-`
 export const isRmqctlObject = (name: string): boolean => isTemporary(name) || name.startsWith(migrationPrefix)
 
 /**
- * Generates a name such as `rmqctl-move-mjhx0k2a-9f31c2d4`. It contains a base-36 timestamp, so that a later run can
- * tell the age of the object.
+ * Generates a name such as `rmqctl-move-mjhx0k2a-9f31c2d4`. It contains a base-36 timestamp, so that a later command can
+ * tell the age of the temporary object with that name.
  */
 export const generateTemporaryName = (purpose: string): string =>
   `${prefix}${purpose}-${Date.now().toString(36)}-${randomBytes(4).toString('hex')}`
@@ -68,15 +68,18 @@ export function isUnusedMovePolicy(
 }
 
 /**
- * Returns whether a name generated for this purpose is older than `maxTemporaryAgeMs`, which means that its run was
- * killed.
+ * Returns whether `name` comes from `generateTemporaryName(purpose)` and is older than `maxTemporaryAgeMs`. The command that
+ * created the object is then assumed to have been killed.
  */
 export function isAbandoned(name: string, purpose: string): boolean {
   const [, timestamp] = new RegExp(`^${prefix}${purpose}-([0-9a-z]+)-[0-9a-f]{8}\\b`).exec(name) ?? []
   return timestamp !== undefined && Date.now() - Number.parseInt(timestamp, 36) > maxTemporaryAgeMs
 }
 
-/** Returns whether a name is that of a temporary object that a running command may still need. */
+/**
+ * Returns whether a name is that of a temporary object that a running command may still need, which is assumed unless a
+ * timestamp in the name is older than `maxTemporaryAgeMs`.
+ */
 export function mayBeInUse(name: string): boolean {
   const [, purpose] = /^rmqctl-([a-z]+)-/.exec(name) ?? []
   return purpose !== undefined && isTemporary(name) && !isAbandoned(name, purpose)

@@ -29,7 +29,7 @@ export function drawBoxTable(lines: CellGrid): string {
 
 interface TableChunk {
   rows: CellGrid[number][]
-  /** Whether the rows are the lines of a single tall row. */
+  /** Whether this chunk is one table row with many lines of text, split into one entry of `rows` per line. */
   isTall: boolean
 }
 

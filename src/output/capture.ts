@@ -5,7 +5,10 @@ import {type Input, Io, type Output} from './io.js'
 import {Shutdown} from './signals.js'
 
 interface CaptureOptions {
-  /** The stream on which the output is printed later. The output is laid out for that stream, but without colours. */
+  /**
+   * The stream on which the captured output will be printed. The nested command formats for that stream, for example for its
+   * width, but without colours.
+   */
   target?: Output
   /** Opens standard input, which is empty by default. */
   openStdin?: () => Input

@@ -12,7 +12,7 @@ export interface CheckResult {
   metrics?: readonly Metric[] | (() => Promise<Metric[]>)
   /** What rabbitmqctl prints, if that is not the summary; '' prints nothing. */
   text?: string | undefined
-  /** How a failure is printed. By default, without `Error:`. */
+  /** Where the message of a failed health check is printed relative to the prefix `Error:`. By default, there is no prefix. */
   layout?: ErrorLayout
   /** Whether the text is printed despite -s, as by some checks of rabbitmqctl. */
   ignoresSilent?: boolean

@@ -50,8 +50,8 @@ const inPlaceErrorCodes = new Set(['EACCES', 'EPERM', 'EROFS', 'EBUSY'])
 const isSystemDirectory = (directory: string) => /^\/(dev|dev\/fd|proc\/.*)$/.test(directory)
 
 /**
- * Whether the owner and the mode of a replaced file are safe to keep. In a world-writable directory such as `/tmp`,
- * another user may have created the file.
+ * Whether a file that is being overwritten may keep its owner and mode: true if the current user owns it, or its directory
+ * is not world-writable. In a directory such as `/tmp`, another user may have planted the file.
  */
 const isTrustedFile = async ({uid}: Stats, directory: string) =>
   uid === process.getuid?.() || ((await stat(directory)).mode & 0o002) === 0

@@ -245,7 +245,10 @@ export class Io {
     if (line !== undefined) this.logBanner(line)
   }
 
-  /** Runs `task`, and shows its progress on the last line of the terminal, or its waits in a log, if it takes long. */
+  /**
+   * Runs `task` and, if it takes long, shows the text of `describe` on the last line of the terminal. With `logsWaits`, the
+   * text is written to stderr as ordinary lines instead, unless `kind` is `work`.
+   */
   async withProgress<T>({kind, describe}: Activity, task: () => Promise<T>): Promise<T> {
     if (this.options.logsWaits && kind !== 'work') return this.#logWait(describe, task)
     if (!this.options.showsProgress) return task()

@@ -82,9 +82,9 @@ function truncateAround(characters: readonly string[], anchors: number[], width:
 }
 
 /**
- * Lists the indexes of the `count` characters to keep in a truncated text, by their distance from an anchor (an index that
- * must stay visible). To the left of an anchor, only the characters of the same word are included, unless the anchor is
- * the last character.
+ * Chooses the `count` characters that a truncated text keeps, and returns their indexes. It expands in both directions from
+ * each of `anchors`, the indexes that must stay visible. Leftwards it stops at the start of the anchor's word, unless the
+ * anchor is the last character of the text.
  */
 function listNearestIndexes(characters: readonly string[], anchors: number[], count: number): number[] {
   const last = characters.length - 1

@@ -114,7 +114,7 @@ export class Printer {
   /**
    * Prints a result that is a single value.
    *
-   * @param object replaces the message in JSON and YAML
+   * @param object the fields that the JSON and YAML formatters print instead of `message`
    */
   printMessage(message: Term, object: Record<string, Term> = {result: 'ok', value: message}): Promise<void> {
     return this.printValue(this.isObjectFormat ? termMap(object) : message)
@@ -143,8 +143,8 @@ export class Printer {
   }
 
   /**
-   * Prints groups of rows, each given as one term: as one list for the `erlang` formatter, and otherwise one after
-   * another.
+   * Prints a list that rabbitmqctl streams in groups of rows, with one Erlang term per group. The `erlang` formatter wraps
+   * the terms in one list; the others print them one after another.
    */
   async printGroups(terms: readonly Term[]): Promise<void> {
     if (this.formatterName === 'erlang') await this.printValue(terms)
@@ -154,14 +154,17 @@ export class Printer {
   /**
    * Creates the error that reports a failure in the chosen output format.
    *
-   * @param object replaces the message in JSON and YAML
+   * @param object the fields that the JSON and YAML formatters print instead of `message`
    */
   async createError(message: string, object: Record<string, Term>, exit: ExitName): Promise<ToolError> {
     if (!this.isObjectFormat) return ToolError.block(message, exit)
     return ToolError.bare((await this.format(termMap(object))).trimEnd(), exit)
   }
 
-  /** Prints a short table. With `erlang`, its headings are strings, whereas those of a list are atoms. */
+  /**
+   * Prints a short table, such as that of `quorum_status`. Unlike `printRows`, it gives the `erlang` formatter the column
+   * names as strings instead of atoms.
+   */
   async printSummary(rows: Row[]): Promise<void> {
     const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))
     if (this.showsGroups) await this.printGroups(rows.map(toPairs))

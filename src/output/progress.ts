@@ -3,7 +3,7 @@ import {toClause} from '../lib/text.js'
 import {isStdoutPiped, raiseSignal, terminationSignals} from './signals.js'
 import {escapeLineForTerminal} from './terminal.js'
 
-/** How long an activity runs before it is shown. */
+/** How long an `Activity` must run before the progress line shows it, by its `kind`. */
 const delayMs = {work: 1000, wait: 1000, response: 3000}
 
 const refreshMs = 200
@@ -87,8 +87,8 @@ export class ProgressLine {
   }
 
   /**
-   * Describes the oldest activity of a kind that has run long enough to be shown. Only the oldest is shown, because the
-   * commands of a batch are activities too.
+   * Returns the progress text of the oldest `Activity` of `activityKind` that has run for its `delayMs`. Activities nest, so
+   * taking the oldest shows the progress of a batch instead of that of its current command.
    */
   #describeOldest(activityKind: Activity['kind']): string | undefined {
     for (const [{kind, describe}, startedAt] of this.#activities) {

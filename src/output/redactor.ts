@@ -79,8 +79,8 @@ export class Redactor {
   }
 
   /**
-   * Whether the output contains a secret in a form that `text` misses: wrapped across lines, or as a list of character
-   * codes.
+   * Whether the output contains a secret in a form that `Redactor.text` would not redact: wrapped across lines, or as a list
+   * of character codes.
    */
   isQuotedIn(output: string): boolean {
     const outputAlphanumerics = keepAlphanumerics(output)

@@ -24,13 +24,13 @@ export class Shutdown {
   readonly #cleanups = new Set<ShutdownHook>()
   readonly #controller = new AbortController()
   readonly signal = this.#controller.signal
-  /** Prints why stdout cannot be written. The context sets it. */
+  /** Prints why stdout cannot be written. `createContext` sets it to a function that writes to stderr. */
   reportError = (_message: string) => {}
   readonly #parent: Shutdown | undefined
 
   /**
-   * @param parent the instance of the enclosing command, which holds the hooks. A nested command has its own `signal`, so
-   *   that a line of a batch runs to its end.
+   * @param parent the `Shutdown` of the command that runs this one, such as a batch. Hooks are registered there. A nested
+   *   command has its own `signal`, so that interrupting a batch lets its current line finish.
    */
   constructor(parent?: Shutdown) {
     this.#parent = parent
@@ -67,7 +67,7 @@ export class Shutdown {
     }
   }
 
-  /** Runs the cleanups of this command and of the commands that it has run. */
+  /** Runs the functions that this command and its nested commands have registered with `addCleanup`. */
   async cleanUp(): Promise<void> {
     await Promise.all([...this.#cleanups].map((cleanup) => cleanup()))
   }

@@ -13,14 +13,17 @@ import {preflight, type Requirements} from '../preflight.js'
 import {assertDistinctClusters, type OldCluster} from './clusters.js'
 import type {ClusterSide} from './sides.js'
 
-/** What every step needs from both clusters: it reads all definitions, and has to see who uses the queues. */
+/**
+ * What every `migrate` command needs on both clusters: the administrator tag to read all definitions, and statistics to see
+ * which clients use the queues.
+ */
 const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true} as const satisfies Requirements
 
 export interface MigrationStep {
   /** The clusters to which the shovels publish after the step. Empty for a step that starts no shovel. */
   destinations: readonly ClusterSide[]
   createsQueues?: boolean
-  /** Whether the shovels consume at a low priority. */
+  /** Whether `--gradual` was given: the shovels then consume at a low priority, and take only what other consumers leave. */
   isGradual?: boolean
 }
 

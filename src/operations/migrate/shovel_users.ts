@@ -14,10 +14,15 @@ import type {PasswordCredentials} from './clusters.js'
 const hash = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 24)
 const toVhostPrefix = (vhost: string) => `${migrationPrefix}${hash(vhost)}-`
 
-/** Matches the names of shovel users. The prefix is not enough, because an operator's own user may have it too. */
+/**
+ * Matches the names of the users that `migrate` generates for its shovels. The prefix `rmqctl-migrate-` is not enough,
+ * because a user that was created by hand may have it too.
+ */
 const generatedNamePattern = new RegExp(`^${migrationPrefix}[0-9a-f]{24}-[0-9a-f]{24}$`)
 
-/** Lists the names of the shovel users of the old cluster: `GET /api/users`. */
+/**
+ * Lists the names of the users that `migrate` has created on the old cluster for its shovels to log in as: `GET /api/users`.
+ */
 export async function listShovelUsers(oldClient: HttpClient): Promise<string[]> {
   const names = await users.listNamesByPrefix(oldClient, migrationPrefix)
   return names.filter((name) => generatedNamePattern.test(name))
@@ -27,7 +32,8 @@ export async function listShovelUsers(oldClient: HttpClient): Promise<string[]> 
 export const isUserOf = (username: string, vhost: string): boolean => username.startsWith(toVhostPrefix(vhost))
 
 /**
- * Creates the shovel user of a virtual host, unless the shovels already have its password.
+ * Returns the credentials with which the migration shovels of a virtual host log in to the old cluster. Reuses a generated
+ * user whose password is among `storedPasswords`, and otherwise creates one.
  *
  * @param storedPasswords the untrusted passwords in the existing shovels
  */

@@ -19,7 +19,10 @@ export interface BlockedTransfer {
 /** Why the API hides the state of a shovel, as a clause. */
 export const hiddenShovelReason = 'the user has no permissions in that virtual host on the new cluster'
 
-/** Whether a queue is missing, or may have messages on the cluster without its consumers. */
+/**
+ * Whether a migrating queue is missing on its active cluster (the one for its consumers), or may still have messages on the
+ * other cluster.
+ */
 export function isTransferPending(queue: LinkProgress): boolean {
   const inactive = queue.active === 'new' ? 'old' : 'new'
   return queue[queue.active] === null || queue[inactive] !== 0

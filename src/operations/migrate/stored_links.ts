@@ -14,8 +14,9 @@ import {isUserOf, listShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
 
 /**
- * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to the cluster with its
- * consumers (`active`). Any policymaker of the virtual host may have written the shovel.
+ * A queue that exists on both clusters of a migration, and the shovel that moves its messages to the `active` cluster, where
+ * its consumers are. The shovel is stored on the new cluster, and is untrusted: any policymaker of the virtual host can
+ * write it.
  */
 export interface MigrationLink extends ResourceRef {
   active: ClusterSide
@@ -39,8 +40,8 @@ export function toLinkName(queue: string): string {
 }
 
 /**
- * Parses the runtime parameter of a migration shovel. Returns `undefined` unless the shovel connects a queue with the same
- * virtual host on another cluster.
+ * Parses the runtime parameter of a migration shovel. Returns `undefined` unless the shovel is named after its source queue,
+ * and runs between its own virtual host and the virtual host of that name on a remote host.
  */
 function parseLink({vhost, name: shovel, value}: parameters.Parameter): MigrationLink | undefined {
   if (!isObject(value)) return undefined
@@ -57,13 +58,17 @@ function parseLink({vhost, name: shovel, value}: parameters.Parameter): Migratio
 
 export interface StoredLinks {
   links: MigrationLink[]
-  /** The shovels that are named like those of a migration, but do not belong to this one. */
+  /**
+   * The shovels whose names start with `rmqctl-migrate-`, but that are malformed or do not lead to the old cluster
+   * (`--from`).
+   */
   ignored: ResourceRef[]
 }
 
 /**
  * Reads the migration's shovels (links) from the new cluster, and checks that they lead to the given old cluster. Without
- * this check, a command that named a third cluster would find no messages there and remove the links.
+ * this check, a command with the wrong `--from` would find no messages left to move, and delete shovels that are still
+ * needed.
  *
  * @param onlyVhost `undefined` for all virtual hosts
  * @throws ToolError (64) if a selected virtual host of the old cluster is linked to another cluster
@@ -104,8 +109,9 @@ export async function fetchStoredLinks(
 }
 
 /**
- * Returns a predicate for whether a migration shovel belongs to this old cluster. It does if that cluster has the shovel's
- * generated user or, where there is none, the exchange that marks the virtual host as migrating.
+ * Returns a predicate for whether a migration shovel leads to the cluster of `oldClient`. If the shovel logs in as a
+ * generated user, and that cluster has such users for the virtual host, it must be one of them. Otherwise that cluster must
+ * have the exchange that marks the virtual host as migrating.
  */
 async function fetchLinkPredicate(
   oldClient: HttpClient,
@@ -138,8 +144,9 @@ const listPreparedVhosts = async (client: HttpClient, onlyVhost?: string) =>
   new Set((await listMigrationExchanges(client, onlyVhost)).map(({vhost}) => vhost))
 
 /**
- * Lists the virtual hosts that only the old cluster has migration objects for, so that they may be migrating to a third
- * one. An interrupted `migrate finish` leaves none, because it deletes the exchanges of the new cluster last.
+ * Lists the virtual hosts that are marked as migrating on the old cluster, but have no migration exchange or shovel on the
+ * new one, and so may be migrating to a third cluster. An interrupted `migrate finish` cannot cause this, because it deletes
+ * the exchanges of the new cluster last.
  */
 export async function listVhostsLinkedElsewhere(
   clusters: ClusterClients,

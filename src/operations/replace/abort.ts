@@ -24,7 +24,7 @@ export interface AbortedItem extends ResourceRef {
   result: AbortOutcome | 'unfinished'
   /** Why the rollback failed, if the result is `unfinished`. */
   error?: string
-  /** The queues that hold the item's messages: the queue itself and its temporary queue, as far as they exist. */
+  /** The message counts of the queue and its temporary queue after the abort. A queue that does not exist is omitted. */
   queues: {name: string; messages: Count}[]
 }
 
@@ -38,8 +38,9 @@ interface AbortResult {
 }
 
 /**
- * Rolls interrupted replacement runs back where possible, and unblocks their users in any case. If messages cannot be moved,
- * a queue still gets its bindings back, and the journal keeps it for a later attempt. An active run is left alone.
+ * Rolls back interrupted replacements of queues and exchanges, and lets the users that they blocked connect again even if
+ * the rollback fails. A queue whose messages cannot be moved back still gets its bindings, and stays in the journal for a
+ * later attempt. A replacement that is still running is left alone.
  */
 export async function abortRuns(
   client: HttpClient,
@@ -64,8 +65,8 @@ export async function abortRuns(
 }
 
 /**
- * Unblocks the users of a run whose lease could not be taken, and reports its items as unfinished. The lease is a
- * queue, so it is unobtainable if the virtual host is down or at its queue limit.
+ * Unblocks the users of an interrupted replacement whose lock (`Lease`) could not be taken, and reports its queues and
+ * exchanges as `unfinished`. The lock is a queue, so it is unobtainable if the virtual host is down or at its queue limit.
  */
 async function unblockWithoutLease(
   client: HttpClient,
@@ -131,7 +132,10 @@ async function toAbortedItems(client: HttpClient, vhost: string, outcomes: Abort
   }))
 }
 
-/** Returns the up-to-date counts of those queues that exist, or may exist because they cannot be listed. */
+/**
+ * Fetches the up-to-date message counts of the named queues, omitting those that do not exist. The count is `'unknown'` for
+ * a stream, and for every name if the listing fails.
+ */
 async function countMessages(client: HttpClient, vhost: string, names: Set<string>): Promise<Map<string, Count>> {
   const list = async () =>
     (await queues.list(client, vhost, ['name', 'type', 'messages'])).filter(({name}) => names.has(name))

@@ -6,8 +6,8 @@ import {isTemporary} from '../temporary.js'
 import type {ItemRef} from './item.js'
 
 /**
- * Fetches the bindings of `from` and pairs each with the equivalent binding for `to`. Bindings from other temporary
- * exchanges are skipped.
+ * Fetches the bindings of the queue or exchange `from`, and pairs each with a copy that has the name `to` in its place.
+ * Skips bindings whose source is one of rmqctl's temporary exchanges, unless that is `from` itself.
  */
 export async function listBindingCopies(client: HttpClient, from: ItemRef, to: string) {
   const liveBindings = (await bindings.listAttached(client, from)).filter(
@@ -20,7 +20,10 @@ export async function listBindingCopies(client: HttpClient, from: ItemRef, to: s
   })
 }
 
-/** Creates bindings of one virtual host, so that an interruption cannot leave one that is listed but does not route. */
+/**
+ * Creates bindings of one virtual host. Calls `importTopicBindings` first, because on Mnesia an interrupted
+ * `POST /api/bindings` can leave a topic binding that is listed but routes nothing.
+ */
 export async function createBindings(client: HttpClient, created: readonly bindings.BindingIdentity[]): Promise<void> {
   await importTopicBindings(client, created)
   for (const binding of created) await bindings.create(client, binding)

@@ -10,7 +10,10 @@ type Users = Journal['blockedUsers']
 
 const connectionLimitName = 'max-connections'
 
-/** Records the connection limits of a run's users in its journal, sets them to 0 and closes the users' connections. */
+/**
+ * Blocks the users in `journal.blockedUsers` for a replacement: saves their connection limits in the journal, sets the
+ * limits to 0 and closes the users' connections.
+ */
 export async function blockClients(
   client: HttpClient,
   journal: Journal,
@@ -34,15 +37,19 @@ export async function disconnectClients(client: HttpClient, {blockedUsers}: Jour
   for (const {user} of blockedUsers) await connections.closeForUser(client, user, reason)
 }
 
-/** Selects the users that a run has blocked and whose connection limit is still 0: `GET /api/user-limits`. */
+/**
+ * Selects the users that a replacement has blocked from connecting, and whose connection limit is still 0:
+ * `GET /api/user-limits`.
+ */
 export async function listBlockedUsers(client: HttpClient, users: Users): Promise<Users> {
   const getLimit = await fetchConnectionLimits(client, users)
   return users.filter(({user, limit}) => limit !== undefined && isBlockingLimit(getLimit(user)))
 }
 
 /**
- * Restores the connection limits that `blockClients` recorded, but only those that are still 0. The journal keeps the
- * names: a run that resumes it must block these users again, even if the statistics do not show their clients yet.
+ * Restores the connection limits that `blockClients` recorded, but only those that are still 0. The journal keeps the user
+ * names: a command that resumes the replacement must block these users again, even if the statistics do not show their
+ * clients yet.
  *
  * @returns the names of the users that were still blocked
  */

@@ -1,13 +1,19 @@
 import {ToolError} from '../../lib/errors.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
 
-/** Thrown if a replacement failed, and so did its rollback. The next run resumes it. */
+/**
+ * Thrown if replacing a queue or exchange failed, and so did the rollback. Running the command again resumes the
+ * replacement.
+ */
 export class IncompleteReplacementError extends ToolError {}
 
 /** Thrown if the new queue exists but did not accept all messages. The remaining ones are in the temporary queue. */
 export class LeftoverMessagesError extends ToolError {}
 
-/** Reported if the new queue exists, but the old one was gone before anything could be moved out of it. */
+/**
+ * Reported if a queue expired or was deleted before it could be replaced, so that the new queue lacks its messages and
+ * bindings.
+ */
 export class QueueVanishedError extends ToolError {
   constructor(name: string) {
     super(
@@ -27,7 +33,11 @@ export class LeaseLostError extends ToolError {
   }
 }
 
-/** Creates the error (3) for an item whose rollback has failed too. @param error why the replacement failed */
+/**
+ * Creates the error (exit code 3) for a queue or exchange that could be neither replaced nor rolled back.
+ *
+ * @param error why the replacement failed
+ */
 export const createIncompleteError = ({kind, name}: ReplacementItem, error: ToolError) =>
   new IncompleteReplacementError(
     `${error.message} The ${kind} '${name}' is partially replaced. No messages were lost: any messages or bindings that it lacks are in '${temporaryObjectName({kind, name})}'. Fix the cause, then run the command again to finish it, or with --abort to roll it back.`,

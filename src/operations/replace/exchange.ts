@@ -18,12 +18,12 @@ import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from
 type ItemCheck = (item: ReplacementItem) => Promise<void>
 
 /**
- * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the
- * meantime. Like `replaceQueues`, it can be called again after an interruption. Requires the administrator tag.
+ * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the meantime.
+ * Like `replaceQueues`, it can be called again after an interruption. Requires the administrator tag.
  *
- * @param check runs before the deletion, and again if that is delayed
- * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings, or (2) if
- *   the exchange may have publishers and the item does not allow loss
+ * @param check may throw to keep the old exchange. It runs before the deletion, and again if a retry delays the deletion.
+ * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings, or (2) if the exchange
+ *   may have publishers and `item.allowsLoss` is not set
  * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
 export async function replaceExchange(client: HttpClient, item: ReplacementItem, check?: ItemCheck): Promise<void> {
@@ -96,7 +96,8 @@ async function saveAndDelete(client: HttpClient, item: ReplacementItem, check?: 
 }
 
 /**
- * Checks that the broker hides no bindings of unavailable queues. They were not copied, and would be deleted with the exchange.
+ * Checks, before an exchange is deleted, that the virtual host has no unavailable queue whose bindings the API omits. Such
+ * bindings cannot be copied to the temporary exchange, and so would be lost.
  *
  * @throws QueueUnavailable
  */

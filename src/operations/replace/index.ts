@@ -30,9 +30,15 @@ import {finishPendingMoves, listShovelsToStop, restoreShovels, type ShovelParame
 export interface ReplaceOptions extends ProgressOptions {
   /** Users whose clients are disconnected and blocked until the run has finished. */
   blockedUsers?: readonly string[]
-  /** The shovels that may be deleted during the run, because the command's files can restore them after an interruption. */
+  /**
+   * The shovels that may be deleted while their queues are replaced. They are in the definitions files being applied, which
+   * can restore them if rmqctl is interrupted.
+   */
   shovels?: readonly ResourceRef[]
-  /** Whether the plan has found only queues that need no temporary queue, and so no shovel plugin. */
+  /**
+   * Whether planning has found that no queue needs its messages moved to a temporary queue, so that the shovel plugin is not
+   * tested.
+   */
   movesNothing?: boolean
   /** The default queue type to set on the virtual host if all queues are replaced. */
   defaultType?: string | undefined
@@ -93,16 +99,16 @@ export interface ResumeOptions extends ReplaceOptions {
    */
   items: ReplacementItem[]
   /**
-   * The queues and exchanges that still have to be replaced or declared. The other items only get their messages and
-   * bindings back.
+   * The queues and exchanges that still have to be replaced or declared. The rest of `items` only get their messages and
+   * bindings back from their temporary objects.
    */
   changedItems: readonly ItemRef[]
 }
 
 /**
- * Finishes an interrupted run. An item that fails is rolled back, with a warning.
+ * Finishes an interrupted replacement. A queue or exchange that cannot be replaced is rolled back, with a warning.
  *
- * @throws LeftoverMessagesError (3) after the run has finished, if a new queue could not accept all messages
+ * @throws LeftoverMessagesError (3) at the very end, if a new queue could not accept all messages
  * @throws ToolError as `replaceAll` and `ReplacementRun.recover` do
  */
 export async function resumeRun(client: HttpClient, io: Io, unfinished: UnfinishedRun, options: ResumeOptions) {
@@ -132,7 +138,11 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
   if (failure) throw failure
 }
 
-/** Puts the queues of a run that cannot be resumed back in service. @returns the error to report */
+/**
+ * Rolls back the queues of an interrupted replacement, after resuming it has failed with `cause`.
+ *
+ * @returns `cause` as a partial failure (3), or an IncompleteReplacementError if the rollback fails too
+ */
 async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<ToolError> {
   let error = new ToolError(cause.message, 'partial', {cause})
   await abortQueues(run, undefined, (item, outcome) => {
@@ -141,7 +151,12 @@ async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<Too
   return error
 }
 
-/** Stops the shovels and blocks the users, once it is certain that messages can be moved. @returns the error, if any */
+/**
+ * Prepares a replacement: tests that the broker can run a shovel, raises delivery limits, and only then deletes `shovels`
+ * and blocks the journal's users from connecting.
+ *
+ * @returns the ToolError of the step that failed, if any
+ */
 async function stopClients(
   run: ReplacementRun,
   changedItems: readonly ItemRef[],
@@ -163,7 +178,11 @@ async function stopClients(
   }
 }
 
-/** Runs `work`, and then unblocks the users and restores the shovels. If `work` fails, it does so only if that is safe. */
+/**
+ * Runs `work`, and then unblocks the journal's users and recreates the deleted `shovels`. If `work` fails, both are skipped
+ * when another command has taken over, or when messages would be dropped: a queue or exchange is missing, or an exchange may
+ * lack its bindings.
+ */
 async function restoringClients<T>(
   io: Io,
   run: ReplacementRun,
@@ -198,8 +217,8 @@ async function restoringClients<T>(
 }
 
 /**
- * Whether the name of a queue or exchange can be used in an API path without addressing another object. If not, the error is
- * passed to `onItemDone`.
+ * Whether the name of a queue or exchange is usable in an API path. A name with a newline, for example, would address
+ * another object. For an unusable name, passes the InvalidName error to `onItemDone`.
  */
 function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOptions): boolean {
   try {
@@ -212,7 +231,10 @@ function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: Repla
   }
 }
 
-/** Replaces the exchanges and then the queues of a run, whose clients are already blocked. */
+/**
+ * Replaces the exchanges and then the queues in the journal of `run`, and returns whether all were replaced. Call
+ * `stopClients` first.
+ */
 async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   const {client} = run
   let remainingCount = run.journal.items.length

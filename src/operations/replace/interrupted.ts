@@ -31,8 +31,8 @@ interface LeftoverMessages {
 }
 
 /**
- * The `doctor` rules for interrupted commands. `findInterrupted` runs all but `temporaryPolicy` and `stagedMessages`,
- * which need only a snapshot.
+ * The `doctor` rules that report what interrupted rmqctl commands have left behind. `temporaryPolicy` and `stagedMessages`
+ * read only a `Snapshot`; the others need further requests, and are run by `findInterrupted`.
  */
 export const interruptionRules = {
   replacement: {
@@ -77,8 +77,9 @@ export const interruptionRules = {
       })),
   } satisfies DiagnosticRule<readonly deletionMarks.DeletionMark[]>,
   /**
-   * Reports a policy that raises a delivery limit for a move, although no shovel is running. This is only a warning, because
-   * that is normal during a backup, and between two shovels of a move.
+   * Reports a temporary policy that raises a queue's delivery limit while rmqctl moves its messages, if the queue has no
+   * shovel for such a move. It is only a warning: a running backup has no shovel, nor has a move that is between two
+   * shovels.
    */
   temporaryPolicy: {
     name: 'temporary-policy',
@@ -92,7 +93,10 @@ export const interruptionRules = {
           command: ['clear_policy', '-p', vhost, name],
         })),
   } satisfies DiagnosticRule<Snapshot>,
-  /** Reports messages in staging queues. This is only a warning, because a running requeue has such messages too. */
+  /**
+   * Reports messages left in the temporary staging queues through which rmqctl moves messages. This is only a warning,
+   * because a `requeue_messages` that is still running has messages there too.
+   */
   stagedMessages: {
     name: 'messages-in-staging-queue',
     category: 'leak',
@@ -116,8 +120,8 @@ function describeStagedMessages(queue: QueueSnapshot, snapshot: Snapshot) {
 }
 
 /**
- * Returns `doctor` findings for interrupted replacements that no run is finishing, messages left in temporary queues,
- * and interrupted exchange deletions.
+ * Returns `doctor` findings for interrupted queue and exchange replacements that no rmqctl command is resuming, messages
+ * left in temporary queues, and interrupted exchange deletions.
  *
  * @param candidates the results of `selectLeftoverMessages` for all snapshots
  * @param vhost the virtual host to check; `undefined` for all
@@ -169,8 +173,8 @@ export function selectLeftoverMessages(snapshot: Snapshot): LeftoverMessages[] {
 }
 
 /**
- * Selects the candidates whose temporary queue still exists, since a run may have ended after the snapshot. Returns
- * none unless the user is an administrator, who alone can be sure that no run is active.
+ * Selects the `candidates` whose temporary queue still exists, since their replacement may have ended after they were
+ * listed. Returns none unless the user is an administrator, as other users may not see that a replacement is still running.
  */
 async function confirmLeftovers(client: HttpClient, candidates: readonly LeftoverMessages[]) {
   const leftovers: LeftoverMessages[] = []
@@ -193,7 +197,10 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
   return (await deletionMarks.list(client)).filter((mark) => initialKeys.includes(keyOf(mark)))
 }
 
-/** Whether a run holds its lease. Also true if the user may not see the lease. */
+/**
+ * Whether the replacement with the journal `name` may still be running: its lock queue (`Lease`) is held, or the user may
+ * not see it.
+ */
 const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
   isLeaseHeld(client, {vhost, name}).catch((error) => {
     if (error instanceof VhostNotFound) return false

@@ -38,7 +38,10 @@ export type ReplacementItem = {
   discardsIfUnavailable?: boolean
   /** The bindings of an unavailable queue that is deleted with its messages, kept until the new queue has them. */
   bindings?: BindingIdentity[]
-  /** The declaration or deletion of a queue that may be in flight. rmqctl has moved no message into that queue since. */
+  /**
+   * A request to declare or delete this queue or its temporary queue, recorded before it is sent. While it is set, rmqctl
+   * moves no message into the queue that it names, so that a queue left broken by a crash can be deleted.
+   */
   pending?: PendingRequest
 }
 

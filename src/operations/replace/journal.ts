@@ -15,23 +15,29 @@ import {isJournal, isJournalName, isName} from './journal_schema.js'
  * secret, and must be verified before it is acted on; see `isVerified`.
  */
 export type Journal = {
-  /** The virtual host of the items, which also contains the run's lease. */
+  /** The virtual host of the queues and exchanges being replaced. It also contains the replacement's lock queue (`Lease`). */
   vhost: string
   items: ReplacementItem[]
-  /** The users to block. While a user may be blocked, `limit` is the previous connection limit (`null` for none). */
+  /**
+   * The users to keep from connecting during the replacement, with `max-connections: 0`. `limit` is the connection limit to
+   * restore (`null` for none). It is set just before a user is blocked, and removed afterwards.
+   */
   blockedUsers: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
   defaultType?: string | undefined
   /** Whether the run deletes shovels that use its queues, and may not have restored them yet. */
   hasStoppedShovels?: boolean | undefined
   /**
-   * The `Lease.owner` number of the run that last wrote the journal. Every run writes the journal before it changes anything
-   * else.
+   * The random ID (`Lease.owner`) of the rmqctl command that last wrote the journal. It reveals a takeover, since a command
+   * writes the journal before it changes anything else.
    */
   owner?: number
 }
 
-/** A journal and the name of its global parameter, which is also the name of the run's lease and checksum store. */
+/**
+ * A replacement's `Journal` and the name of the global parameter that holds it. The replacement's lock queue (`Lease`), and
+ * the user or policy that stores the journal's checksum, have the same name.
+ */
 export interface StoredJournal {
   name: string
   journal: Journal
@@ -44,7 +50,7 @@ export interface StoredJournal {
 /** A global parameter that is named like a journal, but is invalid or unverified, so that rmqctl only reports it. */
 export interface UnusableJournal {
   name: string
-  /** The arguments of the rmqctl command to run next. */
+  /** The arguments of the rmqctl command to suggest to the user, such as `['clear_global_parameter', name]`. */
   command: string[]
   /** What is wrong with the parameter, as a sentence that starts in lower case and has no final period. */
   problem: string
@@ -54,8 +60,8 @@ export const journalPurpose = 'replacing'
 export const journalPrefix = `rmqctl-${journalPurpose}-`
 
 /**
- * Reads the journals of active and interrupted runs, sorted by name: `GET /api/global-parameters`. There are none for
- * users who may not read global parameters; they cannot write a journal either.
+ * Reads the journals of active and interrupted replacements, sorted by name: `GET /api/global-parameters`. The result is
+ * empty for users who may not read global parameters; they cannot write a journal either.
  */
 export async function readJournals(
   client: HttpClient,
@@ -76,18 +82,24 @@ export async function readJournals(
   return {journals, unusable}
 }
 
-/** Parses a global parameter. Returns `undefined` unless it has a valid name and names a virtual host, as every journal does. */
+/**
+ * Parses a global parameter as the journal of a replacement. Returns `undefined` if its name or its `vhost` field is
+ * invalid, and sets `hasUnknownFormat` if any other field is.
+ */
 function parseJournal(name: string, value: Json): StoredJournal | undefined {
   if (!isJournalName(name) || !isObject(value) || !isName(value.vhost)) return undefined
   if (isJournal(value)) return {name, journal: value as Journal}
   return {name, journal: {vhost: value.vhost, items: [], blockedUsers: []}, hasUnknownFormat: true}
 }
 
-/** Lists the journals of active and interrupted replacements. They may be forged, or have an unknown format. */
+/**
+ * Lists the journals (progress records) of active and interrupted queue and exchange replacements, without verifying them:
+ * any policymaker may have forged one, and another rmqctl version may have used an unknown format.
+ */
 export const listJournals = async (client: HttpClient): Promise<StoredJournal[]> =>
   (await readJournals(client)).journals
 
-/** Whether a journal names no queues, exchanges or users, as at the very start and end of a run. */
+/** Whether a journal names no queues, exchanges or users, as at the very start and end of a replacement. */
 export const isEmptyJournal = ({items, blockedUsers}: Journal): boolean =>
   items.length === 0 && blockedUsers.length === 0
 
@@ -96,15 +108,19 @@ export const checksumOf = ({name, journal}: StoredJournal): string =>
   computeChecksum({...journal, name, owner: undefined})
 
 /**
- * Returns the object that stores a journal's checksum: a user if the run needs an administrator, because it changes
- * user limits or virtual host settings, and otherwise a policy.
+ * Returns where a journal's checksum is stored, chosen so that writing it needs the same rights as the replacement. That is
+ * a RabbitMQ user (administrators only) if the replacement blocks users or sets the default queue type, and otherwise a
+ * policy.
  */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
   journal.blockedUsers.length > 0 || journal.defaultType !== undefined
     ? createUserStore(client, name)
     : createPolicyStore(client, journal.vhost, name)
 
-/** Whether a journal matches its stored checksum, which proves that its author had the rights for its changes. */
+/**
+ * Whether a journal is empty or matches its stored checksum. Any policymaker can write a journal, but storing the checksum
+ * needs the rights for the changes that the journal describes; see `checksumStoreOf`.
+ */
 export async function isVerified(client: HttpClient, stored: StoredJournal): Promise<boolean> {
   if (stored.hasUnknownFormat) return false
   return isEmptyJournal(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))

@@ -8,14 +8,20 @@ type Value = Json | undefined
 /** Whether rmqctl could have given this name to a journal. Such a name is safe to print in a suggested command. */
 export const isJournalName = (name: string): boolean => /^[\w-]{1,64}$/.test(name)
 
-/** Whether an object has no fields but the given ones. An unknown field may record work that a recovery would skip. */
+/**
+ * Whether an object has no fields but the given ones. Journals are checked with it, since a field from another rmqctl
+ * version may record work that this version would skip when it resumes them.
+ */
 export const hasOnlyFields = (object: object, fields: readonly string[]): boolean =>
   Object.keys(object).every((field) => fields.includes(field))
 
 const journalFields = ['vhost', 'items', 'blockedUsers', 'defaultType', 'hasStoppedShovels', 'owner']
 const itemFields = ['kind', 'vhost', 'name', 'from', 'to', 'allowsLoss', 'discardsIfUnavailable', 'bindings', 'pending']
 
-/** Whether a value has exactly the shape of a `Journal`, and each item refers only to itself and its temporary object. */
+/**
+ * Whether a value has exactly the shape of a `Journal`. The bindings and the pending request recorded for a queue must
+ * concern only that queue or its temporary queue, so that a forged journal cannot affect other queues.
+ */
 export function isJournal(value: JsonObject): boolean {
   const {vhost, items, blockedUsers, defaultType = 'classic'} = value
   return (

@@ -13,8 +13,9 @@ import {LeaseLostError} from './errors.js'
 const leaseTtlMs = 5000
 
 /**
- * The timeouts of the first and last attempt of a renewal, in seconds. The broker takes minutes to respond to the
- * declaration of a queue whose node was killed (seen on 4.2.5), and users stay blocked meanwhile.
+ * The timeouts, in seconds, of the first and last attempt to renew a `Lease` by redeclaring its queue. They start short,
+ * because the broker takes minutes to respond if the queue's node was killed (seen on 4.2.5), and the users that the
+ * replacement has blocked cannot connect meanwhile.
  */
 const renewalTimeouts = {first: 2, last: 64}
 
@@ -22,11 +23,12 @@ const renewalTimeouts = {first: 2, last: 64}
 type FindOwner = () => Promise<number | undefined>
 
 /**
- * A lock that shows that a run is alive and excludes other runs. It is a classic queue with a TTL (`x-expires`), which
- * the run redeclares periodically and the broker deletes soon after the run has died.
+ * A lock that shows that an rmqctl command is still working on a replacement, and keeps others from resuming it. It is a
+ * classic queue with a TTL (`x-expires`), which the holder redeclares periodically and the broker deletes soon after the
+ * holder has died.
  *
- * A queue does not expire while its node is down. The lease then moves to a queue with the next suffix (`-1`, `-2` …)
- * on a running node: its holder moves it at the next renewal, and another run may take it after the TTL.
+ * A queue does not expire while its node is down. The lease then moves to a queue with the next suffix (`-1`, `-2` …) on a
+ * running node: its holder moves it at the next renewal, and another command may take it after the TTL.
  */
 export class Lease {
   /**
@@ -35,7 +37,10 @@ export class Lease {
    */
   readonly owner = randomInt(1, 2 ** 31)
   #queueName: string
-  /** When the last successful renewal request was sent. Its response may have been read much later. */
+  /**
+   * The `Date.now()` time at which the last successful renewal was sent. Expiry is counted from then, because the response
+   * may have been read much later.
+   */
   #renewedAt = Date.now()
   #isLost = false
   #renewal: Promise<void> | undefined
@@ -52,9 +57,10 @@ export class Lease {
   }
 
   /**
-   * Takes a lease that is new, or for which `waitForLeaseRelease` has returned.
+   * Takes the lease by declaring its queue, and keeps renewing it. To take over an existing lease, call
+   * `waitForLeaseRelease` first.
    *
-   * @returns `undefined` if another run holds it
+   * @returns `undefined` if another rmqctl command holds it
    */
   static async acquire(client: HttpClient, ref: ResourceRef, findOwner: FindOwner): Promise<Lease | undefined> {
     const lease = new Lease(client, ref, findOwner)
@@ -92,8 +98,9 @@ export class Lease {
   }
 
   /**
-   * Redeclares the lease queue, or moves the lease if its node is down. Retries with twice the timeout (in seconds) if
-   * there was no response.
+   * Renews the lease by redeclaring its queue or, if that queue's node is down, by declaring one under the next name.
+   * Retries with twice the `timeout` (in seconds) if there was no response. Returns false if another command holds the
+   * lease.
    */
   async #declareOrMove(timeout: number): Promise<boolean> {
     try {
@@ -109,8 +116,8 @@ export class Lease {
   }
 
   /**
-   * Takes the lease by declaring its queue, under the first name whose queue is not down. Returns false if another run holds
-   * the lease, under that name or another.
+   * Takes the lease by declaring its queue, under the first of the names `NAME`, `NAME-1`, `NAME-2` … whose queue is not
+   * down. Returns false if another rmqctl command holds the lease under any of these names.
    */
   async #claim(leaseQueues: readonly queues.Queue[]): Promise<boolean> {
     const isDown = (name: string) => leaseQueues.some((queue) => queue.name === name && !isAvailable(queue))
@@ -157,7 +164,10 @@ export class Lease {
 const listQueues = (client: HttpClient, {vhost, name}: ResourceRef) =>
   queues.list(client, vhost, ['name', 'state'], {prefix: name, source: 'metadata'})
 
-/** Whether a run has renewed a lease within its TTL, on a node that is running. */
+/**
+ * Whether the lock queue of a replacement (see `Lease`) exists on a running node, which means that its holder has renewed it
+ * within `leaseTtlMs`.
+ */
 export const isLeaseHeld = async (client: HttpClient, ref: ResourceRef): Promise<boolean> =>
   (await listQueues(client, ref)).some(isAvailable)
 

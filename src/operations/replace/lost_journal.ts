@@ -22,7 +22,10 @@ function selectOrphans(allQueues: readonly ResourceRef[], journals: readonly Sto
     .filter((queue) => /^rmqctl-queue-[0-9a-f]{16}$/.test(queue.name) && !journaledKeys.has(keyOf(queue)))
 }
 
-/** Returns a note, without a final period, for each temporary queue that no journal accounts for. */
+/**
+ * Returns a note with recovery advice, without a final full stop, for each temporary queue in `allQueues` that belongs to
+ * none of the replacements in `journals`.
+ */
 export const describeOrphans = (
   client: HttpClient,
   allQueues: readonly ResourceRef[],
@@ -64,7 +67,10 @@ export async function reconstructJournal(
   return {name: `${journalPrefix}${computeChecksum(journal)}`, journal, isReconstructed: true}
 }
 
-/** Deletes the policies of the runs that have no journal. A run writes its journal before its first policy. */
+/**
+ * Deletes the temporary policies of replacements whose journal is gone. A running replacement is never affected, because it
+ * writes its journal before it sets any policy.
+ */
 export const clearOrphanedPolicies = ({client, journal}: ReplacementRun): Promise<void> =>
   clearRunPolicies(client, journal.vhost, async (runName) =>
     (await listJournals(client)).every(({name}) => name !== runName),

@@ -25,11 +25,17 @@ import {comparedFields, isReplaced} from './queues/definition.js'
  */
 export interface RunSelection {
   includes(item: ItemRef): boolean
-  /** Whether the command line names a virtual host. This selects the runs whose journals have no items. */
+  /**
+   * Whether the command line names a virtual host. This selects its interrupted replacements whose journals list no queues
+   * or exchanges.
+   */
   includesVhost(name: string): boolean
 }
 
-/** Whether a command line names one of the objects of a run. */
+/**
+ * Whether the command line names a queue or exchange in a replacement's journal or, if the journal has none, its virtual
+ * host.
+ */
 export const selectsRun = ({includes, includesVhost}: RunSelection, {vhost, items}: Journal): boolean =>
   items.length === 0 ? includesVhost(vhost) : items.some(includes)
 
@@ -54,14 +60,16 @@ export interface UnfinishedRun extends StoredJournal {
    * deleted, any other.
    */
   leaseVhost: string
-  /** The users that the run has blocked, and whose connection limit is still 0. */
+  /** The users that the interrupted replacement has blocked from connecting, and whose connection limit is still 0. */
   blockedUsers: Journal['blockedUsers']
 }
 
 /**
- * Compares the journal of an unfinished replacement with the broker, and decides whether to trust it. Changes nothing.
+ * Compares the journal of an unfinished replacement with the broker. Sets `distrustReason` if the journal cannot be verified
+ * by its checksum, or names an object outside `selection`. Changes nothing.
  *
- * @throws ToolError (77) if the user is not an administrator, and the journal's virtual host may merely be hidden
+ * @throws ToolError (77) if the user is not an administrator, and the journal's virtual host is either deleted or
+ *   inaccessible to that user
  */
 export async function inspectRun(
   client: HttpClient,
@@ -124,7 +132,7 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
  * Describes the changes that recovering an interrupted replacement would make, as clauses without control characters, such
  * as `deletes the journal and its temporary objects`.
  *
- * @param isPlanned whether a change of the plan declares an object instead
+ * @param isPlanned whether the current command's plan declares a given queue or exchange, so that the recovery need not
  */
 export function listRecoverySteps(run: UnfinishedRun, isPlanned: (item: ItemRef) => boolean = () => false): string[] {
   if (run.hasUnknownFormat) return ['is refused, because the journal has an unknown format']
@@ -149,7 +157,8 @@ function listObjectSteps({item, exists, hasTemporaryObject}: InspectedObject, is
 }
 
 /**
- * Returns why a run may not be recovered, as a sentence that starts in lower case, or `undefined` if it may.
+ * Returns why an interrupted replacement may not be resumed or aborted, as a sentence that starts in lower case: its journal
+ * has an unknown format, or needs a `--trust-journal` that was not given. Otherwise returns `undefined`.
  *
  * @param trustedChecksums the values of `--trust-journal`; `undefined` for a command without that option
  */

@@ -14,12 +14,15 @@ export const queueReplacementRequirements: Requirements = {
   publishes: true,
 }
 
-/** How many queues are replaced together if `max-queues` leaves no room for more temporary queues. */
+/**
+ * The lower bound for how many queues are replaced together when the virtual host is near its `max-queues` limit. Each of
+ * them may need a temporary queue.
+ */
 export const minGroupSize = 8
 
 /**
- * Returns how many extra queues a replacement needs below `max-queues`: one as its lock (the lease), and the temporary
- * queues that exist at the same time.
+ * Returns for how many extra queues the `max-queues` limit must leave room during a replacement: one lock queue (`Lease`),
+ * and a temporary queue for each queue that is replaced at the same time.
  */
 export const countAdditionalQueues = (replacedQueueCount: number): number =>
   1 + Math.min(replacedQueueCount, minGroupSize)

@@ -28,11 +28,20 @@ import {runTestShovel} from './shovels.js'
 
 /** A journaled run that replaces queues and exchanges. Another run can finish it once its lease has expired. */
 export class ReplacementRun {
-  /** The client for all requests of the run. Its writes fail with LeaseLostError once another run has taken over. */
+  /**
+   * The client for all requests of the replacement. Its writes fail with LeaseLostError once another rmqctl command has
+   * taken over.
+   */
   readonly client: HttpClient
-  /** Whether another process began the run, so that no plan has accounted for the messages in its temporary queues. */
+  /**
+   * Whether this command took over an interrupted replacement. The temporary queues may then hold messages that were not
+   * counted when this command checked its plan for message loss.
+   */
   readonly isRecovered: boolean
-  /** Whether the journal stays after a successful `execute`, because items are left for a later run. */
+  /**
+   * Whether the journal stays after a successful `execute`, because some queues or exchanges are left for a later command to
+   * finish or roll back.
+   */
   keepsJournal = false
   #shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
@@ -54,9 +63,10 @@ export class ReplacementRun {
   }
 
   /**
-   * Starts a run as soon as no other run concerns its objects or users.
+   * Starts the replacement that `journal` describes, once no other replacement involves the same queues, exchanges or
+   * blocked users.
    *
-   * @throws ToolError (75) if such a run is still active after a timeout, (2) if it was interrupted
+   * @throws ToolError (75) if the other replacement is still active after a timeout, (2) if it was interrupted
    */
   static async start(client: HttpClient, journal: Journal): Promise<ReplacementRun> {
     const name = generateTemporaryName(journalPurpose)
@@ -75,8 +85,8 @@ export class ReplacementRun {
   }
 
   /**
-   * Writes the journal, and then returns whether no other run conflicts with it. Of two runs that start at the same
-   * time, at least one sees the other and must retry.
+   * Writes the journal, and then returns whether no other replacement conflicts with this one (see `areConflicting`).
+   * Writing first ensures that of two replacements that start together, at least one sees the other and retries.
    */
   async #isOnlyRun(): Promise<boolean> {
     try {
@@ -90,11 +100,12 @@ export class ReplacementRun {
   }
 
   /**
-   * Takes over a run once its lease has expired, and executes `work`. The journal's own permissions to lose messages are
-   * dropped.
+   * Takes over an interrupted replacement once its lock (`Lease`) has expired, and executes `work`. Resets `allowsLoss` and
+   * `discardsIfUnavailable` from the journal, since consent to message loss must come from the current command.
    *
-   * @returns `undefined` if another process has finished the run in the meantime
-   * @throws ToolError (75) if the run is still active after a timeout, or if its journal is not the one that was checked
+   * @returns `undefined` if another process has finished the replacement in the meantime
+   * @throws ToolError (75) if the replacement is still active after a timeout, or if its journal has changed since
+   *   `inspectRun` read it
    */
   static async recover<T>(
     client: HttpClient,
@@ -119,7 +130,10 @@ export class ReplacementRun {
     }
   }
 
-  /** Checks with a test shovel that the broker can run shovels. The test runs only once for the whole run. */
+  /**
+   * Checks with `runTestShovel` that the broker can run shovels in the virtual host of `queue`. Later calls reuse the first
+   * result.
+   */
   proveShovels(queue: ResourceRef): Promise<void> {
     this.#shovelProof ??= runTestShovel(this.client, queue)
     return this.#shovelProof
@@ -145,14 +159,15 @@ export class ReplacementRun {
     })
 
   /**
-   * Writes a journal without queues or exchanges, which needs no checksum. If this run is killed, it leads the next run to
-   * the user or policy that stores this run's checksums.
+   * Writes a journal without queues or exchanges, which is valid without a checksum. It covers the moments when the user or
+   * policy that stores the checksums is created or deleted: if rmqctl is killed then, a later command finds that object by
+   * the journal's name.
    */
   #writeEmptyJournal = () => this.#write({vhost: this.journal.vhost, items: [], blockedUsers: []})
 
   /**
-   * Runs `work` and deletes the journal if it succeeds; otherwise the journal remains for the next run. Always releases
-   * the lease.
+   * Runs `work`, and then releases the replacement's lock (`Lease`). Deletes the journal unless `work` fails or
+   * `keepsJournal` is set, in which case a later command can resume from it.
    */
   async execute<T>(work: () => Promise<T>): Promise<T> {
     try {
@@ -175,7 +190,8 @@ export class ReplacementRun {
 }
 
 /**
- * Deletes the temporary policies of replacement runs that have ended. Each is named after its run: `RUN` or `RUN.SUFFIX`.
+ * Deletes the temporary policies of the replacements for which `hasEnded` is true. A policy is named `NAME` or
+ * `NAME.SUFFIX`, where `NAME` is the name of its replacement's journal.
  */
 export async function clearRunPolicies(
   client: HttpClient,
@@ -195,7 +211,10 @@ const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<
 const findJournal = async (client: HttpClient, name: string) =>
   (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal
 
-/** Whether two runs would get in each other's way: they share an object or a blocked user. */
+/**
+ * Whether two replacements must not run together: they block the same user, or they are in the same virtual host and share a
+ * queue, or either of them replaces an exchange or stops shovels there.
+ */
 export function areConflicting(a: Journal, b: Journal): boolean {
   // The bindings of a replaced exchange are moved away from all queues of the virtual host.
   const sharesObject = (item: ReplacementItem) =>
@@ -209,8 +228,8 @@ export function areConflicting(a: Journal, b: Journal): boolean {
 }
 
 /**
- * Lists the journals of the runs that conflict with a run. A journal of another virtual host counts only if it is
- * genuine.
+ * Lists the journals of the other replacements that conflict with the given one (see `areConflicting`) or have an unknown
+ * format. A journal of another virtual host counts only if `isGenuine` shows that it is not forged.
  */
 async function listConflicts(client: HttpClient, {name, journal}: StoredJournal): Promise<StoredJournal[]> {
   const conflicts: StoredJournal[] = []
@@ -222,7 +241,10 @@ async function listConflicts(client: HttpClient, {name, journal}: StoredJournal)
   return conflicts
 }
 
-/** Whether a journal is not forged. For an unknown format, the proof is its checksum user, which needs an administrator. */
+/**
+ * Whether a journal matches its stored checksum, and so is not forged. For a journal of unknown format, it is enough that a
+ * RabbitMQ user with the journal's name stores any checksum, since only an administrator can create a user.
+ */
 async function isGenuine(client: HttpClient, stored: StoredJournal): Promise<boolean> {
   if (stored.hasUnknownFormat) return (await createUserStore(client, stored.name).read()).length > 0
   return (await findVerified(client, stored)) !== undefined

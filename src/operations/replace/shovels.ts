@@ -29,9 +29,11 @@ export async function listShovels(client: HttpClient, objects: readonly Resource
 const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
 
 /**
- * Whether the source or the destination of a shovel has the names of a replaced queue or its temporary queue.
+ * Whether the source or the destination of a shovel is the queue `item` or its temporary queue, judging by queue name and
+ * virtual host.
  *
- * @param location `local` for an end whose URI has no host, and so is in this cluster; `remote` for the others
+ * @param location which of the shovel's URIs count: those without a host, which lead to this cluster (`local`), or those
+ *   with one (`remote`)
  */
 export function usesItem(shovel: Pick<ShovelParameter, 'value'>, item: ItemRef, location: 'local' | 'remote'): boolean {
   const names: unknown[] = item.kind === 'queue' ? [item.name, temporaryObjectName(item)] : []
@@ -61,10 +63,11 @@ export function describeUnmanagedShovel(client: HttpClient, {vhost, name}: Resou
 }
 
 /**
- * Lists the shovels that must be deleted while the items are replaced.
+ * Lists the shovels that must be deleted while the queues in `items` are replaced, because they would redeclare a missing
+ * queue.
  *
- * @param planned the shovels that the plan has announced
- * @throws ToolError (2) if an unannounced shovel uses one of the queues
+ * @param planned the shovels whose deletion was shown to the user in the plan
+ * @throws ToolError (2) if any other shovel uses one of the queues
  */
 export async function listShovelsToStop(
   client: HttpClient,
@@ -95,7 +98,7 @@ const probeTimeoutMs = 30_000
 
 /**
  * Proves that the broker can run a shovel: the plugin may be enabled although its supervisor is dead (seen on 4.2.5). The
- * shovel is to move no messages, so it deletes itself as soon as it has connected.
+ * test shovel has `src-delete-after: 0`, so it deletes itself as soon as it has connected.
  *
  * @param queue gives the shovel its virtual host, and a name by which `finishPendingMoves` finds it after an interruption
  * @throws ToolError (69) if the shovel has not ended after 30 seconds
@@ -127,7 +130,8 @@ export async function runTestShovel(client: HttpClient, queue: ResourceRef): Pro
 }
 
 /**
- * Waits for the temporary shovels that an earlier step or command left running on the items' queues, and deletes them.
+ * Waits for the temporary shovels that rmqctl has left running on the given queues or their temporary queues, for example
+ * after an interruption, and deletes those shovels.
  */
 export async function finishPendingMoves(client: HttpClient, items: readonly ItemRef[]): Promise<void> {
   if (!items.some(({kind}) => kind === 'queue')) return

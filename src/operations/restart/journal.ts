@@ -16,11 +16,11 @@ import type {NodeProcess} from './nodes.js'
 export type Progress = {
   /** A hash of the restart command (--exec) and the target version. The command itself may contain secrets. */
   fingerprint: string
-  /** When the first run of this command began, in milliseconds since the epoch. */
+  /** When the rolling restart began, in milliseconds since the epoch. Resuming it after an interruption keeps this time. */
   startedAt: number
   /** The nodes that have restarted and caught up. */
   done: string[]
-  /** The node that the run may have taken out of service. */
+  /** The node that is being restarted, and so may be drained or down; `null` between nodes. */
   current: CurrentNode | null
 }
 
@@ -37,8 +37,8 @@ export type CurrentNode = {
 export interface StoredRestartJournal {
   name: string
   /**
-   * The progress and the lease. `heartbeat` changes with each write, and is `null` once the run has stopped in an
-   * orderly way.
+   * The progress of the rolling restart. `heartbeat` increases with each write to show that rmqctl is still running, and is
+   * `null` once rmqctl has stopped in an orderly way.
    */
   value: Progress & {heartbeat: number | null}
 }
@@ -57,7 +57,10 @@ export class LeaseHeldError extends ToolError {
 
 const prefix = `rmqctl-${purpose}-`
 
-/** Lists the global parameters that have the name and the fields of a restart journal. They may be forged. */
+/**
+ * Lists the global parameters that have the name and the fields of a restart journal. Any policymaker can write one;
+ * `listUnverified` checks their authenticity.
+ */
 const listRestartJournals = async (client: HttpClient) =>
   (await parameters.listGlobalByPrefix(client, prefix)).filter(
     ({name, value}) => isJournalName(name) && isProgress(value),
@@ -89,8 +92,8 @@ function hasKnownFormat(value: Json): boolean {
 }
 
 /**
- * Returns a refusal for each restart journal that this version of rmqctl cannot interpret: `GET /api/global-parameters`.
- * The run of such a journal may be active, or have left a node out of service.
+ * Returns an error message for each restart journal that this version of rmqctl cannot interpret:
+ * `GET /api/global-parameters`. The rolling restart that wrote it may be active, or have left a node out of service.
  */
 export async function listUnknownFormats(client: HttpClient): Promise<string[]> {
   const candidates = await parameters.listGlobalByPrefix(client, prefix)
@@ -102,8 +105,8 @@ export async function listUnknownFormats(client: HttpClient): Promise<string[]> 
 const checksumOf = (name: string, progress: Progress) => computeChecksum({...progress, name, heartbeat: undefined})
 
 /**
- * Returns a refusal for each journal that no administrator has written or confirmed. Such a journal could skip nodes, or
- * excuse one that is out of service.
+ * Returns an error message for each restart journal whose checksum was neither stored by an administrator nor passed with
+ * `--trust-journal`. A forged journal could make a rolling restart skip nodes, or proceed while one is out of service.
  *
  * @param trustedChecksums the values of `--trust-journal`
  */
@@ -128,10 +131,10 @@ const isUnchanged = ({name, value}: StoredRestartJournal, earlier: readonly Stor
   earlier.some((journal) => journal.name === name && journal.value.heartbeat === value.heartbeat)
 
 /**
- * Lists the journals of the runs that have stopped, oldest first: `GET /api/global-parameters`. For a run that was
- * killed, it waits until the lease has expired, which needs no synchronised clocks.
+ * Lists the journals of interrupted rolling restarts, oldest first: `GET /api/global-parameters`. If rmqctl was killed,
+ * waits until the journal's heartbeat has been unchanged for `leaseTtlMs`, which needs no synchronised clocks.
  *
- * @throws LeaseHeldError if a run is alive
+ * @throws LeaseHeldError if a rolling restart is still active
  */
 export async function listInterrupted(client: HttpClient): Promise<StoredRestartJournal[]> {
   const initial = await listRestartJournals(client)
@@ -146,10 +149,12 @@ export async function listInterrupted(client: HttpClient): Promise<StoredRestart
 }
 
 /**
- * The progress and the lease of this run, in one global parameter that it rewrites periodically. The lease is not a queue,
- * as that of `convert_queues` is, because a queue goes down with its node.
+ * Stores the progress of a rolling restart in a global parameter. Rewritten periodically, the parameter is also a lock
+ * (lease) against other rolling restarts. A lock queue, which `convert_queues` uses, would not work, because a queue goes
+ * down with its node.
  *
- * Each run writes a parameter of its own and then looks for others, so that at least one of two runs sees the other.
+ * Each rolling restart writes a parameter of its own and then looks for others, so that at least one of two concurrent ones
+ * sees the other.
  */
 export class RestartJournal {
   readonly name = generateTemporaryName(purpose)
@@ -163,9 +168,8 @@ export class RestartJournal {
   readonly #predecessors: readonly StoredRestartJournal[]
 
   /**
-   * @param progress the run updates this object, and the next heartbeat stores it
-   *
-   * @param predecessors the journals of the interrupted runs that this run takes over from
+   * @param progress the caller updates this object in place, and each periodic write stores it on the broker
+   * @param predecessors the journals of the interrupted rolling restarts that this one takes over from
    */
   constructor(
     client: HttpClient,
@@ -176,12 +180,16 @@ export class RestartJournal {
     this.#predecessors = predecessors
   }
 
-  /** Whether another run has taken over. */
+  /** Whether another `rolling_restart` command has taken over this restart, so that this one must stop. */
   get isLost(): boolean {
     return this.#isLost
   }
 
-  /** Stores this run's journal, deletes those of interrupted runs, and starts the heartbeat. @throws LeaseHeldError */
+  /**
+   * Stores this rolling restart's journal, deletes those of interrupted ones, and starts the heartbeat.
+   *
+   * @throws LeaseHeldError if another rolling restart is active
+   */
   async open(): Promise<void> {
     await this.save()
     // With a checksum store that has lost its journal, a policymaker could pose as another run.
@@ -194,7 +202,11 @@ export class RestartJournal {
     }, heartbeatIntervalMs)
   }
 
-  /** Stores the progress, and checks that this is the only run. @throws LeaseHeldError */
+  /**
+   * Writes the progress to the broker.
+   *
+   * @throws LeaseHeldError if another rolling restart is active or has taken over
+   */
   async save(): Promise<void> {
     while (this.#pendingWrite) await this.#pendingWrite.catch(() => {})
     this.#pendingWrite = this.#write(++this.#heartbeat).finally(() => {
@@ -203,7 +215,10 @@ export class RestartJournal {
     await this.#pendingWrite
   }
 
-  /** Releases the lease. The journal is deleted, unless another run has to resume from it. */
+  /**
+   * Stops the heartbeat and deletes the journal. With `keepsProgress`, marks it as stopped instead, so that a later
+   * `rolling_restart` can resume from it, unless one has already taken over.
+   */
   async close({keepsProgress}: {keepsProgress: boolean}): Promise<void> {
     clearInterval(this.#timer)
     await this.#pendingWrite?.catch(() => {})

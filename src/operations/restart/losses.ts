@@ -75,6 +75,6 @@ export function hasOutdatedStatistics(queue: ObservedQueue): boolean {
   return messages !== statistics.messages || (messages !== statistics.messages_persistent && !reportsTransient(queue))
 }
 
-/** Describes a loss as a clause. */
+/** Says, as a clause, how many messages a queue would lose when its node restarts, and why. */
 export const describeLoss = ({queue, messages, cause}: MessageLoss): string =>
   `${formatQueueName(queue)} on ${queue.node} would lose ${describeMessages(messages)}, because ${causeTexts[cause]}`

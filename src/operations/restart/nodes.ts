@@ -66,10 +66,11 @@ export const listVersions = (states: readonly NodeState[]): string[] =>
   states.flatMap(({process}) => process?.version ?? [])
 
 /**
- * Whether a node has restarted, judging by its process ID and its uptime. In a container the process ID stays the same, and
- * a node that had just started may reach its old uptime again before it is seen.
+ * Whether a node has restarted: its process ID has changed (it does not in a container), or its uptime has changed to less
+ * than `before.uptimeMs` or `elapsedMs`. The latter detects a node whose previous uptime was so short that it has been
+ * exceeded again.
  *
- * @param elapsedMs the time since `before` was observed, or less
+ * @param elapsedMs a lower bound for the time since `before` was observed
  */
 export const hasRestarted = (before: NodeProcess, now: NodeProcess, elapsedMs: number): boolean =>
   now.pid !== before.pid || (now.uptimeMs !== before.uptimeMs && now.uptimeMs < Math.max(before.uptimeMs, elapsedMs))

@@ -52,7 +52,10 @@ export interface RestartOptions {
   enablesFeatureFlags: boolean
   /** The values of --trust-journal. */
   trustedChecksums: readonly string[]
-  /** The time limit for each node to become safe to stop, and again for it to return. */
+  /**
+   * The time limit for each of two waits per node: until `canStop` allows stopping it, and until it is back after the
+   * restart.
+   */
   timeoutMs: number
 }
 
@@ -70,7 +73,7 @@ export interface PlannedNode {
 
 export interface RestartPlan {
   cluster: string
-  /** The nodes in the order of their restart. The run updates their status. */
+  /** The nodes in the order of their restart. `RestartRun` updates the `status` of each as it proceeds. */
   nodes: PlannedNode[]
   /**
    * The node that serves the management API, if only one URL is configured. The API is unreachable while it is drained or
@@ -82,7 +85,7 @@ export interface RestartPlan {
   /** Whether the broker confirms and drops messages for `singleCopyQueues` while they are unavailable. */
   dropsPublishes: boolean
   losses: MessageLoss[]
-  /** The replicated components whose lag the API does not show, such as `streams`. */
+  /** The replicated components, such as `streams`, for which the API does not show whether a restarted node has caught up. */
   withUnknownLag: string[]
   /** Why the restart must not begin, as clauses. */
   refusals: string[]
@@ -102,7 +105,7 @@ const maxResumeAgeMs = 24 * 3_600_000
  * Plans a rolling restart, or the rest of an interrupted one, and checks its preconditions. It changes nothing.
  *
  * @throws LeaseHeldError (75) if another rolling restart is in progress
- * @throws ConfigError (78) if a command of the operator cannot be run
+ * @throws ConfigError (78) if a program that the user has supplied, such as that of --exec, cannot be run
  */
 export async function planRestart(client: HttpClient, options: RestartOptions): Promise<RestartPlan> {
   const interrupted = await listInterrupted(client)
@@ -151,8 +154,9 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
 }
 
 /**
- * Returns the progress to start from. The same command resumes an interrupted run. A different or much later command
- * restarts all nodes, but takes over a node that was left out of service.
+ * Returns the `Progress` with which a rolling restart starts. It resumes the latest interrupted restart if that has the same
+ * --exec and --upgrade-to, and began within `maxResumeAgeMs`. Otherwise all nodes are restarted, beginning with any that the
+ * interrupted restart left out of service.
  */
 function resumeProgress(
   interrupted: readonly StoredRestartJournal[],
@@ -195,8 +199,8 @@ async function planNode(
 }
 
 /**
- * Fetches all queues. Waits for the next statistics if the current ones would not show the transient messages that were
- * published just now.
+ * Fetches all queues. If `isNeeded` is set and a classic queue's statistics may be outdated, waits for new ones and fetches
+ * again, since only the statistics reveal the transient messages that a restart would lose.
  */
 async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<ObservedQueue[]> {
   const queues = await fetchObservedQueues(client)
@@ -241,8 +245,8 @@ function listUnknownLag(states: readonly NodeState[], queues: readonly ObservedQ
 }
 
 /**
- * The rules of `check_upgrade` that do not block a rolling upgrade, because it checks the readiness of nodes and
- * synchronises mirrors itself.
+ * The rules of `check_upgrade` that do not block a rolling upgrade, because `rolling_restart` checks the readiness of nodes
+ * and synchronises mirrors itself.
  */
 const handledRules = [...readinessRules, unsynchronisedMirrorsRule]
 

@@ -6,7 +6,10 @@ import type {Queue} from '../../model/queue.js'
 import {availabilityFields, isAvailable} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 
-/** A queue with its current count and replicas. `statistics` is seconds old, and empty for a new queue. */
+/**
+ * A queue with its current message count and replicas. `statistics` has the fields from the management statistics, which lag
+ * by seconds and are absent for a new queue.
+ */
 export type ObservedQueue = Queue & {statistics: Partial<Queue>}
 
 const replicaFields = ['members', 'online', 'slave_nodes', 'synchronised_slave_nodes']
@@ -25,8 +28,8 @@ const statisticsFields = [
 ]
 
 /**
- * Fetches the queues of all virtual hosts, sorted: `GET /api/queues`, with totals, with statistics, and with neither.
- * Only the last has the current mirrors. With totals, a queue reports those that it once had (seen on 3.13.7).
+ * Fetches the queues of all virtual hosts, sorted. It merges three variants of `GET /api/queues`: with message totals, with
+ * statistics, and with neither. Only the last has the current mirrors; the first reports outdated ones (seen on 3.13.7).
  */
 export async function fetchObservedQueues(client: HttpClient): Promise<ObservedQueue[]> {
   const request = createRequest(client, '/queues')

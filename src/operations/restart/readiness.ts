@@ -68,8 +68,8 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
 
 /**
  * Lists the queues and components, such as Khepri, that would lose their quorum if a node stopped, by the broker's health
- * check. That check covers only the node that serves it, so it is sent to the node's own URL if there is one. On another
- * node, it shows that the Raft groups there have all their members.
+ * check. That check covers only the node that serves it, so it is sent to the node's own URL if there is one. Otherwise the
+ * result describes whichever node responds, and covers only the Raft groups with a member there.
  */
 async function listQuorumCritical(client: HttpClient, name: string): Promise<string[]> {
   const result = await health.checkQuorum((client.hasSeveralUrls && (await client.forNode(name))) || client)
@@ -80,7 +80,10 @@ async function listQuorumCritical(client: HttpClient, name: string): Promise<str
     : [`the quorum check failed: ${result.reason}`]
 }
 
-/** Creates the check that all nodes are in service with the target version, and all replicas have caught up. */
+/**
+ * Creates the final `Check` of a rolling restart: all nodes are in service and run the version of --upgrade-to, if given,
+ * and all replicas have caught up.
+ */
 export function isComplete({targetVersion}: RestartOptions): Check {
   const replicas = new ReplicaMonitor(() => true)
   return async (client) => {
@@ -94,8 +97,9 @@ export function isComplete({targetVersion}: RestartOptions): Check {
 }
 
 /**
- * Creates the check that a node has restarted after the operator's command, serves clients and has caught up. It updates the
- * node's version, and throws StepFailed if that is wrong or the command has restarted nothing.
+ * Creates the `Check` that a node has been restarted by the --exec command, serves clients and has caught up. It updates
+ * `node.version`. It throws StepFailed if the version is not that of --upgrade-to (by default, the previous one), or if the
+ * node keeps running for `stopGraceMs`.
  *
  * @param startedAt when the command was started, as returned by `clock.now()`
  */

@@ -13,7 +13,10 @@ import {settlingTimeMs} from './wait.js'
 /** How many entries of a section the text shows. JSON has all. */
 const maxListed = 20
 
-/** Lists why a plan must not be carried out, as clauses. */
+/**
+ * Lists, as clauses, what prevents a rolling restart from starting: unmet preconditions, upgrade blockers and, without
+ * --allow-data-loss, messages that would be lost.
+ */
 export const listRefusals = (plan: RestartPlan, {allowsLoss}: RestartOptions): string[] => [
   ...plan.refusals,
   ...plan.upgradeBlockers.map((finding) => {

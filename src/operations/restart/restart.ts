@@ -20,9 +20,9 @@ interface RunContext {
 }
 
 export interface RestartResult {
-  /** Why the run stopped, as a clause. `undefined` if it has completed. */
+  /** Why the rolling restart stopped early, as a clause. `undefined` if it has completed. */
   failure?: string
-  /** Whether a node has been drained or its restart command run, by this run or by the one that it resumes. */
+  /** Whether this rolling restart, or the interrupted one that it resumes, has begun to drain or restart any node. */
   hasBegun: boolean
   /** The node that was being drained or restarted when the run stopped, and the state in which the run has left it. */
   abandoned?: {node: PlannedNode; state: 'running' | 'revived' | 'drained' | 'down' | 'unknown'}
@@ -93,14 +93,20 @@ export class RestartRun {
     this.#context.onRestarted(node)
   }
 
-  /** Waits until the node can be stopped, records that in the journal, and drains it if it can. */
+  /**
+   * Waits until `canStop` passes for a node, records it in the journal as the node being restarted, and drains it if there
+   * is a drain command (only with --via).
+   */
   async #takeOutOfService({name, commands}: PlannedNode): Promise<CurrentNode> {
     const {progress} = this.#journal
     const resumed = progress.current
     // A node that an earlier run has left down needs its command most, and other replicas may be waiting for it.
     if (resumed && (await this.#findState(name))?.isRunning === false) return resumed
     let needsDrain = false
-    /** Stores the node's process ID and uptime in the journal, so that any run can tell whether it has restarted. */
+    /**
+     * Stores the node's process ID and uptime in the journal, so that this command, or one that resumes it, can tell whether
+     * the node has restarted.
+     */
     const record: Check = async (client) => {
       const {process, isDrained = resumed?.isDrained ?? false} = findState(await fetchNodeStates(client), name)
       const before = process ? {...process, version: resumed?.before.version ?? process.version} : resumed?.before
@@ -161,8 +167,8 @@ export class RestartRun {
   }
 
   /**
-   * Marks the node at which the restart has stopped as failed, and revives it if it was drained. Does nothing if another run
-   * has taken over.
+   * Marks the node at which the restart has stopped as failed, and revives it if it was drained. Does nothing if another
+   * `rolling_restart` command has taken over.
    */
   async #abandon(node: PlannedNode, reason: string): Promise<void> {
     const {current} = this.#journal.progress
@@ -189,8 +195,8 @@ export class RestartRun {
       .catch(ignoreError(ToolError))
 
   /**
-   * Releases the lease, and deletes the journal unless a later run must resume from it. An error fails an otherwise
-   * successful run, because its journal is left over.
+   * Stops the heartbeat and deletes the journal, unless the rolling restart has failed midway and can be resumed. If the
+   * journal cannot be deleted, an otherwise successful restart is reported as failed.
    */
   async #closeJournal(): Promise<void> {
     const {failure, hasBegun} = this.#result

@@ -27,13 +27,13 @@ export class StepFailed extends ToolError {
  */
 export const settlingTimeMs = 10_000
 const pollIntervalMs = 1000
-/** The shortest timeout of one check, even if the wait is about to time out. */
+/** The minimum timeout for the requests of one `Check`, even if `Waiter.until` has less time left. */
 const minCheckTimeoutMs = 15_000
 
 /** How long the broker may deny access, as a starting node does, before the access counts as revoked. */
 const maxDeniedMs = 30_000
 
-/** Returns the first of several clauses, and how many follow. */
+/** Shortens a list of reasons to the first one and a count, such as `node rabbit@mq2 is down (and 2 more)`. */
 export const summarize = ([first, ...others]: readonly string[]): string =>
   `${first}${others.length > 0 ? ` (and ${others.length} more)` : ''}`
 
@@ -41,7 +41,10 @@ export const summarize = ([first, ...others]: readonly string[]): string =>
 export class Waiter {
   /** The prefix of the progress line, such as `rabbit@mq2 (2 of 3)`. */
   label = ''
-  /** The earliest `clock.now()` time at which the next pause for the cluster to settle may end. */
+  /**
+   * The `clock.now()` time until which the next pause in `untilSettled` lasts at least. It is set after a restart command,
+   * which may have scheduled a reboot that is still to come.
+   */
   notSettledBefore = Number.NEGATIVE_INFINITY
   readonly #client: HttpClient
   readonly #io: Io
@@ -118,8 +121,8 @@ export class Waiter {
 }
 
 /**
- * Runs a check. Repeats a passed check if a retry has delayed its requests, because a node must not be stopped on an
- * outdated result.
+ * Runs `check`, and returns its reasons to keep waiting. If there are none but retries have delayed its requests, runs it
+ * again, because a node must not be stopped on an outdated result.
  */
 async function observe(client: HttpClient, check: Check): Promise<string[]> {
   let blockers: string[] = []

@@ -13,8 +13,9 @@ interface VhostObjects extends Pick<Topology, 'exchanges'> {
 }
 
 /**
- * Lists the explicit bindings that are reachable from the dead-letter exchanges of a virtual host. If a route depends on
- * the original routing keys of dead letters, it lists all bindings, since they show which keys are in use.
+ * Lists the explicit bindings that are reachable from the dead-letter exchanges of a virtual host. If where a dead letter
+ * goes depends on its original routing key, returns all explicit bindings of the virtual host, since they show which keys
+ * are in use.
  */
 export async function listDeadLetterBindings(
   client: HttpClient,

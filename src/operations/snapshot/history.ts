@@ -17,7 +17,10 @@ export type RateStats<Name extends string> = Partial<Record<`${Name}_details`, M
 
 export type ChannelSnapshot = Channel & {
   message_stats?: RateStats<'publish' | 'drop_unroutable' | 'ack' | 'deliver_get'> & PollCounters
-  /** Set if the channel is stalled, but its statistics samples were not fetched because over 50 channels are. */
+  /**
+   * Set if the channel is at its prefetch limit and not acknowledging, but its statistics samples were not fetched, because
+   * they are fetched for at most 50 channels.
+   */
   lacksHistory?: true
   /** Why a channel has no message counts: `true` if the wait for them timed out, `false` if it was opened during that wait. */
   isOverdue?: boolean
@@ -92,7 +95,10 @@ export const isStalled = (channel: ChannelSnapshot) =>
 /** Whether a channel has not got its first statistics yet. */
 export const lacksCounts = (channel: Channel) => countOf(channel, 'messages_unacknowledged') === 'unknown'
 
-/** Lists channels, and waits until those of the first listing have counts or are closed. A busy broker always has newer ones. */
+/**
+ * Calls `list`, and waits until each channel in its first result reports its unacknowledged messages or has closed. Channels
+ * opened later are not awaited, since a busy broker always has new ones.
+ */
 export async function awaitChannelCounts(
   client: HttpClient,
   list: () => Promise<ChannelSnapshot[]>,
@@ -128,8 +134,8 @@ const queueHistoryQuery = {
 }
 
 /**
- * Adds sizes, counters and the last minute of samples to some queues: `GET /api/queues/{vhost}/{name}` for each, or
- * `GET /api/queues[/{vhost}]` for more than 50 or if one is not found.
+ * Adds sizes, counters and the last minute of samples to the queues in `selected`: `GET /api/queues/{vhost}/{name}` for
+ * each, or `GET /api/queues[/{vhost}]` for more than 50 or if one is not found.
  *
  * @returns the queues in the same order, without the selected ones that have been deleted
  */

@@ -88,9 +88,10 @@ async function addDetails(
 }
 
 /**
- * Fetches a quorum queue or a stream from the statistics, since its counts lag in any case. On a large broker, this avoids
- * a listing for which the broker queries every queue. It needs all nodes in service, or the statistics may be outdated, and
- * an administrator, since other users need the listing's `policy`.
+ * Fetches a quorum queue or a stream from the management statistics, which is acceptable because the message counts of these
+ * types lag in a queue listing too. On a large broker, this avoids a listing for which the broker queries every queue. It
+ * needs all nodes in service, or the statistics may be outdated, and an administrator, since other users may not see all
+ * policies, and so depend on the `policy` field of the listing.
  *
  * @returns `undefined` if the caller should use the listing instead
  */

@@ -89,7 +89,10 @@ type BindingSnapshot = Binding & {vhost: string}
 
 export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
 
-/** The rate fields of a channel. If a large cluster is read by virtual host, channels have only `rate`, and no `avg_rate`. */
+/**
+ * The API fields for a channel's rates of published and of dropped unroutable messages. `avg_rate` is absent if a large
+ * cluster is read one virtual host at a time, because no samples are requested then.
+ */
 const channelRates = ['publish', 'drop_unroutable'].flatMap((name) =>
   ['avg_rate', 'rate'].map((rate) => `message_stats.${name}_details.${rate}`),
 )
@@ -132,7 +135,7 @@ export async function findIfVisible<T>(name: string, request: Promise<T>, hidden
 export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
   (await findIfVisible(resource, request, hidden)) ?? []
 
-/** Keeps the items of a virtual host, and those that have none, such as static shovels. */
+/** Keeps the objects that are in `vhost` or in no virtual host, such as static shovels. Without `vhost`, keeps all. */
 export const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): T[] =>
   items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
 
@@ -169,11 +172,11 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
  * `GET /api/overview`, `/api/nodes` and `/api/health/checks/alarms`, and the connections, channels, queues, consumers,
  * exchanges, policies and operator policies. See `listDeadLetterBindings` for the bindings.
  *
- * A large cluster would fit neither into those responses nor into memory. If the user can read all its virtual hosts,
- * there is then one snapshot for each, and all have the same nodes and alarms.
+ * A large cluster would fit neither into those responses nor into memory. If the user can read all its virtual hosts, there
+ * is then one snapshot for each, and all have the same nodes and alarms.
  *
  * @param vhost defaults to all virtual hosts visible to the user
- * @param convert gets the virtual host of the snapshot, if it has only one
+ * @param convert is called with each snapshot and the name of its virtual host, or `undefined` if it covers all of them
  */
 export async function mapSnapshots<T>(
   client: HttpClient,
@@ -224,8 +227,8 @@ export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
 }
 
 /**
- * Lists channels, and waits for the counts of new ones. If a large cluster is read by virtual host, average rates are
- * omitted, because the broker would go through all channels each time.
+ * Lists channels, and waits until new ones report their unacknowledged messages. With `isSplit` (one request per virtual
+ * host), average rates are omitted, because the broker would go through all of the cluster's channels for each request.
  */
 function listCountedChannels(
   client: HttpClient,
@@ -334,8 +337,8 @@ async function fetchQueues(
 }
 
 /**
- * Whether a monitoring user lacks permissions in some virtual hosts: `GET /api/overview`. Such a user sees the total
- * number of exchanges, and every virtual host has some.
+ * Whether a monitoring user lacks permissions in some virtual hosts: `GET /api/overview`. Every virtual host has exchanges,
+ * so one is inaccessible if the snapshot has fewer exchanges than the overview's cluster-wide total.
  */
 export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Snapshot): Promise<boolean> {
   const caller = await session.whoami(client)

@@ -22,11 +22,11 @@ export interface ClientFacts {
 }
 
 /**
- * Fetches the activity of the queues of a virtual host, keyed by name, and its rules for declarations:
+ * Fetches how clients use each queue of a virtual host, and the settings that decide whether their redeclarations succeed:
  * `GET /api/consumers/{vhost}`, `/api/vhosts/{vhost}` and its `connections` and `channels`. New clients appear within five
  * seconds.
  *
- * @param state the virtual host, loaded with all queues and routes
+ * @param state the virtual host, loaded with all queues, exchanges and bindings
  * @throws StatisticsDisabled (69)
  */
 export async function fetchClientFacts(client: HttpClient, state: VhostState): Promise<ClientFacts> {
@@ -89,8 +89,8 @@ function findCeleryQueues({routing, topology}: VhostState): Set<string> {
 }
 
 /**
- * Fetches what decides whether queue redeclarations succeed in a virtual host: its default queue type, the setting for
- * relaxed checks, and its clients. It needs no statistics.
+ * Fetches what decides whether queue redeclarations succeed in a virtual host: its default queue type, the broker's
+ * `quorum_relaxed_checks_on_redeclaration` setting, and its clients. It needs no statistics.
  */
 export async function fetchDeclarationRules(client: HttpClient, state: VhostState): Promise<DeclarationRules> {
   const [settings, connections] = await Promise.all([
@@ -116,8 +116,8 @@ async function fetchDeclarationSettings(client: HttpClient, {facts: {vhost, rule
 }
 
 /**
- * Whether a quorum queue accepts declarations of a classic queue: `GET /api/config/effective`. False if the setting
- * cannot be read.
+ * Whether `quorum_relaxed_checks_on_redeclaration` is on, so that a client may redeclare an existing quorum queue as classic
+ * without an error: `GET /api/config/effective`. False if the setting cannot be read.
  */
 export async function fetchHasRelaxedChecks(client: HttpClient): Promise<boolean> {
   return (await environment.findSetting(client, 'quorum_relaxed_checks_on_redeclaration')) === true

@@ -13,7 +13,8 @@ const consequence =
  * clients. If it does not report those either, the warning says so.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param newest the newest cluster that the clients will publish to
+ * @param newest the cluster with the highest version that the clients will publish to, such as the new cluster of a
+ *   migration. There are no warnings unless it supports AMQP 1.0 natively.
  */
 export async function listAmqp10Notes(client: HttpClient, vhost?: string, newest = client): Promise<string[]> {
   if (!(await nodeSupports(newest, 'nativeAmqp10'))) return []

@@ -130,8 +130,9 @@ const toQueueClient = ({user, name, connection_details: connection}: Channel): Q
 
 /**
  * Lists the clients that may be publishing to the default exchange of a virtual host:
- * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/vhosts/{vhost}/channels`. The API does not report the target queue. Returns
- * an empty array if the exchange has not been used. If the broker collects no message rates, every client may.
+ * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/vhosts/{vhost}/channels`. The API does not report the target queue.
+ * Returns an empty array if the exchange has not been used. If the broker collects no message rates, returns every client,
+ * since none can be ruled out.
  */
 export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}

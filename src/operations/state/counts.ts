@@ -125,13 +125,14 @@ export async function awaitQuorumTick(client: HttpClient, since: number): Promis
 export interface PendingCount {
   /** When the messages changed, as returned by `clock.now()`. */
   changedAt: number
-  /** The count after the change, unless clients have used the queue. */
+  /** The message count that the queue should report once it has refreshed, provided that no client publishes or consumes. */
   expected?: Count | undefined
 }
 
 /**
- * Polls until each quorum queue reports its expected message count or a changed one, for at most one refresh interval
- * (about five seconds) after its change. It gives up silently if a request fails, or before --timeout would expire.
+ * Waits until the counts of quorum queues reflect messages that rmqctl has added or removed. Polls each queue until its
+ * count equals `expected` or changes, for at most one refresh interval (about five seconds) after `changedAt`. Gives up
+ * silently if a request fails, or before --timeout would expire.
  */
 export async function awaitPendingCounts(
   client: HttpClient,
@@ -161,7 +162,10 @@ class CountWatcher {
     return this.#pending.size === 0
   }
 
-  /** Reads the counts once, and stops watching the queues that have refreshed or have had `refreshMs` to do so. */
+  /**
+   * Reads the message counts of the watched queues once. Stops watching a queue once its count has refreshed, or `refreshMs`
+   * after its messages changed.
+   */
   async update(client: HttpClient, refreshMs: number): Promise<void> {
     for (const [queue, {changedAt}] of this.#pending)
       if (clock.now() >= changedAt + refreshMs) this.#pending.delete(queue)
@@ -206,8 +210,8 @@ export async function fetchVolumes(
 }
 
 /**
- * Fetches the message counts of queues, and pairs them with `sizes`. A queue that has been deleted meanwhile, such as a
- * client's reply queue, counts as empty.
+ * Fetches the message counts of queues, and returns each with the queue's size in bytes, taken from `sizes` by name. A queue
+ * that has been deleted meanwhile, such as a client's reply queue, counts as empty.
  */
 async function fetchCounts(client: HttpClient, vhost: string, names: string[], sizes?: ReadonlyMap<string, Count>) {
   const listAll = async () => {

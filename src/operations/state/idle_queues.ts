@@ -19,7 +19,7 @@ export interface IdlePeriod {
   readonly position: string
   /** When the Raft log was first seen at this position, as returned by `clock.now()`. */
   readonly since: number
-  /** Set once an exact count in this period has found no messages. */
+  /** Set once the queue has reported 0 messages in a count that was refreshed during this period, which proves it empty. */
   isEmpty?: boolean
 }
 
@@ -45,8 +45,9 @@ async function observeQueue(client: HttpClient, queue: ResourceRef): Promise<Idl
 }
 
 /**
- * Reads the Raft log positions of quorum queues, and returns for each the period in which its log has been unchanged. An
- * unchanged queue keeps its period, so that a command waits only once for it. Queues whose log cannot be read are omitted.
+ * Reads the Raft log positions of quorum queues, and returns for each the period in which its log has been unchanged. If a
+ * log has not moved since an earlier call, its period keeps the earlier start, so that the wait for an exact message count
+ * is not repeated. Queues whose log cannot be read are omitted.
  */
 export const observeQueues = async (client: HttpClient, refs: readonly ResourceRef[]): Promise<IdlePeriod[]> =>
   (await mapConcurrently(refs, (queue) => observeQueue(client, queue))).flatMap((period) => period ?? [])
@@ -55,7 +56,7 @@ export const observeQueues = async (client: HttpClient, refs: readonly ResourceR
  * Waits until quorum queues have refreshed their message counts since their Raft logs last changed. The counts are then
  * exact as long as the logs stay unchanged.
  *
- * @param lagMs an additional wait, beyond the refresh interval of quorum queues
+ * @param lagMs an additional wait, for callers that also read fields from the management statistics, which lag further
  * @throws ToolError (75) if the timeout would expire first
  */
 export async function awaitExactCounts(client: HttpClient, periods: readonly IdlePeriod[], lagMs = 0): Promise<void> {
@@ -68,9 +69,9 @@ export const isStillIdle = async (client: HttpClient, period: IdlePeriod): Promi
 
 /**
  * Deletes or purges a quorum queue if its Raft log is unchanged since `period` began. A message that arrives between the
- * two requests is lost.
+ * reading of the log and `write` is lost.
  *
- * @param write must use the client that it is given
+ * @param write sends the deletion or the purge, and must use the client that it is given
  * @returns whether `write` was sent
  * @throws QueueNotFound (64) if the queue has been deleted meanwhile
  */

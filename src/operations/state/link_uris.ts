@@ -12,9 +12,9 @@ function listUris(value: Json | undefined, field = ''): {field: string; uri: str
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 
 /**
- * Returns a problem if a URI of a shovel or a federation upstream is invalid, or leads to another virtual host of this
- * cluster without credentials. The text does not quote the URI. The broker checks such a URI at most against the user who
- * sets it, not against the author of the file.
+ * Says, as a clause that does not quote the URI, that a URI of a shovel or a federation upstream is invalid or leads to a
+ * virtual host of this cluster other than `vhost`; otherwise returns `undefined`. A local URI needs no credentials, so the
+ * author of a definitions file could use the importing user's access to that virtual host.
  */
 export function describeForeignUri(parameter: JsonObject, vhost: string): string | undefined {
   if (!isLink(parameter)) return undefined
@@ -33,7 +33,8 @@ export function describeForeignUri(parameter: JsonObject, vhost: string): string
 }
 
 /**
- * Checks that no shovel or federation upstream to be imported into a virtual host has a local URI for another one.
+ * Checks that no shovel or federation upstream to be imported into `vhost` has a URI that leads to another virtual host of
+ * this cluster, such as `amqp:///other`.
  *
  * @throws ToolError (65) if one does, or if a URI is invalid
  */

@@ -27,7 +27,10 @@ export interface Needs {
   queues?: readonly string[] | 'all'
   /** The names of the exchanges to load, with everything that they route to. */
   exchanges?: readonly string[] | 'all'
-  /** Queues that are about to be declared. In the state, they replace the existing ones. */
+  /**
+   * Queues that are about to be declared. The loaded `VhostState` has these instead of any existing queues of the same
+   * names.
+   */
   declaredQueues?: readonly QueueDefinition[]
   /**
    * A listing of all queues with `recordFields`, to reuse if the caller has just fetched one. Their counts are then
@@ -65,8 +68,9 @@ export async function loadVhost(client: HttpClient, vhost: string, needs: Needs)
 }
 
 /**
- * Loads the state of a virtual host with all of its queues. Unless `needsRoutes` is set, routes and consumers are
- * loaded only if a queue or a policy refers to a route.
+ * Loads the state of a virtual host with all of its queues. Exchanges, bindings and consumer counts are loaded only if
+ * `needsRoutes` is set, a queue has a dead-letter exchange, or a policy sets dead-lettering, an alternate exchange or
+ * federation.
  */
 async function loadAll(
   client: HttpClient,
@@ -93,9 +97,11 @@ async function loadAll(
 }
 
 /**
- * Loads the named queues and exchanges one by one, and the objects that their routes lead to.
+ * Loads the named queues and exchanges one by one, and those that their messages can reach through bindings or
+ * dead-lettering.
  *
- * @returns `undefined` if listings are needed instead: there are too many objects, or a node may be down
+ * @returns `undefined` if the caller must list the whole virtual host instead: there are more than `maxNamedObjects`
+ *   objects, or a node may be down
  */
 async function loadNamed(
   client: HttpClient,
@@ -155,7 +161,10 @@ async function fetchRecord(client: HttpClient, vhost: string, name: string): Pro
   return queue && toRecord(queue)
 }
 
-/** Converts a queue to a record, without an empty `policy`: a queue that is down reports no policy, but may have one. */
+/**
+ * Converts a queue from the API to a `QueueRecord`. An empty `policy` is omitted, and so counts as unknown: a queue that is
+ * down reports no policy, but may have one.
+ */
 const toRecord = ({policy, ...queue}: Queue): QueueRecord => (policy ? {...queue, policy} : queue)
 
 async function countConsumers(client: HttpClient, vhost: string, name: string): Promise<Count> {

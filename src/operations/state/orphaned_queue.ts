@@ -20,9 +20,9 @@ export type PendingRequest = {
 export const probeTimeout = 10
 
 /**
- * Deletes a quorum queue that a killed process left half declared or half deleted. If the process was waiting for the
- * response, the broker abandons the operation: the queue is listed, but accepts no messages and never responds (3.10.8
- * to 4.3.6). Does nothing if the queue works, does not exist or is of another type.
+ * Deletes a quorum queue that a killed rmqctl left half declared or half deleted. If the HTTP client disconnects before the
+ * response, the broker abandons the operation: the queue is listed, but accepts no messages and never responds (3.10.8 to
+ * 4.3.6). Does nothing if the queue works, does not exist or is of another type.
  *
  * @throws ToolError (69) if the queue does not respond and may contain messages, or if one of its members is down
  */
@@ -52,8 +52,8 @@ async function isOrphaned(client: HttpClient, vhost: string, {action, queue: nam
 }
 
 /**
- * Throws (69) if a member of a quorum queue is down. A queue that has lost quorum looks orphaned, but may contain
- * messages.
+ * Throws (69) if the node of any replica of a quorum queue is down. A queue that has lost quorum is as unresponsive as a
+ * half-declared one, which `removeOrphanedQueue` deletes, but may contain messages.
  */
 async function assertMembersRunning(client: HttpClient, {vhost, name}: ResourceRef, members: string[] = []) {
   const [liveVhost] = await listNamedVhosts(client, [vhost], ['cluster_state'])
@@ -71,7 +71,7 @@ async function reportsMessages(client: HttpClient, {vhost, name}: ResourceRef): 
 /** How a queue reacts to a get: it responds, its process is gone (`dead`), or it does not respond in time (`silent`). */
 type ProbeResult = 'works' | 'dead' | 'silent'
 
-/** Tries to get a message from a queue. If there is one, that counts as a delivery of it. */
+/** Tests whether a queue responds, by getting and requeueing one message. This counts toward that message's delivery limit. */
 async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<ProbeResult> {
   const probeClient = client.withTimeout(probeTimeout)
   const probe = async () => {
@@ -85,7 +85,10 @@ async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<Probe
   return (await poll(probe, {until: isDefined, intervalMs: 500})) ?? 'silent'
 }
 
-/** Returns what a failed get shows about a queue, or `undefined` if the probe must be repeated. */
+/**
+ * Converts the error from getting a message in `probeQueue` to a `ProbeResult`. Returns `undefined` for an internal error of
+ * the broker, after which the get must be repeated.
+ */
 async function interpretProbeError(
   client: HttpClient,
   queue: ResourceRef,

@@ -51,12 +51,12 @@ export async function measureRisks(
 }
 
 /**
- * Finds the risks of message loss from changes to queues and routes, and measures the message counts and sizes that they
- * depend on. It also finds out whether quorum queues are empty and idle, and does not wait again for those that are
+ * Finds the risks of message loss from changes to queues and their routing, and measures the message counts and sizes that
+ * they depend on. It also finds out whether quorum queues are empty and idle, and does not wait again for those that are
  * unchanged since an earlier call.
  *
- * @param since when the check began, as returned by `clock.now()`. Deleting a quorum queue is safe only if `observeQueues`
- *   has seen it by then.
+ * @param since when the check began, as returned by `clock.now()`. A quorum queue that is to be deleted can be proven idle
+ *   only if `observeQueues` had read its Raft log by then.
  */
 export async function measureChangeRisks(
   client: HttpClient,
@@ -145,8 +145,8 @@ async function withVolumes(client: HttpClient, state: VhostState, requests: Volu
 }
 
 /**
- * Refreshes the consumer counts of the named queues. The state lacks the consumers that were new when it was loaded,
- * and the consumers that only the monitoring tag may list.
+ * Returns `state` with fresh consumer counts for the named queues. Its own counts may miss consumers that were too new for
+ * the statistics, and those that only users with the monitoring tag may list.
  */
 async function withCurrentConsumers(client: HttpClient, state: VhostState, names: readonly string[]) {
   const counts = new Map(state.facts.consumers)
@@ -225,11 +225,12 @@ export async function fetchUpstreamRisks(
 }
 
 /**
- * Returns how many messages can be published before any of these queues rejects one; `Infinity` if there is no such
- * limit. A shovel requeues a rejected message, and a quorum queue counts that toward its delivery limit, at which it
- * drops the message.
+ * Returns how many messages can be published before any of the queues in `receivers` rejects one; `Infinity` if there is no
+ * such limit. Rejections can lose messages: a shovel requeues each in its source, and a quorum queue drops it at the
+ * delivery limit.
  *
- * @param lossyQueues queues with `drop-head` overflow that must not overflow either
+ * @param lossyQueues queues with `drop-head` overflow whose `max-length` also counts, although they drop messages instead of
+ *   rejecting them
  * @param since the time after which the counts must have been refreshed, as returned by `clock.now()`
  */
 export async function fetchMinCapacity(
@@ -271,7 +272,7 @@ export async function assertDeadLettersArrive(client: HttpClient, {vhost, name}:
     )
 }
 
-/** Fetches the names of the queues that may get the dead letters of a queue with these settings. */
+/** Fetches the names of the queues that may receive a queue's dead letters, given its dead-letter exchange and routing key. */
 async function fetchDeadLetterQueues(
   client: HttpClient,
   {vhost, name}: ResourceRef,

@@ -15,14 +15,17 @@ type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /** The source or the destination of a shovel. */
 export interface End {
-  /** The address and virtual host of each URI. */
+  /**
+   * Where each URI in the shovel's `src-uri` or `dest-uri` leads. `address` is the broker's network address, or '' for this
+   * cluster.
+   */
   locations: {address: string; vhost: string}[]
   /** The virtual host on this cluster, if a URI has no host. A URI with a host may lead to another cluster. */
   localVhost: string | undefined
   queue: string | undefined
   exchange: string | undefined
   key: string | undefined
-  /** An AMQP 1.0 address. */
+  /** The shovel's `src-address` or `dest-address`, which AMQP 1.0 uses instead of a queue or an exchange. */
   address: string | undefined
 }
 
@@ -51,9 +54,10 @@ export async function findForwardedMessages(load: Loader, shovel: Shovel): Promi
 }
 
 /**
- * Finds the risks of a shovel's destination that need `--allow-data-loss`, and the queues that may get its messages.
- * The broker confirms a message that is unroutable, that expires, or that pushes another out of a full queue. A
- * destination whose URI has a host is unknown, so both lists are empty.
+ * Finds how a shovel's destination may lose messages (`risks`, which need `--allow-data-loss`), and the queues that may get
+ * them (`receivers`). Confirms do not prevent this: the broker also confirms a message that is unroutable, that expires, or
+ * that pushes another out of a full queue. A destination whose URI has a host may be on another cluster, so both lists are
+ * empty.
  *
  * @param findDefaultType returns the default queue type at the destination; needed only if its queue may be missing
  */

@@ -13,7 +13,10 @@ import {keyOf} from '../../model/topology.js'
 
 const decisions = new WeakMap<HttpClient, Promise<boolean>>()
 
-/** Whether the broker uses Mnesia, and the user may import definitions. Cached per client. */
+/**
+ * Whether to create topic bindings by importing definitions: true if the broker uses Mnesia and the user is an
+ * administrator. See `selectBindingsToImport` for the reason. Cached per client.
+ */
 function shouldImport(client: HttpClient): Promise<boolean> {
   const decide = async () =>
     session.isAdministrator(await session.whoami(client)) && !(await listFlags(client)).some(isKhepriEnabled)
@@ -24,8 +27,8 @@ function shouldImport(client: HttpClient): Promise<boolean> {
 }
 
 /**
- * Selects the bindings that need an import, because an interrupted `POST /api/bindings` could break them. It reads
- * `GET /api/feature-flags` once, and on Mnesia each source exchange.
+ * Selects the topic bindings that must be created by importing definitions, because an interrupted `POST /api/bindings`
+ * could break them. It reads `GET /api/feature-flags` once, and on Mnesia each source exchange.
  *
  * Mnesia stores a binding of a topic exchange in two transactions, and the broker skips the second if the request ends
  * early, as when a node is frozen. The binding is then listed, but routes nothing, and deleting it stops another binding
@@ -61,12 +64,16 @@ export async function importTopicBindings(client: HttpClient, bindings: readonly
   )
 }
 
-/** The timeout for the lookups after an interrupted binding request. It is short, because a frozen node may block them too. */
+/**
+ * The timeout for reading the exchange type and the metadata store after a request to create a binding was interrupted. It
+ * is short, because a frozen node that stalled the creation may stall these reads too.
+ */
 const lookupTimeoutMs = 2000
 
 /**
- * Sends a request that creates a binding, and warns if an interruption may have broken it; see `selectBindingsToImport`.
- * This is for callers that cannot import it, which needs the administrator tag and ignores the user's permissions.
+ * Sends a request that creates a binding, and warns if an interruption may have left a topic binding that routes nothing;
+ * see `selectBindingsToImport`. This is for callers that cannot create the binding by importing definitions, since an import
+ * needs the administrator tag and ignores the user's permissions.
  *
  * @param send must pass `outcomeIfLost` as an option of its request
  */

@@ -29,7 +29,10 @@ export interface AlignedListOptions {
   isAscii: boolean
   /** The column definitions, for their display formats. Other columns are printed unchanged. */
   columns: Columns<never>
-  /** The fields that identify a row. Columns that require them are truncated last. */
+  /**
+   * The API fields that identify a row, such as `name`. On a narrow terminal, the columns built from them are truncated
+   * last.
+   */
   keyFields: readonly string[]
   /** Whether the user selected the columns, in which case none is omitted. */
   hasExplicitColumns: boolean
@@ -41,7 +44,10 @@ export interface AlignedListOptions {
 
 /** An output format of --formatter. Both functions return the complete text for stdout, including newlines. */
 export interface Formatter {
-  /** Formats one result, such as a sentence, a term, or an empty list if rabbitmqctl fetches all rows in one call. */
+  /**
+   * Formats a result that is a single value, such as a sentence or an Erlang term. It is also used for an empty list that
+   * rabbitmqctl would return as one value instead of streaming it.
+   */
   formatValue(term: Term, options: FormatOptions): string
   /**
    * Formats the rows of a list, which may be empty, as rabbitmqctl formats a streamed result. The rows may be generated

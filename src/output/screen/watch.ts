@@ -41,7 +41,10 @@ export async function watch(
   }
 }
 
-/** Returns the message of an error after which watching continues, and throws any other error. */
+/**
+ * Returns the message of a ToolError, for --watch to show before it continues. Rethrows a refused login, any error of the
+ * first refresh, and anything that is not a ToolError.
+ */
 function tolerateError(error: unknown, isFirstRun: boolean): string {
   if (isFirstRun || error instanceof LoginRefused || !(error instanceof ToolError)) throw error
   return error.message

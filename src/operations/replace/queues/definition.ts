@@ -24,7 +24,7 @@ export function matchesDefinition(queue: Queue, definition: ResourceDefinition):
   return hasSameFlags && queue.type === type && toCanonicalJson(liveArgs) === toCanonicalJson(desiredArgs)
 }
 
-/** Whether the new queue exists. */
+/** Whether the queue being replaced exists on the broker and already has its new definition (`item.to`). */
 export const isReplaced = ({queue, item}: ItemWithQueue): boolean =>
   queue !== undefined && matchesDefinition(queue, item.to)
 
@@ -32,14 +32,20 @@ export const isReplaced = ({queue, item}: ItemWithQueue): boolean =>
 export const hasOldQueue = (replacement: ItemWithQueue): boolean =>
   replacement.queue !== undefined && !isReplaced(replacement)
 
-/** Describes a queue that need not exist, for computing its policies and limits. */
+/**
+ * Converts a `ResourceDefinition` to a `QueueDefinition`, so that a queue's policies and limits can be computed before it is
+ * declared. The type defaults to `classic`.
+ */
 export const toPlannedQueue = (name: string, definition: ResourceDefinition): QueueDefinition => ({
   ...definition,
   name,
   type: String(definition.arguments['x-queue-type'] ?? 'classic'),
 })
 
-/** Defines the temporary queue of a queue, except for its overflow and members. It dead-letters as the old queue does. */
+/**
+ * Defines the temporary quorum queue that holds the messages of the queue `name` during its replacement, with the same
+ * dead-letter settings. The arguments for overflow and the number of replicas are not included.
+ */
 export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKey}: Retention): QueueDefinition {
   const args = omitUndefined({
     'x-queue-type': 'quorum',

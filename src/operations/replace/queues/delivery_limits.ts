@@ -35,8 +35,8 @@ const maxQueuesPerPolicy = 100
 /**
  * Determines how to keep a replaced queue and its temporary queue from dropping requeued messages at a delivery limit.
  *
- * @returns the plan. `mayDeadLetter` is set if only the old queue is at risk, so that its dead-letter queues may keep the
- *   messages.
+ * @returns a policy that raises the limit, or the risk if none can. `mayDeadLetter` is set if the risk concerns only `queue`
+ *   and not its temporary queue, so that the dropped messages may survive in a dead-letter queue.
  */
 export function planReplacementLimits(
   queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
@@ -61,8 +61,8 @@ export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean 
 }
 
 /**
- * Raises the delivery limits of the quorum queues that are about to be replaced, with copies of their policies. The copies
- * are deleted with the journal. Idempotent.
+ * Raises the delivery limits of the quorum queues that are about to be replaced, so that requeues during the move drop no
+ * messages. It overrides their policies with temporary copies, which are deleted when the replacement ends. Idempotent.
  *
  * @throws ToolError (2) before any change, if a queue may lose messages at a limit that no policy can raise
  */

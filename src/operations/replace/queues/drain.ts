@@ -18,8 +18,8 @@ const drainTimeoutMs = 10_000
 export class CancelledError extends ToolError {}
 
 /**
- * Moves the messages and then the bindings of the old queues to their temporary queues. Once the run is interrupted, the
- * queues that are still untouched fail with CancelledError.
+ * Moves the messages and then the bindings of the queues being replaced to their temporary queues. After SIGINT or SIGTERM,
+ * the replacement of each queue that is still untouched fails with CancelledError.
  */
 export async function drainOldQueues(group: QueueGroup): Promise<void> {
   await group.forEach(group.members.filter(hasOldQueue), async (member) => {
@@ -35,8 +35,8 @@ export async function drainOldQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Waits until the counts of the old quorum queues show that they are empty. The journal may announce the deletion of a
- * quorum queue only after that; see `removeOrphanedQueue`.
+ * Moves messages out of the quorum queues being replaced until they are empty and unused. This must precede recording their
+ * deletion in the journal, because after a crash `removeOrphanedQueue` takes such a record to mean that the queue is empty.
  */
 export async function confirmQuorumQueuesEmpty(group: QueueGroup): Promise<void> {
   const members = group.members.filter((member) => hasOldQueue(member) && member.queue?.type === 'quorum')
@@ -47,7 +47,7 @@ export async function confirmQuorumQueuesEmpty(group: QueueGroup): Promise<void>
  * Moves the messages of an old queue to its temporary queue, if its counts show a ready message. The counts of a quorum
  * queue may be stale.
  *
- * @returns whether the move was disrupted
+ * @returns whether the broker was unavailable or the shovel stalled or failed, so that messages may be left or duplicated
  */
 async function moveListedMessages(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   if (member.queue?.type === 'stream') return false
@@ -97,8 +97,8 @@ export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, moved
 }
 
 /**
- * Deletes the old queues that are unavailable, so that their messages cannot be moved, if the plan allows that. The
- * journal keeps their bindings.
+ * Deletes, with their messages, the old queues that are still unavailable and have `discardsIfUnavailable` set. Their
+ * bindings are first saved in the journal, to be restored on the new queues.
  */
 export async function discardUnavailableQueues(group: QueueGroup): Promise<void> {
   const {client, vhost} = group

@@ -26,21 +26,21 @@ export interface QueueReplacement {
   hasTempQueue?: boolean
   /** Whether the queue needs a temporary queue even if it looks empty and unbound. */
   needsTempQueue?: boolean
-  /**
-   * Whether messages may have been moved into the temporary queue or left there by an earlier run, so that they must be
-   * moved back.
-   */
+  /** Whether the temporary queue may hold messages that must be moved back, from this attempt or from an interrupted one. */
   hasBacklog?: boolean
   /** Whether the old queue has been deleted, even if a rollback has declared it again. */
   wasDeleted?: boolean
   /** Whether another client has deleted the queue or its temporary queue. */
   wasDeletedByOthers?: boolean
   /**
-   * The `clock.now()` time from which the newly declared queues can hold messages safely. A new quorum queue needs a moment
-   * for that.
+   * The `clock.now()` time before which nothing may be moved or bound to the queue that was last declared. In its first
+   * second, a quorum queue may lose everything if the broker is killed.
    */
   durableAt: number
-  /** The `clock.now()` time of the last move out of the old queue. Only a message count from after this time is reliable. */
+  /**
+   * The `clock.now()` time at which messages were last moved from the old queue to its temporary queue. A message count of
+   * the old queue is reliable only if it was refreshed after this time.
+   */
   movedAt: number
 }
 
@@ -69,11 +69,11 @@ type Step = (replacement: QueueReplacement) => Promise<unknown>
  * whose step fails leaves the group, and the others go on.
  */
 export class QueueGroup {
-  /** The queues that have left the group, and why. */
+  /** The queue replacements that have failed, each with its error. Later phases skip them. */
   readonly failures = new Map<QueueReplacement, ToolError>()
   readonly client: HttpClient
   readonly vhost: string
-  /** Called after each successful step. */
+  /** Called each time a step that was passed to `forEach` succeeds for one queue. */
   onStepDone: (replacement: QueueReplacement) => void = () => {}
   readonly #replacements: readonly QueueReplacement[]
 
@@ -86,7 +86,7 @@ export class QueueGroup {
     this.vhost = context.run.journal.vhost
   }
 
-  /** The queues that have not failed. */
+  /** The queue replacements of this group that have not failed so far. */
   get members(): QueueReplacement[] {
     return this.#replacements.filter((replacement) => !this.failures.has(replacement))
   }
@@ -152,8 +152,9 @@ export async function sleepUntil(time: number): Promise<void> {
 }
 
 /**
- * Declares a replaced queue or its temporary queue. Call it within `forEachJournaled`, and move or bind nothing to the queue
- * before `member.durableAt`.
+ * Declares a queue being replaced, or its temporary queue. Call it within `forEachJournaled`, so that a half-declared queue
+ * is found after a crash. Move or bind nothing to the queue before `member.durableAt`, as a new quorum queue may lose
+ * messages until then.
  */
 export async function declareQueue(
   {client, vhost}: QueueGroup,
@@ -177,12 +178,15 @@ export async function declareQueue(
   }
 }
 
-/** The most queues in a group. Larger groups wait less often, but have more temporary queues at a time. */
+/**
+ * The most queues that are replaced together in a `QueueGroup`. They share waits, such as for refreshed message counts, so
+ * larger groups are faster, but need more temporary queues at a time.
+ */
 const maxGroupSize = 100
 
 /**
- * Splits the queues of a run into groups that are replaced together. Queues that may be discarded have groups of their own,
- * so that they are not missing while the messages of others are moved.
+ * Splits queues into groups of at most `size` that are replaced together. Queues with `discardsIfUnavailable` are deleted in
+ * an early phase, so they get separate groups, in order not to stay missing while the messages of other queues are moved.
  */
 export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGroupSize): ReplacementItem[][] {
   return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) =>
@@ -193,8 +197,8 @@ export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGro
 }
 
 /**
- * Returns how many temporary queues may exist at a time: half of what `max-queues` has to spare, so that applications
- * can still declare queues, and at least as many as the preflight check has made sure of.
+ * Returns how many temporary queues may exist at a time: half of what `max-queues` has to spare, so that applications can
+ * still declare queues, but at least `minGroupSize` and at most `maxGroupSize`.
  */
 export async function fetchGroupSize(client: HttpClient, vhost: string): Promise<number> {
   const vhostLimits = await limits.listForVhosts(client, [vhost]).catch(ignoreStatus(401, 403))

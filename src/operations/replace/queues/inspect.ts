@@ -43,8 +43,9 @@ export async function inspectQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Deletes the quorum queues that an interrupted request left half declared or half deleted, and removes the requests
- * from the journal. Must run before any message is moved, because a journaled request marks its queue as empty.
+ * Deletes the quorum queues that an interrupted request left half declared or half deleted, and removes the requests from
+ * the journal. Must run before any message is moved, because a queue with a `pending` request in the journal is assumed to
+ * be empty, and may be deleted after a crash.
  */
 async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<string, Queue>): Promise<void> {
   const pendingMembers = group.members.filter(({item}) => item.pending)
@@ -67,7 +68,10 @@ function toLastRequest(member: QueueReplacement): PendingRequest {
   return request.queue === member.item.name && isReplaced(member) ? {...request, action: 'create'} : request
 }
 
-/** Deletes the policies, exchanges and queues of interrupted moves. Their names start with that of the temporary queue. */
+/**
+ * Deletes the helper policies, exchanges and queues that interrupted message moves have left for the queues of `group`.
+ * Their names start with the name of the respective temporary queue and a hyphen.
+ */
 async function deleteRoutes(group: QueueGroup, queueNames: readonly string[]): Promise<void> {
   const {client, vhost} = group
   const exchangeNames = (await exchanges.list(client, vhost, ['name'])).map(({name}) => name)

@@ -10,11 +10,17 @@ import type {ResourceRef} from '../../state/counts.js'
 
 const defaultReplicaCount = 3
 
-/** Lists the nodes that are down. Users without the monitoring tag see none, and need --allow-data-loss anyway. */
+/**
+ * Lists the names of the nodes that are down. The list is empty for users without the monitoring tag, who cannot see nodes.
+ * This is tolerated, because they need --allow-data-loss to replace a queue in any case.
+ */
 export const listDownNodes = async (client: HttpClient): Promise<string[]> =>
   ((await nodes.listStates(client)) ?? []).filter(({running}) => !running).map(({name}) => name)
 
-/** Returns why a quorum queue must not be deleted and declared again now, as a clause, or `undefined`. */
+/**
+ * Says, as a clause, that a quorum queue has a replica on one of `downNodes`; `undefined` if it has none. If the queue were
+ * deleted and redeclared now, that replica would corrupt the new queue when its node returns.
+ */
 export async function findStaleReplicaRisk(
   client: HttpClient,
   {vhost, name}: ResourceRef,
@@ -29,7 +35,10 @@ export async function findStaleReplicaRisk(
   )
 }
 
-/** Returns the arguments that keep a temporary queue off the nodes that are down. The broker prefers running ones. */
+/**
+ * Returns the arguments that keep the replicas of a temporary quorum queue off nodes that are down. Limiting
+ * `x-quorum-initial-group-size` to the number of running nodes is enough, since the broker chooses those first.
+ */
 export async function fetchReplicaArguments(client: HttpClient): Promise<JsonObject> {
   const states = (await nodes.listStates(client)) ?? []
   const runningCount = states.filter(({running}) => running).length

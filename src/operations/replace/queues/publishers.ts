@@ -8,10 +8,11 @@ import {hasOldQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
- * Creates a check for clients that may publish through the default exchange, and that the plan did not know and so has not
- * blocked. The broker confirms and drops their messages while a queue is missing. The result is cached for five seconds.
+ * Creates a check for clients that may publish through the default exchange, and whose users are not blocked because they
+ * were unknown when the replacement was planned. The broker confirms and drops their messages while a queue is missing. The
+ * result is cached for five seconds.
  *
- * @returns a function that throws ToolError (2) if there is such a client, unless the member may lose messages
+ * @returns a function that throws ToolError (2) if there is such a client, unless the queue's replacement has `allowsLoss`
  */
 export function createPublisherCheck(group: QueueGroup): (member: QueueReplacement) => Promise<void> {
   let latest: {user: Promise<string | undefined>; expiresAt: number} | undefined
@@ -27,7 +28,8 @@ export function createPublisherCheck(group: QueueGroup): (member: QueueReplaceme
 }
 
 /**
- * Checks, before any message is moved, that no unblocked client may publish to the old queues through the default exchange.
+ * Checks, before any message is moved, that all users who may publish through the default exchange are blocked from
+ * connecting. Their messages would be dropped between a queue's deletion and its redeclaration.
  */
 export const assertPublishersBlocked = (group: QueueGroup): Promise<void> =>
   group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group))

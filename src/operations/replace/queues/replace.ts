@@ -42,7 +42,7 @@ const assertOldQueuesAsPlanned = (group: QueueGroup) =>
     if (queue) await assertAsPlanned(group.client, item, queue)
   })
 
-/** The phases in their order, each with the share of a queue's work that is typically done after it. */
+/** The phases of a queue replacement in order, each with the progress (0 to 1) to display once a queue has passed it. */
 const phases = [
   [inspectQueues, 0],
   [assertOldQueuesAsPlanned, 0],
@@ -108,7 +108,10 @@ async function replaceGroup(
   return retries
 }
 
-/** Rolls failed replacements back, and reports each to `onItemDone`: as a success if the new queue exists afterwards. */
+/**
+ * Rolls failed queue replacements back, and reports their errors to `onItemDone`. A queue that already has its new
+ * definition keeps it, gets its messages back, and is reported as a success.
+ */
 async function rollBackAndReport(
   context: GroupContext,
   failures: QueueGroup['failures'],
@@ -128,7 +131,10 @@ async function rollBackAndReport(
   if (incompleteError) throw incompleteError
 }
 
-/** Adds to an error that a stream or a discarded queue is empty after its rollback, because its messages were not moved. */
+/**
+ * Appends "was restored, but is empty" to the error of a rolled-back replacement if the old queue was deleted with its
+ * messages, as a stream or an unavailable queue is.
+ */
 function withLossNote({item, wasDeleted}: QueueReplacement, error: ToolError): ToolError {
   const isLossy = item.from.arguments['x-queue-type'] === 'stream' || item.bindings !== undefined
   if (!isLossy || !wasDeleted || isPartialFailure(error)) return error

@@ -26,7 +26,10 @@ import {moveMemberMessages} from './moves.js'
 /** Moves the messages of a temporary queue back to the replaced queue. `guard` is checked before the shovel starts. */
 type BacklogMover = (member: QueueReplacement, guard: Guard) => Promise<unknown>
 
-/** Says, as a clause, why a redeclared queue would lose messages that its old queue kept; `undefined` if it would not. */
+/**
+ * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue, for example to
+ * a lower `max-length`; `undefined` if it would not.
+ */
 type LossFinder = (member: QueueReplacement) => Promise<string | undefined>
 
 /** Thrown to prevent the start of a shovel whose destination would lose messages. */
@@ -39,7 +42,8 @@ class LossPredicted extends Error {
 
 /**
  * Moves the messages and bindings back from the temporary queues. A replacement fails with LeftoverMessagesError (3) if its
- * queue rejects or would drop messages: the queue gets the bindings, and these messages stay in the temporary queue.
+ * queue rejects or would drop messages. That queue still gets its bindings, and the unmoved messages stay in the temporary
+ * queue.
  *
  * @param moveBacklog moves the messages of one queue, before its bindings are moved
  */
@@ -112,9 +116,10 @@ async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueRe
 }
 
 /**
- * Moves back the messages that reached the temporary queue between the first move and the return of the bindings.
+ * Moves the last messages from a temporary queue to the redeclared queue: those that arrived after its backlog was moved,
+ * while it still had the bindings.
  *
- * @throws LeftoverMessagesError (3) if the queue rejects them
+ * @throws LeftoverMessagesError (3) if the redeclared queue rejects them
  */
 async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement): Promise<void> {
   for (let previousCount = Number.POSITIVE_INFINITY; ; ) {
@@ -146,11 +151,13 @@ function createLeftoverError(
 }
 
 /**
- * Loads the queues that the messages are to return to, and returns a function that tells whether one would lose messages.
- * The plan's check may be outdated: messages may have arrived since, and arguments or policies may have changed.
+ * Loads the queues that are to receive the messages of the temporary queues, and returns a function that tells whether one
+ * would lose messages. The same check during planning may be outdated: messages may have arrived since, and arguments or
+ * policies may have changed.
  *
- * @param destination whether to check the queues that the plan has, or those that were last listed
- * @param candidates the members whose queues to load
+ * @param destination whether to check the queues' new definitions (`planned`), or the queues as last listed on the broker
+ *   (`live`)
+ * @param candidates the replacements whose queues to load
  */
 export async function loadDestinations(
   group: QueueGroup,
@@ -170,7 +177,7 @@ export async function loadDestinations(
 
 interface Destinations {
   destination: 'planned' | 'live'
-  /** The virtual host with the queues that the messages are to return to. */
+  /** The state of the virtual host with the redeclared queues, which are to receive the messages of their temporary queues. */
   state: VhostState
   /** The virtual host as it would be with the old definitions of the replaced queues, for comparing their limits. */
   oldState: VhostState

@@ -17,7 +17,10 @@ import {deleteTemporaryQueues} from './temporary_queue.js'
 
 type Phase = (group: QueueGroup) => Promise<unknown>
 
-/** Waits for the group's shovels, which could otherwise move messages into a temporary queue after it was found empty. */
+/**
+ * The rollback phase that waits for the temporary shovels of the group's queues to end. They could otherwise move messages
+ * into a temporary queue that was found empty and is about to be deleted.
+ */
 const finishMoves: Phase = ({client, members}) =>
   finishPendingMoves(
     client,
@@ -25,8 +28,8 @@ const finishMoves: Phase = ({client, members}) =>
   )
 
 /**
- * Moves messages and bindings back. A queue gets its bindings even if its messages cannot be moved, so that its clients
- * can work again.
+ * The rollback phase that moves messages and bindings back from the temporary queues. A queue gets its bindings even if its
+ * messages cannot be moved, so that its clients can work again.
  */
 const restoreService: Phase = (group) => {
   const {client} = group
@@ -69,10 +72,10 @@ export async function rollBackQueues(
 export type AbortOutcome = 'rolled back' | 'replaced' | 'changed'
 
 /**
- * Rolls back the queues of an interrupted run; see `rollBackQueues`.
+ * Rolls back the queues of an interrupted replacement; see `rollBackQueues`.
  *
- * @param onItemDone gets an error if a queue is unavailable or does not accept the messages
- * @throws LeaseLostError (3) if another run has taken over
+ * @param onItemDone gets an error if a queue is unavailable or does not accept the messages of its temporary queue
+ * @throws LeaseLostError (3) if another rmqctl command has taken over the replacement
  */
 export async function abortQueues(
   run: ReplacementRun,

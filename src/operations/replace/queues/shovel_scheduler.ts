@@ -5,15 +5,16 @@ import type {ShovelOutcome} from '../../messages/move/route.js'
 import {type ChunkOptions, moveChunk} from '../../messages/move/shovel.js'
 import {generateTemporaryName} from '../../temporary.js'
 
-/** How long a shovel runs before the next one may start beside it. */
+/** How long `ShovelScheduler` waits for a shovel to end before it starts the next one concurrently. */
 const headStartMs = 1000
 
 /**
- * Runs the shovels of a run in the way that is fastest for the broker (measured on 4.2.5):
+ * Schedules the temporary shovels of a queue replacement in the way that is fastest for the broker (measured on 4.2.5):
  *
- * - A shovel takes a cluster-wide lock when it starts and when it ends, and backs off for seconds if another one has
- *   it. So short moves run one after the other.
- * - Names are reused; see `ChunkOptions.shovelName`.
+ * - A shovel takes a cluster-wide lock when it starts and when it ends, and backs off for seconds if another one has it. So
+ *   short moves run one after the other.
+ * - Shovel names are reused, because each new name leaves a supervisor behind that slows later shovels; see
+ *   `ChunkOptions.shovelName`.
  */
 export class ShovelScheduler {
   readonly #unusedNames: string[] = []

@@ -22,8 +22,8 @@ import {loadDestinations} from './restore.js'
 export class TemporaryQueueNeededError extends ToolError {}
 
 /**
- * Deletes the old queues and declares the new ones. The default exchange drops messages for a missing queue, so both
- * requests are one step.
+ * Deletes each old queue and immediately declares its successor. These are not separate phases, because the default exchange
+ * drops messages for a queue while it is missing.
  */
 export async function swapQueues(group: QueueGroup): Promise<void> {
   const members = group.members.filter((member) => !isReplaced(member))
@@ -56,8 +56,8 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Returns the request to record in the journal before a queue is deleted and redeclared: the deletion for an old quorum
- * queue, the only type that can be left half deleted, and otherwise the declaration.
+ * Returns the request to record in the journal before a queue is deleted and redeclared, for the clean-up after a crash. It
+ * is `delete` if the old queue is a quorum queue, the only type that can be left half deleted, and otherwise `create`.
  */
 const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   action: queue?.type === 'quorum' ? 'delete' : 'create',
@@ -75,7 +75,12 @@ async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<bo
   return !isBound && isEmptyAndUnused(group, member)
 }
 
-/** Deletes the old queue if a condition holds, which is tested again after a delay. @returns whether it is deleted */
+/**
+ * Deletes the queue being replaced if `condition` holds. If a retry or a rate limiter delays the request, `condition` is
+ * tested again.
+ *
+ * @returns whether the queue was deleted
+ */
 async function deleteIf(
   group: QueueGroup,
   member: QueueReplacement,
@@ -90,8 +95,8 @@ async function deleteIf(
 }
 
 /**
- * Declares the new queue. If that fails, declares the old queue at once, because the rollback begins only when the
- * group is done.
+ * Declares a deleted queue with its new definition. If that fails, redeclares it with the old one at once, since it would
+ * otherwise be missing until the rollback, which waits for the rest of the `QueueGroup`.
  */
 async function declareNewQueue(group: QueueGroup, member: QueueReplacement, node: string | undefined): Promise<void> {
   const {name, from, to} = member.item
