@@ -127,7 +127,12 @@ async function emulateRabbitmqadmin(
   return withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
 }
 
-/** Runs the node's real CLI tool if `via` has started rmqctl in its place. @returns whether it has done so */
+/**
+ * Runs RabbitMQ's real CLI tool if another rmqctl meant to start that tool for `--via`, but reached a link to rmqctl with
+ * the tool's name, such as `rabbitmqctl`.
+ *
+ * @returns whether the real tool was run
+ */
 async function passOnIfDelegated(context: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
   if (!tool.isCompatibilityMode) return false
   const linkCount = countDelegations(context.env) || Number(hasMarkerFlags(tool.name, argv))

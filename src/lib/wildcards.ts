@@ -6,7 +6,10 @@ export function wildcardsToRegExp(pattern: string): RegExp {
   return new RegExp(`^${escaped.replaceAll('*', '.*').replaceAll('?', '.')}$`, 'su')
 }
 
-/** Returns a sentence with the equivalent --match if a name looks like a wildcard pattern or a regular expression. */
+/**
+ * Returns advice to use `--match`, with the equivalent pattern, if a name looks like a wildcard pattern such as `tmp.*` or a
+ * regular expression. Otherwise returns `undefined`.
+ */
 export function suggestMatch(name: string): string | undefined {
   if (!/[*?]|^\^/.test(name)) return undefined
   const isRegExp = /^\^|^\.\*|\\|\$$/.test(name)

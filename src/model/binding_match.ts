@@ -57,8 +57,8 @@ function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
 }
 
 /**
- * Returns whether a binding of an exchange of this type matches messages. It possibly does if the type is unknown, or
- * if the budget is exhausted.
+ * Returns whether a binding of an exchange of `type` matches `messages`. The result is `possibly` if rmqctl does not know
+ * the rules of that type, or if `budget`, the limit on the work of comparing long topic keys, is used up.
  *
  * @see https://www.rabbitmq.com/docs/exchanges
  */

@@ -23,7 +23,10 @@ export interface Feature extends VersionRange {
    * version.
    */
   endpoint?: RegExp
-  /** Whether only the API lacks the feature, so that the node's CLI tool can take over. */
+  /**
+   * Whether the versions outside the range lack only the HTTP API for the feature, so that `--via` can run the command with
+   * the node's CLI tool instead.
+   */
   isApiOnly?: true
 }
 
@@ -269,13 +272,16 @@ export const features = {
   queueMasterLocator: {description: 'the setting queue-master-locator', before: '4.3', source: 'seen on 4.3.6'},
 } as const satisfies Record<string, Feature>
 
-/** All that differs between versions: the features, the behaviour of the broker, and the output of its CLI tools. */
+/**
+ * The differences between RabbitMQ versions: `features`, the behaviour of the broker, and the output of its CLI tools
+ * (`cli…`). The comment of each entry is true for the versions in its range.
+ */
 const capabilities = {
   ...features,
 
   /** Exported password hashes are MD5, and do not name their algorithm. */
   md5Exports: {since: '3.0', before: '3.6', source: 'release notes of 3.6.0'},
-  /** The API's 404 for an unknown path has the same HTTP headers as its other responses. */
+  /** The API's 404 for an unknown path has RabbitMQ's usual headers, such as `Vary: origin`, unlike a 404 from a proxy. */
   markedUnknownPaths: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
   /** An administrator can access the objects of a virtual host without permissions in it. */
   administratorAccess: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
@@ -301,7 +307,7 @@ const capabilities = {
   bindingsOfDownQueues: {since: '3.13', source: 'seen on 3.10.8 and 3.13.7'},
   /** Dead letters have the header `x-last-death-queue`. */
   lastDeathHeaders: {since: '3.13', source: 'mc.erl'},
-  /** The units `k`, `M` and `G` are powers of 1000. */
+  /** In a size such as `--max-length-bytes 5G`, the units `k`, `M` and `G` are powers of 1000 instead of 1024. */
   decimalSizeUnits: {since: '3.13', source: 'rabbit_resource_monitor_misc.erl'},
   /** Quorum queues have a delivery limit of 20 unless another is set, and -1 means none. */
   defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
@@ -331,7 +337,7 @@ const capabilities = {
   authorizedPassiveDeclares: {since: '4.2.6', source: 'rabbit_channel.erl'},
   /** Any permission suffices for a passive declare, not only `configure`. */
   passiveDeclaresWithAnyPermission: {since: ['4.2.7', '4.3.1'], source: 'rabbit_channel.erl'},
-  /** Arguments and policy keys of other queue types are rejected instead of ignored. */
+  /** A queue rejects arguments and policy keys that are meant for another queue type, instead of ignoring them. */
   strictQueueArguments: {since: '4.3', source: 'seen on 4.3.6'},
   /** Quorum queues accept consumers that have set a global prefetch limit. */
   globalPrefetchOnQuorumQueues: {since: '4.3', source: 'seen on 4.3.6'},
@@ -347,7 +353,7 @@ const capabilities = {
   quorumRedeliverySettings: {since: '4.3', source: 'rabbit_quorum_queue.erl'},
   /** The consumer timeout also applies to classic queues. */
   classicConsumerTimeout: {before: '4.3', source: 'release notes of 4.3.0'},
-  /** Connections are listed without statistics too. */
+  /** `GET /api/connections` lists connections even if statistics are disabled. */
   trackedConnections: {before: '4.3', source: 'rabbit_mgmt_wm_connections.erl'},
   /** A request for a channel fails with 400 whenever statistics are disabled. */
   channelsNeedStatistics: {before: '4.3', source: 'seen on 4.3.6'},
@@ -371,25 +377,28 @@ const capabilities = {
   cliSortsVhostTags: {since: ['3.10.19', '3.11.10'], source: 'rabbit_vhost.erl'},
   /** `report` lists the operator policy and the effective policy of queues. */
   cliPolicyColumns: {since: ['3.9.27', '3.10.13', '3.11.5'], source: 'deps/rabbitmq_cli'},
-  /** The error for invalid JSON quotes the text. */
+  /** rabbitmqctl's error for an invalid JSON argument, such as a policy definition, quotes that argument. */
   cliQuotesInvalidJson: {since: '3.11', source: 'rabbit_policy.erl'},
   /** The CLI tools no longer describe the super stream commands as experimental. */
   cliStableSuperStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
   /** The output of `await_online_quorum_plus_one` mentions streams as well as quorum queues. */
   cliWaitsForStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
-  /** An unknown queue is reported as `Object … was not found` (65). */
+  /** The CLI tools report an unknown queue as `Object … was not found` (exit code 65) instead of `not_found`. */
   cliObjectNotFound: {since: '3.11.16', source: 'deps/rabbitmq_cli'},
   /** The output of `import_definitions` advises the user to check the node's logs. */
   cliImportAdvice: {since: ['3.11.27', '3.12.11'], source: 'deps/rabbitmq_cli'},
   /** The output of `check_if_node_is_quorum_critical` mentions streams as well as quorum queues. */
   cliChecksStreams: {since: '3.12', source: 'deps/rabbitmq_cli'},
-  /** `check_port_connectivity` explains how it resolves the address. */
+  /** Without `--address`, the banner of `check_port_connectivity` includes `using hostname resolution`. */
   cliNamesAddress: {since: '3.12', source: 'deps/rabbitmq_cli'},
   /** Deleting an unknown user, or its permissions, is not an error. */
   cliIgnoresMissingUsers: {since: '3.12', source: 'rabbit_auth_backend_internal.erl'},
-  /** Errors quote text as `~c"text"`. This follows the version of Elixir that a package was built with. */
+  /**
+   * Errors of the CLI tools quote Erlang strings as `~c"text"`. This depends on the Elixir version that RabbitMQ was built
+   * with.
+   */
   cliSigils: {since: '3.12', source: 'seen on 3.10.8 and 3.12.13'},
-  /** An unmet condition of `delete_queue` is an AMQP error instead of a usage error. */
+  /** `delete_queue` reports an unmet `--if-empty` or `--if-unused` as an AMQP error instead of a usage error. */
   cliAmqpErrors: {since: '3.12.5', source: 'deps/rabbitmq_cli'},
   /** The lists of stream clients have the column `node`. */
   cliStreamNodeColumn: {since: '3.12.7', source: 'deps/rabbitmq_stream'},
@@ -415,11 +424,11 @@ const capabilities = {
   cliSockets: {before: '4.0', source: 'deps/rabbitmq_cli'},
   /** `status` shows node tags. */
   cliNodeTags: {since: '4.0.4', source: 'deps/rabbitmq_cli'},
-  /** `delete_member` has its own message for a classic queue. */
+  /** The error of `delete_member` for a classic queue says `delete members from` instead of `add members to`. */
   cliDeleteMemberMessage: {since: '4.0.8', source: 'deps/rabbitmq_cli'},
   /** `delete_queue` reports an unknown queue as `No such queue was found`. */
   cliNoSuchQueue: {since: '4.1', source: 'deps/rabbitmq_cli'},
-  /** `check_certificate_expiration` says that it checks all certificates. */
+  /** The banner of `check_certificate_expiration` includes `for all certificates`. */
   cliAllCertificates: {since: '4.1', source: 'deps/rabbitmq_cli'},
   /** `check_local_alarms` does nothing. */
   cliNoLocalAlarms: {since: '4.3', source: 'deps/rabbitmq_cli'},
@@ -442,8 +451,8 @@ export type Capability = keyof typeof capabilities
 export type Versions = string | readonly string[]
 
 /**
- * Whether all the given RabbitMQ versions, such as those of a cluster's nodes, have a capability. A version that is newer
- * than the table has the newest known behaviour.
+ * Whether all the given RabbitMQ versions, such as those of a cluster's nodes, have a capability. A version newer than any
+ * in `capabilities` is assumed to have the newest known behaviour.
  */
 export const supports = (versions: Versions, capability: Capability): boolean =>
   [versions].flat().every((version) => isInRange(version, capabilities[capability]))
@@ -469,7 +478,10 @@ export function describeMissing(versions: Versions, name: FeatureName): string |
   return `RabbitMQ ${version} does not have ${description}, ${history}`
 }
 
-/** Returns the error (69) for the first of the features that one of the versions lacks, or `undefined`. */
+/**
+ * Returns an error (exit code 69) for the first feature in `names` that any of the RabbitMQ `versions` lacks, or
+ * `undefined`.
+ */
 export function findUnsupportedError(versions: Versions, names: readonly FeatureName[]): ToolError | undefined {
   for (const name of names) {
     const reason = describeMissing(versions, name)
@@ -478,11 +490,11 @@ export function findUnsupportedError(versions: Versions, names: readonly Feature
   return undefined
 }
 
-/** Lists the features that a path such as `/api/user-limits` needs, the newest first. */
+/** Lists the version-dependent RabbitMQ features that an API path such as `/api/user-limits` needs, the newest first. */
 export const listFeaturesOfPath = (path: string): FeatureName[] =>
   (Object.keys(features) as FeatureName[]).filter((name) => (features[name] as Feature).endpoint?.test(path)).reverse()
 
-/** Whether the tests run on a version of the same series. */
+/** Whether `testedVersions` has a RabbitMQ version of the same release series, such as 4.2, as `version`. */
 export const isTested = (version: string): boolean => testedVersions.map(seriesOf).includes(seriesOf(version))
 
 /** Returns the release series of a version, such as `4.3` for `4.3.6`. */
@@ -492,7 +504,10 @@ export const seriesOf = (version: string): string => version.split('.', 2).join(
 export const sortVersions = (versions: Iterable<string>): string[] =>
   [...versions].sort((a, b) => Number(isAtLeast(a, b)) - Number(isAtLeast(b, a)))
 
-/** Whether a version is at least another: `isAtLeast('4.0.5', '3.12')` is true. For the upgrade rules only. */
+/**
+ * Whether a version is at least another: `isAtLeast('4.0.5', '3.12')` is true. Only the rules of `check_upgrade` may import
+ * it; other code tests for a named capability.
+ */
 export const isAtLeast = (version: string, minVersion: string): boolean => toSortKey(version) >= toSortKey(minVersion)
 
 /** Returns a key by which versions sort. It ignores pre-release suffixes: `4.3.0-rc.1` counts as 4.3.0. */

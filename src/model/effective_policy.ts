@@ -8,7 +8,10 @@ import type {NamedPolicy, Policy} from './policy.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
 export type PolicyTarget = ({queue: string; type: string} | {exchange: string}) & {
-  /** The policy that the broker reports for the object. It comes first among those of equal priority. */
+  /**
+   * The name of the policy that the broker reports for the queue or exchange. If several matching policies have equal
+   * priority, this one is listed first.
+   */
   reported?: string | null | undefined
 }
 
@@ -27,8 +30,8 @@ export interface EffectivePolicy {
 }
 
 /**
- * Determines the policy and operator policy that the broker applies to a queue or an exchange, and their merged
- * definition. If the result is ambiguous, returns the first of `resolvePossiblePolicies`.
+ * Determines the policy and operator policy that the broker applies to a queue or an exchange, and their merged definition.
+ * If policies of equal priority match, returns the first result of `resolvePossiblePolicies`.
  *
  * @throws ToolError (65) if the result depends on a pattern that cannot be evaluated
  * @see https://www.rabbitmq.com/docs/policies
@@ -39,7 +42,10 @@ export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules)
   return resolvePossiblePolicies(target, rules)[0] as EffectivePolicy
 }
 
-/** Returns a policy or operator policy that may apply to the target but whose pattern cannot be evaluated, if any. */
+/**
+ * Returns a policy or operator policy that may apply to a queue or an exchange, but whose pattern rmqctl cannot evaluate,
+ * because it has no JavaScript equivalent or is too slow. `undefined` if there is none.
+ */
 export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
   findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
   findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
@@ -128,7 +134,10 @@ interface CompiledPolicies {
 
 const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicies>()
 
-/** Sorts and compiles policies. The result is cached, so that a virtual host has one time limit for all its queues. */
+/**
+ * Sorts policies by descending priority and compiles their patterns. The result is cached, so that all queues of a virtual
+ * host share one time limit for pattern matching.
+ */
 const compilePolicies = (policies: readonly NamedPolicy[]): CompiledPolicies =>
   getOrCompute(compiledPolicyCache, policies, () => {
     const sorted = policies.toSorted(byPriority)
@@ -139,7 +148,10 @@ const compilePolicies = (policies: readonly NamedPolicy[]): CompiledPolicies =>
 const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
   Number(b.priority) - Number(a.priority) || compareBytes(a.name, b.name)
 
-/** Whether a policy can apply to this type of object, regardless of its name. */
+/**
+ * Whether a policy would apply to a queue or an exchange if its pattern matched: `apply-to` covers the object, and for a
+ * queue, the queue type supports all keys of the policy.
+ */
 export const isApplicable = (target: PolicyTarget, policy: NamedPolicy, version: string): boolean =>
   matchesApplyTo(target, policy) &&
   ('exchange' in target || findUnsupportedSettings(policy, target.type, version).length === 0)
@@ -236,7 +248,10 @@ const selectorSettings = 'selector-fields selector-field-max-bytes'
 const classicOnlySettings =
   'max-priority queue-mode queue-master-locator ha-mode ha-params ha-sync-mode ha-sync-batch-size ha-promote-on-shutdown ha-promote-on-failure'
 
-/** Policy keys, separated by spaces, that a queue type does not support: always, or `with` or `without` a capability. */
+/**
+ * Policy keys, separated by spaces, that a queue type does not support. The entry holds for all RabbitMQ versions, or only
+ * for those that have the capability in `with`, or lack the one in `without`.
+ */
 interface UnsupportedSettings {
   keys: string
   with?: Capability

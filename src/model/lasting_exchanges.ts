@@ -6,9 +6,9 @@ import type {Binding, Exchange} from './topology.js'
 // a task. rmqctl therefore delivers messages to a queue through its lasting exchange, which it does not delete.
 
 /**
- * The properties of a lasting exchange, through which rmqctl delivers messages to one queue. A fanout exchange keeps
- * routing keys, and sends no copies for a `CC` header. It is auto-deleted with its queue, so that a shovel then fails
- * and its messages stay in the source.
+ * The properties of a lasting exchange (`QUEUE.rmqctl`), through which rmqctl delivers messages to one queue. A fanout
+ * exchange keeps routing keys, and sends no copies for a `CC` header. It is auto-deleted with its queue, so that a shovel
+ * that publishes to it then fails and leaves the messages in its source queue.
  */
 export const lastingExchangeProperties = {
   type: 'fanout',
@@ -22,7 +22,10 @@ export const lastingSuffix = '.rmqctl'
 
 const maxNameBytes = 255
 
-/** The most characters of a queue name in a hashed exchange name. Even at four bytes each, the hash and the suffix fit. */
+/**
+ * How many characters of a queue's name begin the hashed alternative to the exchange name `QUEUE.rmqctl`. Even at four bytes
+ * each, they fit into AMQP's 255 bytes together with the hash and the suffix.
+ */
 const maxPrefixLength = 50
 
 type BindingEnds = Pick<Binding, 'source' | 'destination' | 'destination_type'>
@@ -63,8 +66,8 @@ export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): S
 
 /**
  * Returns a function that chooses the exchange through which rmqctl delivers to a queue, such as `orders.rmqctl`: an
- * existing one that leads nowhere else, or else a name that is free. Its result is `undefined` if other exchanges have all
- * the names.
+ * existing one that is bound to nothing else, or else a name that is free. Its result is `undefined` if other exchanges have
+ * taken every name from `listLastingNames`.
  */
 export function createLastingChooser({exchanges, bindings}: ExchangeTopology): (queue: string) => string | undefined {
   const exchangesByName = new Map(exchanges.map((exchange) => [exchange.name, exchange]))

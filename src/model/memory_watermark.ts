@@ -40,10 +40,11 @@ export function findCurrentWatermark(
 }
 
 /**
- * Infers the total memory of a node, which the API does not report. It is this machine's memory if the limit is a round
- * fraction of that, and otherwise a whole number of pages.
+ * Infers the total memory of a node, which the API does not report, from its memory limit. The total is this machine's
+ * memory (`localBytes`) if the limit is a round fraction of that, and otherwise `limitBytes / fraction`, rounded to whole
+ * pages.
  *
- * @returns one size, or none if the limit is so round that it was probably set in bytes
+ * @returns one size, or none if the limit is a whole number of MB or MiB, and so was probably set in bytes
  */
 function inferTotalBytes(fraction: number, limitBytes: number, localBytes: number): number[] {
   const localFraction = Number((limitBytes / localBytes).toFixed(3))
@@ -52,7 +53,10 @@ function inferTotalBytes(fraction: number, limitBytes: number, localBytes: numbe
   return [Math.round(limitBytes / fraction / pageBytes) * pageBytes]
 }
 
-/** Lists the decimal and the binary reading of a size such as `"2G"`. The node's limit tells which one applies. */
+/**
+ * Converts a size such as `"2G"` to bytes in both ways, with powers of 1000 and of 1024. The caller compares the results
+ * with the memory limit that the node reports.
+ */
 function parseBytes(term: Term | undefined): number[] {
   if (typeof term === 'number') return [term]
   const [, digits, prefix = ''] = /^(\d+)([kmgtp]?)i?b?$/.exec(termToString(term)?.toLowerCase() ?? '') ?? []

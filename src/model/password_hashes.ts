@@ -21,7 +21,10 @@ export function matchesStoredHash(password: string, {password_hash, hashing_algo
   return hash.length === storedHash.length - 4 && timingSafeEqual(hash, storedHash.subarray(4))
 }
 
-/** Whether any password can match a user's hash. The broker accepts other algorithm names and lengths without a check. */
+/**
+ * Whether a user's `password_hash` has the right length for its `hashing_algorithm`, so that some password can match it. The
+ * broker stores a wrong length or an unknown algorithm without complaint.
+ */
 export function isWellFormedHash({password_hash, hashing_algorithm}: JsonObject): boolean {
   const name = String(hashing_algorithm ?? 'rabbit_password_hashing_sha256')
   const {length} = Buffer.from(String(password_hash ?? ''), 'base64')

@@ -1,4 +1,7 @@
-/** How Kubernetes pods relate to node names. The operator and the Helm charts all begin a node's host with its pod. */
+/**
+ * Maps between Kubernetes pods and node names. With the Cluster Operator and the Helm charts, a node's host name begins with
+ * the name of its pod, as in `rabbit@mq-0.mq-headless.prod`.
+ */
 
 /**
  * The fields of a Kubernetes pod that rmqctl reads. Source:

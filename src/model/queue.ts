@@ -2,8 +2,9 @@ import type {JsonObject} from '../lib/json.js'
 import type {PollCounters} from './polling.js'
 
 /**
- * Marks a queue whose counts, if it has any, come from the statistics and so are seconds old: `always` before RabbitMQ
- * 3.8, and `blocked` while an unresponsive queue blocks the only request that has its current counts.
+ * The key of a property that marks a queue whose counts come from the statistics, and so are seconds old. Its value is the
+ * reason: `always` before RabbitMQ 3.8, or `blocked` if an unresponsive queue blocks the listing with current counts
+ * (`enable_queue_totals`).
  */
 export const countsFromStatistics = Symbol('countsFromStatistics')
 

@@ -53,6 +53,9 @@ const capabilitiesBySetting: readonly [RegExp, Capability][] = [
   [/^(x-)?(delayed-retry-(type|min|max)|consumer-disconnected-timeout)$/, 'quorumRedeliverySettings'],
 ]
 
-/** Whether a setting is newer than a RabbitMQ version, which ignores it as an argument and rejects it in a policy. */
+/**
+ * Whether a queue setting was introduced after RabbitMQ `version`. That version ignores the setting as a queue argument, and
+ * rejects it in a policy.
+ */
 export const isNewerSetting = (name: string, version: string): boolean =>
   capabilitiesBySetting.some(([pattern, capability]) => !supports(version, capability) && pattern.test(name))

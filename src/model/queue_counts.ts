@@ -45,13 +45,16 @@ export const hasNoReplica = ({type, state, online}: Availability): boolean =>
   type === 'quorum' && state === 'down' && online?.length === 0
 
 /**
- * The advice for a quorum queue without a running replica, without a full stop. The API does not tell whether the queue
- * has ever had messages.
+ * The advice for a quorum queue without a running replica, without a full stop. It offers both deletion and a restart,
+ * because the API does not tell whether the queue has ever had messages.
  */
 export const noReplicaAdvice =
   'If its declaration was interrupted, delete it and declare it again; otherwise restart its nodes'
 
-/** Corrects the state of an unavailable queue that still reports `running`. */
+/**
+ * Changes the state `running` to `minority`. Call it only for an unavailable queue: a quorum queue that has lost its
+ * majority may still report `running`.
+ */
 export const withOutageState = (queue: Queue): Queue =>
   queue.state === 'running' ? {...queue, state: 'minority'} : queue
 

@@ -4,7 +4,7 @@ import type {FeatureName} from './capabilities.js'
 // Finds the features that the settings of an object need. An older broker accepts and ignores most settings that it
 // does not know, so they have to be checked before the request.
 
-/** The feature that each value of a queue argument needs. */
+/** The version-dependent RabbitMQ feature that each value of a queue argument needs. */
 const featuresByArgument: Partial<Record<string, Partial<Record<string, FeatureName>>>> = {
   'x-queue-type': {quorum: 'quorumQueues', stream: 'streams'},
   'x-overflow': {'reject-publish': 'rejectPublish', 'reject-publish-dlx': 'rejectPublishDlx'},
@@ -13,17 +13,17 @@ const featuresByArgument: Partial<Record<string, Partial<Record<string, FeatureN
   'x-queue-version': {2: 'classicQueueVersions'},
 }
 
-/** Lists the features that a queue with these arguments needs. */
+/** Lists the version-dependent RabbitMQ features, such as `streams`, that a queue with these arguments needs. */
 export function listQueueFeatures(args: JsonObject): FeatureName[] {
   const names = Object.entries(args).flatMap(([name, value]) => featuresByArgument[name]?.[String(value)] ?? [])
   return args['x-queue-type'] === 'quorum' && 'x-message-ttl' in args ? [...names, 'quorumMessageTtl'] : names
 }
 
-/** Lists the features that a binding with these arguments needs. */
+/** Lists the version-dependent RabbitMQ features that a binding with these arguments needs. */
 export const listBindingFeatures = (args: JsonObject): FeatureName[] =>
   String(args['x-match']).endsWith('-with-x') ? ['matchingOfXHeaders'] : []
 
-/** Lists the features that a policy or an operator policy needs. */
+/** Lists the version-dependent RabbitMQ features that a policy or an operator policy needs. */
 export function listPolicyFeatures(applyTo: Json | undefined, definition: JsonObject): FeatureName[] {
   const names = listQueueFeatures(
     Object.fromEntries(Object.entries(definition).map(([key, value]) => [`x-${key}`, value])),
@@ -38,7 +38,7 @@ interface VhostFields {
   protected_from_deletion?: Json | undefined
 }
 
-/** Lists the features needed to create a virtual host with these fields, or to update them. */
+/** Lists the version-dependent RabbitMQ features needed to create a virtual host with these fields, or to update them. */
 export function listVhostFeatures(fields: VhostFields, action: 'create' | 'update'): FeatureName[] {
   const {description, tags, default_queue_type: type, protected_from_deletion: isProtected} = fields
   const names: FeatureName[] = isProtected === true ? ['deletionProtection'] : []
@@ -60,7 +60,7 @@ const featuresByComponent: Partial<Record<string, FeatureName>> = {
 const toObject = (value: Json | undefined): JsonObject => (isObject(value) ? value : {})
 
 /**
- * Lists the features needed to create an object.
+ * Lists the version-dependent RabbitMQ features needed to create an object.
  *
  * @param category its list in a definitions file, such as `queues`
  * @param item the object in the format of such a file

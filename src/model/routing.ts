@@ -42,14 +42,17 @@ export interface Route {
   via: 'binding' | 'alternate-exchange'
   /** The binding that the step follows. Absent for an alternate exchange, and for a queue whose bindings are unknown. */
   binding?: Pick<Binding, 'routing_key' | 'arguments'> | undefined
-  /** The policy that sets the alternate exchange. */
+  /** For a step to an alternate exchange, the name of the policy that sets that exchange, if a policy does. */
   policy?: string | undefined
-  /** Whether all of the messages that reach the source take this step. */
+  /** Whether this step's source exchange passes all of the traced messages that it receives to this destination. */
   isCertain: boolean
   /** The type of the destination exchange. */
   type?: string
   routes?: Route[]
-  /** Why an exchange has no `routes`: it is an ancestor, appears earlier in the tree, or does not exist. */
+  /**
+   * Why the trace stops at this destination exchange: the messages have already passed it (`cycle`), an earlier branch shows
+   * it (`repeated`), or it does not exist (`missing`).
+   */
   end?: 'cycle' | 'repeated' | 'missing'
 }
 
@@ -59,7 +62,7 @@ interface Hop {
   targets: {name: string; isQueue: boolean; isCertain: boolean; binding?: Route['binding']}[]
   /** Whether each message matches at least one binding. */
   isAlwaysMatched: boolean
-  /** The alternate exchange, if messages may get there. */
+  /** The name of the exchange's alternate exchange, if it has one and some of the messages may match no binding. */
   alternate: string | undefined
   /** Whether the exchange has a policy that the user cannot see, which may set an alternate exchange. */
   hasUnknownPolicy: boolean
@@ -73,7 +76,10 @@ const toBindingKey = (binding: JsonObject) =>
 /** The most bindings of an exchange that are compared one by one. With more, searching a trie is cheaper. */
 const maxUnindexedBindings = 4
 
-/** The most routes that `Routing` caches. A route takes about a kilobyte, and there may be one for every binding. */
+/**
+ * The most results that `Routing` caches, each for one exchange and set of messages. A result takes about a kilobyte, and
+ * there may be one for every binding.
+ */
 const maxCachedRoutes = 500
 
 /**
@@ -129,8 +135,8 @@ export class Routing {
   }
 
   /**
-   * Whether an exchange, and all exchanges that it leads to, have the same types, alternate exchanges and binding
-   * objects in another routing.
+   * Whether `exchange`, and all exchanges that it leads to, have the same types, alternate exchanges and bindings in this
+   * `Routing` and in `other`. Bindings are compared by reference.
    */
   hasRoutesOf(other: Routing, exchange: string): boolean {
     const isSame = (name: string) =>
@@ -192,7 +198,7 @@ export class Routing {
     return expand(exchange, [exchange])
   }
 
-  /** Whether messages published to an exchange may reach a queue if it were bound to `source` with a key. */
+  /** Whether messages published to `exchange` may reach the exchange `source`, and match a new binding there with `key`. */
   mayMatchNewBinding(exchange: string, messages: Messages, source: string, key: string): boolean {
     const type = this.#exchanges.get(source)?.type
     if (type === undefined || !this.#follow(exchange, messages).has(source)) return false
@@ -237,7 +243,7 @@ export class Routing {
     )
   }
 
-  /** Whether an exchange is the source of the same binding objects in another routing. */
+  /** Whether the exchange `source` has the same bindings, compared by reference, in this `Routing` and in `other`. */
   #hasBindingsOf(other: Routing, source: string): boolean {
     const own = this.#bySource.get(source) ?? []
     const others = other.#bySource.get(source) ?? []

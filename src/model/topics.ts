@@ -69,7 +69,10 @@ function walk(left: Words, right: Words, listSteps: (left?: string, right?: stri
   return false
 }
 
-/** The most words of a key that the trie indexes. The rest counts as `#`, which bounds the cost of a search. */
+/**
+ * The most words of a routing key or topic pattern that `TopicTrie` indexes. The rest counts as `#`, which bounds the cost
+ * of a search.
+ */
 const maxIndexedWords = 8
 
 const toIndexedWords = (key: string): Words => {
@@ -90,7 +93,10 @@ export class TopicTrie<T> {
     node.#items.push(item)
   }
 
-  /** Returns the items whose key overlaps a key or a pattern, and possibly a few others. */
+  /**
+   * Returns the stored values whose routing key or topic pattern can match the same message as `key`. The result may include
+   * false positives, so callers must still match each one.
+   */
   findCandidates(key: string): T[] {
     // Iterating over a Set also visits the elements added during the iteration.
     const withEmptyMatches = (nodes: Set<TopicTrie<T>>, isHash: boolean) => {

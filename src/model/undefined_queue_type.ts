@@ -9,7 +9,8 @@ export const hasUndefinedQueueType = (args: Json | undefined): boolean =>
 
 /**
  * Whether a virtual host, from the API or an export, stores the string `undefined` as its default queue type. Only
- * `metadata` is read, because the top-level field has that value even if nothing is stored. On 4.0, so does `metadata`.
+ * `metadata` is read, because the top-level field has that value even if nothing is stored. On RabbitMQ 4.0, `metadata` has
+ * the same flaw, so the result may be a false positive.
  */
 export const hasUndefinedDefaultType = ({metadata}: {metadata?: unknown}): boolean =>
   isObject(metadata) && metadata.default_queue_type === 'undefined'

@@ -18,7 +18,7 @@ export interface Volume {
 export const unknownVolume: Volume = {messages: 'unknown', bytes: 'unknown'}
 export const emptyVolume: Volume = {messages: 0, bytes: 0}
 
-/** Adds volumes. A sum is unknown if one of its terms is. */
+/** Adds up message counts and sizes in bytes. A sum is unknown if one of its terms is. */
 export const sumVolumes = (volumes: readonly Volume[]): Volume => ({
   messages: sumOf(volumes.map(({messages}) => messages)),
   bytes: sumOf(volumes.map(({bytes}) => bytes)),
@@ -41,8 +41,8 @@ export interface VhostFacts {
   /** Measured message counts and sizes, by queue name. They are more recent than the counts in `queues`. */
   volumes?: ReadonlyMap<string, Volume>
   /**
-   * The result of checking each quorum queue for traffic: `idle` (its count is exact), `active` (it was in use while being
-   * counted) or `unchecked` (deliberately skipped).
+   * Whether each quorum queue, by name, had traffic while its messages were counted: `idle` (no, so the count is exact),
+   * `active` (yes, so it may be wrong) or `unchecked` (the test for traffic was skipped).
    */
   activity?: ReadonlyMap<string, 'idle' | 'active' | 'unchecked'>
   /** The runtime parameters that define federation upstreams and their sets. */
@@ -94,8 +94,8 @@ export class VhostState {
   }
 
   /**
-   * Whether this state is a result of `other.withChanges`, and the changes leave the routes and queues of an exchange
-   * alone.
+   * Whether this state is a result of `other.withChanges`, and the changes affect neither how `exchange` routes messages nor
+   * the queues that it reaches.
    */
   hasRoutesOf(other: VhostState, exchange: string): boolean {
     if (this.#origin !== other) return false
@@ -110,8 +110,8 @@ export class VhostState {
   }
 
   /**
-   * Returns a queue, or `undefined` if it does not exist. A predicted state has the same record object unless the queue
-   * is replaced.
+   * Returns a queue, or `undefined` if it does not exist. A state from `withChanges` returns the same object as the original
+   * state unless the queue is replaced, so `!==` detects a replacement.
    */
   findQueue(name: string): QueueRecord | undefined {
     const {queues, hasAllQueues} = this.facts
@@ -144,8 +144,8 @@ export class VhostState {
   }
 
   /**
-   * Returns the retention settings of a queue under the first policy that may apply. A decision about safety must consider
-   * all `possibleRetentions`.
+   * Returns the retention settings of a queue. If several policies may apply, as with equal priorities, it uses the first;
+   * to decide whether messages may be lost, use `possibleRetentions` instead.
    */
   retention(name: string): Retention {
     return this.possibleRetentions(name)[0] as Retention
@@ -193,7 +193,7 @@ export class VhostState {
     return this.volume(name).messages === 0 && this.facts.activity?.get(name) !== 'active'
   }
 
-  /** Counts the consumers of a queue. New ones appear within five seconds. */
+  /** Returns the loaded number of consumers of a queue. The broker takes up to five seconds to report a new consumer. */
   consumers(name: string): Count {
     return this.facts.consumers?.get(name) ?? this.#throwNotLoaded(`the consumers of '${name}'`)
   }
@@ -205,7 +205,10 @@ export class VhostState {
     return next
   }
 
-  /** Returns a state whose consumer counts come from `listClients`, so that polling clients can count as consumers. */
+  /**
+   * Returns a state whose consumer counts come from `listClients`, so that clients that poll with `basic.get` can count as
+   * consumers.
+   */
   withConsumers(listClients: (queue: string) => readonly unknown[] | undefined): VhostState {
     return this.withFacts({consumers: new Map(this.queues.map(({name}) => [name, listClients(name)?.length ?? 0]))})
   }

@@ -25,18 +25,23 @@ function withoutUndefined(value: unknown): Json {
 }
 
 /**
- * A temporary user or policy that holds the checksums of a journal (a run's stored progress), so that a forged journal is
- * detected. It has the journal's name.
+ * A temporary user or policy that holds the checksums of a journal, the global parameter in which an operation records its
+ * progress. Any policymaker can write a journal, and the checksums reveal a forged one. The user or policy is named after
+ * the journal.
  */
 export interface ChecksumStore {
-  /** Returns the stored checksums, or an empty array if the object does not exist or the user may not read it. */
+  /**
+   * Returns the stored checksums, or an empty array if the user or policy that holds them is missing or not visible to the
+   * current user.
+   */
   read(): Promise<string[]>
   write(checksums: readonly string[]): Promise<void>
 }
 
 /**
- * Creates the checksum store for a journal whose changes need an administrator: the tags of a user without a password
- * or permissions (`/api/users/{name}`).
+ * Creates a `ChecksumStore` that keeps checksums in the tags of a user without a password or permissions
+ * (`/api/users/{name}`). Only administrators can write it, so it protects the stored progress (journal) of an operation that
+ * needs an administrator.
  */
 export const createUserStore = (client: HttpClient, name: string): ChecksumStore & {remove(): Promise<void>} => ({
   read: async () => session.parseTags((await findIfVisible(users.get(client, name)))?.tags ?? []),
@@ -45,8 +50,8 @@ export const createUserStore = (client: HttpClient, name: string): ChecksumStore
 })
 
 /**
- * Creates the checksum store for a journal whose changes stay within a virtual host: the pattern of a policy that
- * matches no queue (`/api/policies/{vhost}`).
+ * Creates a `ChecksumStore` that keeps checksums in the pattern of a policy that matches no queue (`/api/policies/{vhost}`).
+ * It protects the stored progress (journal) of an operation that changes only that virtual host.
  */
 export const createPolicyStore = (client: HttpClient, vhost: string, name: string): ChecksumStore => ({
   async read() {
@@ -67,11 +72,15 @@ const findIfVisible = <T>(request: Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(request).catch((error) => (isForbidden(error) ? undefined : Promise.reject(error)))
 
 /**
- * Updates a journal (a run's stored progress) and its checksum in such an order that they match whichever request fails.
- * Old checksums are removed, because a policymaker could otherwise restore an old version of the journal.
+ * Updates a journal (an operation's stored progress) and its checksum in an order that leaves a matching checksum on the
+ * broker even if a request fails. Old checksums are removed, because a policymaker could otherwise restore an old version of
+ * the journal.
  */
 export class ChecksumWriter {
-  /** The checksums of the journal versions that the broker may have. */
+  /**
+   * The checksums of every version of the journal (an operation's stored progress) that the broker may hold. There are
+   * several during a write, and after a failed write, which may still have taken effect.
+   */
   #candidates: string[]
   #lastStored: string | undefined
 
@@ -80,7 +89,7 @@ export class ChecksumWriter {
     this.#candidates = initial === undefined ? [] : [initial]
   }
 
-  /** Stores a checksum if it has changed, and then calls `writeJournal`. Calls must not overlap. */
+  /** Adds `checksum` to `store`, calls `writeJournal`, and then removes the older checksums. Calls must not overlap. */
   async write(store: ChecksumStore, checksum: string, writeJournal: () => Promise<unknown>): Promise<void> {
     await this.#store(store, [...new Set([...this.#candidates, checksum])])
     await writeJournal()

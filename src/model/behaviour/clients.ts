@@ -32,11 +32,14 @@ export interface DeclarationRules {
   defaultType: {before: string | undefined; after: string | undefined}
   /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set after the change. */
   hasRelaxedChecks: boolean
-  /** The applications that may declare any queue of the virtual host, as publishers do. Unknown without statistics. */
+  /**
+   * The applications that use the virtual host. Any of them may declare a queue without consuming from it, as publishers do.
+   * `'unknown'` if the broker's statistics are disabled.
+   */
   vhostClients: readonly ClientApplication[] | 'unknown'
 }
 
-/** Returns a copy of the rules in which the default queue type of the virtual host changes to `after`. */
+/** Returns a copy of `DeclarationRules` in which the default queue type of the virtual host changes to `after`. */
 export const withDefaultType = (rules: DeclarationRules, after: string | undefined): DeclarationRules => ({
   ...rules,
   defaultType: {...rules.defaultType, after},
@@ -87,8 +90,9 @@ export function compareConsumers(
 }
 
 /**
- * Reports the loss of global QoS for a classic queue that changes type and has no clients, but looks like a Celery queue.
- * Workers are usually stopped before a conversion, so `compareConsumers` does not see them.
+ * Reports that Celery workers, which need global QoS, would break if a classic queue gets a type that rejects it. This
+ * covers a queue that has Celery's bindings but no clients: workers are usually stopped before a conversion, so
+ * `compareConsumers` does not see them.
  */
 export function compareStoppedConsumers(
   before: QueueState,
@@ -105,9 +109,9 @@ export function compareStoppedConsumers(
 }
 
 /**
- * Lists the declarations that the old queue accepts and the new one rejects with 406 PRECONDITION_FAILED. The API does
- * not show declarations, so all clients of the virtual host are assumed to declare the queue, and to omit its type if
- * they can.
+ * Lists the client declarations that succeed before a queue is replaced or migrated, and fail afterwards with 406
+ * PRECONDITION_FAILED. The API does not show declarations, so clients are assumed to declare the queue, and to omit
+ * `x-queue-type` if the old default type allows that.
  */
 export function compareDeclarations(
   before: QueueDefinition,

@@ -50,9 +50,9 @@ export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
 }
 
 /**
- * Lists the changes of behaviour that the desired state asks for, as opposed to side effects of a new queue type. These
- * are the settings that would change even with the old type, and the delivery limit, which any queue from the same
- * definitions has. Rejected declarations count as requested only if the type stays.
+ * Lists the `BehaviourChange.feature` names whose change the definitions ask for, as opposed to side effects of a new queue
+ * type: settings that would also change with the old type, `declaration` if the type stays, and always `delivery-limit`,
+ * because any queue created from these definitions gets that limit.
  */
 function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
   const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
@@ -62,7 +62,10 @@ function listRequestedFeatures(before: QueueState, after: QueueState): string[] 
   return [...declarations, 'delivery-limit', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
 }
 
-/** Compares the effective settings of a queue. If a policy is ambiguous, any possible difference counts. */
+/**
+ * Lists the changes in the effective settings of a queue. If several policies may apply, as with equal priorities, a
+ * difference under any of them counts.
+ */
 export function compareSettings(before: QueueState, after: QueueState): BehaviourChange[] {
   const changes = listPossibleSettings(before).flatMap((from) =>
     listPossibleSettings(after).flatMap((to) =>

@@ -17,8 +17,9 @@ const changesDefaultType = ({before = 'classic', after = 'classic'}: Declaration
   before !== after
 
 /**
- * Lists what a new default queue type does to the queues that clients declare later. Empty if the default stays. Signs of
- * temporary delay queues count even without a connected client, because a PHP application connects only for a request.
+ * Lists what a new default queue type does to the queues that clients declare later. Empty if the default stays. Temporary
+ * delay queues break unless they are classic. Signs of them are reported even without a connected client, because a PHP
+ * application connects only for a request.
  *
  * @param state the virtual host that the clients use now, with all queues and routes
  */
@@ -38,8 +39,9 @@ export function compareFutureQueues(state: VhostState, {defaultType}: Declaratio
 }
 
 /**
- * Names the objects of an application that keeps a delay queue alive by declaring it before each message, as Symfony
- * Messenger does. While no message is delayed, only its direct exchange `delays` remains, without bindings.
+ * Names the queues and exchanges which suggest that an application keeps a temporary delay queue alive by declaring it
+ * before each message, as Symfony Messenger does. While no message is delayed, the only sign is an unbound direct exchange
+ * with a name such as `delays`.
  */
 function listSignsOfDelayQueues({queues, topology}: VhostState): string[] {
   const boundExchanges = new Set(topology.bindings.map(({source}) => source))
@@ -58,10 +60,10 @@ const isTemporaryDelayQueue = (queue: QueueDefinition): boolean =>
   ['x-expires', 'x-message-ttl', 'x-dead-letter-exchange'].every((name) => name in queue.arguments)
 
 /**
- * Lists the declarations of existing queues that a new default queue type makes fail with 406, because the broker adds
- * the default before it compares the types (seen on 3.13.7, 4.2.5 and 4.3.6).
+ * Reports the existing queues that clients can no longer declare without `x-queue-type` once the default queue type changes.
+ * The broker adds the new default before it compares the types, and answers 406 (seen on 3.13.7, 4.2.5 and 4.3.6).
  *
- * @param keptQueues the queues of applications that keep their type
+ * @param keptQueues the application queues whose type does not change
  */
 export function compareKeptQueues(keptQueues: readonly QueueDefinition[], rules: DeclarationRules): BehaviourChange[] {
   const {before = 'classic', after} = rules.defaultType

@@ -29,9 +29,9 @@ export interface QueueTransition {
 
 export interface TargetVhost {
   vhost: string
-  /** The policies that the virtual host has, or is about to get. */
+  /** The current or planned policies of the virtual host that will contain the converted or migrated queues. */
   rules: PolicyRules
-  /** The queues that the new policies must not affect. */
+  /** The queues to which no policy added by `derivePreservingPolicies` may apply. */
   existingQueues: readonly QueueDefinition[]
   /** Whether the new policies should also cover queues that are declared later, as when a whole virtual host is converted. */
   includesFutureQueues: boolean
@@ -39,11 +39,11 @@ export interface TargetVhost {
 
 /**
  * Returns the additional policies under which queues keep their settings when they get another type or move to another
- * version. Without them, a queue would ignore a policy that has a key which its type does not support, and get the next
- * one.
+ * RabbitMQ version. Without them, a queue would ignore a policy that has a key which its type does not support, and get the
+ * next matching policy by priority.
  *
- * Policies are copied with their patterns if that affects no existing queue. The queues that the copies do not suit get
- * a policy that names them. What no policy can preserve is left to `compareSettings`.
+ * Policies are copied with their patterns if that affects no existing queue. Queues whose settings would still change get a
+ * policy that matches their exact names. `compareSettings` reports what no policy can preserve.
  */
 export function derivePreservingPolicies(transitions: readonly QueueTransition[], target: TargetVhost): NamedPolicy[] {
   let {rules} = target
@@ -83,7 +83,7 @@ export function describePreservingPolicies(policies: readonly NamedPolicy[]): st
 interface Goal extends QueueTransition {
   /** The policy that applied to the old queue. */
   source: NamedPolicy | undefined
-  /** The policy definition that gives the new queue as many settings of the old one as possible. */
+  /** The policy definition under which the queue keeps as many of its settings as possible after its conversion or migration. */
   definition: JsonObject
 }
 
@@ -118,7 +118,10 @@ function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
   return isPair && source.pattern === next.pattern && !next.name.startsWith(`${source.name}-quorum`)
 }
 
-/** Whether the policies in `rules` give the new queue the settings to preserve, however the broker breaks a priority tie. */
+/**
+ * Whether the policies in `rules` give a converted or migrated queue the same settings as `Goal.definition` would, however
+ * the broker breaks a priority tie.
+ */
 function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
   return listPossiblePolicies({queue, rules}).every((actual) => {
     const desired = mergeDefinitions(definition, actual.operatorPolicy?.definition ?? {})
@@ -128,8 +131,9 @@ function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
 }
 
 /**
- * Copies the policies that apply to the old queue type, and adapts them to the new type. Copies also apply to queues that
- * are declared later, so they keep the order of their sources, including those that match no queue now.
+ * Copies the policies that apply to the type that queues have before a conversion, and adapts them to the new type. The
+ * copies also apply to queues that are declared later, so they keep the priority order of the originals, even of those that
+ * match no queue now.
  *
  * @param goals the queues to convert, which all have the same old and new type
  * @returns no copies if one would override a policy that exists only for the new type
@@ -145,7 +149,10 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const applicable = target.rules.policies.filter(appliesTo(after.type, target.rules))
   const copies: {source: NamedPolicy; copy: NamedPolicy}[] = []
   let {rules} = target
-  /** Adds a copy of a policy if future queues require it, or if it preserves the settings of a queue in `goals`. */
+  /**
+   * Adds a copy of a policy to `copies` and `rules` if `isRequired` is set, or if the copy preserves the settings of a queue
+   * in `goals`.
+   */
   const considerCopy = (source: NamedPolicy, priority: number, isRequired: boolean) => {
     const draft = {...source, priority, definition: copyDefinition(source, goals[0], version)}
     const copy = completePolicy(draft, after.type, {...target, rules})
@@ -205,7 +212,10 @@ function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: str
 /** The most queue names in the pattern of one policy. PCRE limits the size of a compiled pattern to 64 KiB. */
 const maxNamesPerPattern = 100
 
-/** Returns a policy for exactly these queues, with the lowest priority that works, so that later ones can override it. */
+/**
+ * Returns a policy that matches exactly the queues of `goals`. Its priority is one above the policies that they would
+ * otherwise get, or -1 without any, so that users can easily override it.
+ */
 function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
   const [{source, after, definition}] = goals
   const competitors = goals.flatMap((goal) => resolveFor(goal.after, target.rules).policy ?? [])
@@ -254,14 +264,14 @@ interface GovernedQueue {
 }
 
 /**
- * The settings for which a new policy can restore the old value, even if that came from an argument, an operator policy or
- * a default.
+ * The settings that `buildPreservingDefinition` writes into a policy if a conversion or migration would change their value,
+ * even if the old value came from an argument, an operator policy or a default.
  */
 const correctableSettings = [...backlogLimits, 'delivery-limit', 'overflow']
 
 /**
- * Builds the definition of a policy that gives the new queue as many settings of the old one as possible. It may be
- * empty.
+ * Builds the policy definition under which a converted or migrated queue keeps as many of its settings as possible. The
+ * definition may be empty.
  *
  * @param after the new queue, with the policies that it would otherwise get
  */

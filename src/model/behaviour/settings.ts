@@ -34,7 +34,8 @@ const invisibleSettings = [
 ]
 
 /**
- * Combines the arguments of a queue with its policies, as its type does on this version.
+ * Computes the effective settings of a queue from its arguments and policies, by the rules of its queue type on RabbitMQ
+ * `version`.
  *
  * @param definition the merged definition of its policy and operator policy
  * @see https://www.rabbitmq.com/docs/policies#operator-policies

@@ -28,7 +28,7 @@ export interface Incoming extends Volume {
 interface Path {
   queues: readonly string[]
   budget: {queues: number}
-  /** The most messages and bytes that the last queue of the path may dead-letter. */
+  /** An upper bound on the messages and bytes that the last queue in `queues` may dead-letter. */
   volume: Volume
   /** The number and size of the dead letters that each queue has received so far, summed over all routes that lead to it. */
   received: Map<string, Volume>
@@ -47,8 +47,8 @@ export const startPath = (name: string): Path => ({
 const mayForward = (state: VhostState, name: string) => state.possibleRetentions(name).some((each) => each.mayDiscard)
 
 /**
- * Reduces the number of queues that a dead-letter search may still examine by the targets that may dead-letter in turn.
- * This happens before any is examined, so that a search that cannot finish ends early.
+ * Deducts one from `budget.queues`, the number of queues that a dead-letter search may still examine, for each queue in
+ * `targets` that may dead-letter in turn. Deducting in advance ends a search early if it is too large to finish.
  */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
   budget.queues -= targets.filter(
@@ -57,8 +57,9 @@ function chargeBudget(state: VhostState, targets: readonly string[], {queues, bu
 }
 
 /**
- * Finds the ways in which a queue would lose incoming messages, or drop others for them. A dead-lettered message is not
- * lost if another queue is certain to keep it. Consumers are assumed to be faster than a TTL, but not than the sender.
+ * Finds the ways in which a queue would lose incoming messages, or drop older ones to make room. A dead-lettered message is
+ * not lost if another queue is certain to keep it. Consumers are assumed to take messages before a TTL expires, but not fast
+ * enough to keep the queue below a length limit.
  *
  * @param state the virtual host, loaded with the queue, which must exist, and its dead-letter routes
  * @see https://www.rabbitmq.com/docs/maxlength
@@ -123,19 +124,22 @@ export function findOverflows(retention: Retention, {messages, bytes}: Volume): 
 /** An allowance for the properties and headers of a message, whose size the API does not report. */
 const metadataBytes = 4096
 
-/** Adds properties and headers to the size of message bodies. */
+/** Adds an estimate for properties and headers, `metadataBytes` per message, to the total size of message bodies. */
 export const withMetadata = ({messages, bytes}: Volume): Volume => ({
   messages,
   bytes: messages === 'unknown' ? 'unknown' : sumOf([bytes, messages * metadataBytes]),
 })
 
-/** Adds one message of average size to a message count and its total bytes. */
+/** Returns the message count and total bytes that a queue would have after receiving one more message of average size. */
 export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
   messages: sumOf([messages, 1]),
   bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
 })
 
-/** Whether a queue has room for another message, according to its last known count in `counted`. */
+/**
+ * Whether a queue has room for another message under its length limits in `state`. Its last known length is read from
+ * `counted`, which may be the virtual host before a change.
+ */
 export function hasRoom(state: VhostState, name: string, counted = state): boolean {
   const messages = counted.lastCount(name)
   const volume = withNextMessage({messages, bytes: messages === 0 ? 0 : counted.volume(name).bytes})
@@ -188,9 +192,9 @@ export const listDisplaced = (target: string, hazards: readonly Hazard[]): strin
     .flatMap(({cause, displaced = []}) => (cause === 'message-ttl' ? displaced : [target, ...displaced]))
 
 /**
- * Reassesses a possible loss (`hazard`) by following the queue's dead-letter route. The result is empty if another queue is
- * certain to keep the messages without dropping others. If `path` has no message count, any length limit on the route may
- * be reached.
+ * Reassesses a possible loss of messages from the queue `name` (`hazard`) by following its dead-letter exchange. The result
+ * is empty if another queue is certain to keep the messages without dropping others. If `path.volume` is unknown, as by
+ * default, any dead-letter queue with a length limit may overflow.
  *
  * @see https://www.rabbitmq.com/docs/dlx
  */
@@ -224,10 +228,10 @@ export function followDeadLetters(
 }
 
 /**
- * Returns how long every dead letter is certain to be kept by at least one target: 0 if some may reach no target, and
- * `Infinity` if none is ever lost.
+ * Returns how long every dead letter is certain to be kept by at least one dead-letter queue: 0 if some may reach no queue,
+ * and `Infinity` if none is ever lost.
  *
- * @param reaches tells whether the dead letters reach a queue that its argument selects
+ * @param reaches tells whether the dead letters reach a queue for which `isSelected` is true
  */
 function findKeptMs(
   hazardsByTarget: ReadonlyMap<string, Hazard[]>,
@@ -242,7 +246,7 @@ function findKeptMs(
 const findDisplacementMs = (hazardsByTarget: ReadonlyMap<string, Hazard[]>): number =>
   findEarliestMs([...hazardsByTarget.values()].flat().filter(displacesOthers))
 
-/** Returns the time until the first of the hazards takes effect; `Infinity` if there is none. */
+/** Returns the time until the earliest of the possible message losses (`hazards`) occurs; `Infinity` if the list is empty. */
 export const findEarliestMs = (hazards: readonly Hazard[]): number =>
   Math.min(...new Set(hazards.map(({delayMs = 0}) => delayMs)))
 

@@ -17,7 +17,10 @@ import {
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 import {findDisplacement, findLostRoute} from './routes.js'
 
-/** A queue before and after a change, with its retention settings under one of the policies that may apply each time. */
+/**
+ * A queue before and after a change. `from` and `to` are its old and new retention settings; if several policies may apply,
+ * each pair of settings has its own `Transition`.
+ */
 interface Transition {
   name: string
   before: VhostState
@@ -139,8 +142,8 @@ function findLengthHazards(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds the possible losses of a queue that already exceeds its new length limit; none if the excess is safely
- * dead-lettered.
+ * Finds the possible losses of a queue that already exceeds its new length limit. There are none if dead-letter queues are
+ * certain to keep the excess, have no limits, and are not affected by the change.
  */
 function followExcess(transition: Transition, hazard: Hazard): Hazard[] {
   const {name, after, to} = transition
@@ -185,8 +188,9 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds the hazards to the at-least-once dead letters that a queue holds because no target accepts them. A consumer
- * cannot get these messages, so a move leaves them behind, but a new target receives them.
+ * Finds how a change may lose the at-least-once dead letters that a queue holds because no dead-letter queue accepts them.
+ * Consumers cannot get these messages, so moving the queue's contents leaves them behind. A new dead-letter queue does
+ * receive them, but may let them expire.
  */
 function findHeldHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to, isMoved} = transition
@@ -233,8 +237,8 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds the hazards of dead-letter targets that start to reject messages, or reject them sooner. Such a target has no
- * risk of its own, but the dead letters that it rejects are lost.
+ * Finds the possible losses of a queue whose dead-letter queues start to reject publishes when full, or do so sooner. The
+ * rejected dead letters are lost, which is reported for the queue that sent them.
  */
 function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
   if (to.deadLettersAtLeastOnce || !after.hasRejectingQueues) return []
@@ -254,8 +258,8 @@ function findRejectingTargets({name, before, after, from, to}: Transition): Haza
 }
 
 /**
- * Whether a change leaves the dead-letter route of a queue alone. This is a shortcut: following the routes of thousands
- * of queues takes seconds.
+ * Whether a queue's dead letters pass the same exchanges and bindings to the same queues before and after a change. If so,
+ * callers need not trace them, which takes seconds for thousands of queues.
  */
 const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boolean =>
   !isMoved &&
@@ -264,7 +268,10 @@ const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boole
   after.hasRoutesOf(before, String(to.deadLetterExchange)) &&
   JSON.stringify(before.routing.listBoundMessages(name)) === JSON.stringify(after.routing.listBoundMessages(name))
 
-/** Whether dead letters end in the same queues throughout a change. A target with a limit could pass them on. */
+/**
+ * Whether a queue has the same dead-letter queues before and after a change, and none of them has a limit at which it could
+ * reject, drop or dead-letter messages in turn.
+ */
 function hasStableTargets(transition: Transition): boolean {
   const {name, before, after, to} = transition
   const isUnlimited = (target: string) =>
@@ -277,8 +284,8 @@ function hasStableTargets(transition: Transition): boolean {
 const describeLostTarget = (target: string | undefined) => target && `loses its dead-letter route to '${target}'`
 
 /**
- * Finds the risks of the delay queues whose messages are on their way to a queue that loses its dead-letter route. The
- * messages are at risk even if that queue is empty now.
+ * Extends `risks` along chains of delay queues, which have a TTL and a dead-letter exchange. If one loses its dead-letter
+ * route, this returns a risk for each delay queue that feeds it, because their messages will arrive there later.
  */
 export function findDelayedRisks(before: VhostState, after: VhostState, risks: readonly Risk[]): Risk[] {
   const isBroken = ({cause}: Risk) => cause === 'dead-letter-route' || cause === 'dead-letter-exchange'

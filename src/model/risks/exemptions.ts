@@ -7,9 +7,9 @@ import {describeRisk, type Risk} from './risk.js'
  * - `requeue`: dead letters return to their queues.
  * - `hold`: messages wait in a temporary queue while their own queue is replaced.
  * - `update`: a plan changes the policies or the routes of a queue.
- * - `replace`: a plan declares a queue again, with settings that it shows.
+ * - `replace`: a plan deletes a queue and declares it again, with new settings that the user sees in the plan.
  * - `convert`: a plan changes the type of a queue, and its settings change as a side effect.
- * - `migrate`: all future messages of a queue go to another cluster, so its present count means nothing.
+ * - `migrate`: all future messages of a queue go to another cluster, so a risk counts even if the queue is empty now.
  */
 export type Operation = 'move' | 'requeue' | 'hold' | 'update' | 'replace' | 'convert' | 'migrate'
 
@@ -17,9 +17,9 @@ export type Operation = 'move' | 'requeue' | 'hold' | 'update' | 'replace' | 'co
 interface Circumstances {
   /** Whether the queue is known to have no messages. */
   isEmpty?: boolean
-  /** Whether the plan itself sets the policy from which the `message-ttl` comes. */
+  /** Whether the queue's `message-ttl` comes from a policy that the plan creates or updates. */
   isTtlExplicit?: boolean
-  /** The `message-ttl` of the queue that the messages come from. */
+  /** For messages that wait in a temporary queue, the `message-ttl` of their original queue. */
   previousTtlMs?: number
 }
 
@@ -39,12 +39,15 @@ const hasCause =
 
 const unreachedLimit: Exemption = ({isBelowLimit}) => isBelowLimit
 
-/** Exempts a `message-ttl` that the plan sets explicitly, because it applies only to future messages. */
+/**
+ * Waives `--allow-data-loss` for a `message-ttl` from a policy that the plan sets, because it applies only to future
+ * messages.
+ */
 const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-ttl' && isTtlExplicit
 
 /**
- * Exempts a TTL of an hour or more in a temporary queue, if the messages would expire as soon in their own queue. A
- * replacement takes only minutes.
+ * Waives `--allow-data-loss` for the TTL of a temporary queue, if it is at least an hour and no shorter than the TTL of the
+ * messages' original queue. They wait there for only minutes while that queue is replaced.
  */
 const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
   cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)
@@ -57,14 +60,17 @@ const backlogCauses: Risk['cause'][] = [
 ]
 
 /**
- * Exempts a new TTL or dead-letter route of an empty queue, since the plan decides where future messages go. A queue
- * that holds at-least-once dead letters does not count as empty.
+ * Waives `--allow-data-loss` for a new TTL or dead-letter route of an empty queue, since it affects only future messages, as
+ * the user intends. A queue that holds at-least-once dead letters does not count as empty.
  */
 const emptyQueue: Exemption = ({cause}, {isEmpty}) => isEmpty && backlogCauses.includes(cause)
 
 const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
 
-/** Exempts unconfirmed dead letters in a migration. They stay in the old queue, and keep the migration from finishing. */
+/**
+ * Waives `--allow-data-loss` in a migration for at-least-once dead letters that no queue has confirmed. They are not lost:
+ * they stay in the queue on the old cluster, and keep the migration from finishing.
+ */
 const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-strategy' && fields.length === 0
 
 /** The risks that need no `--allow-data-loss`. docs/reference/known-limitations.md lists them. */
@@ -85,7 +91,7 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
 export const isExempt = (operation: Operation, risk: Risk, circumstances: Circumstances = {}): boolean =>
   exemptions[operation].some((exemption) => exemption(risk, circumstances))
 
-/** Whether a risk of a plan would be exempt if its queue were empty. */
+/** Whether a risk of message loss in a plan needs `--allow-data-loss` only if its queue may have messages. */
 export const dependsOnBacklog = (risk: Risk): boolean =>
   isExempt('update', risk, {isEmpty: true}) && !isExempt('update', risk)
 

@@ -7,7 +7,7 @@ import {type Risk, toQueueRisks} from './risk.js'
 
 /** What becomes of the messages that a requeue takes past the delivery limit of their queue. */
 export interface RequeueOutcome {
-  /** The queues that keep the dead-lettered messages. Empty if there is a risk. */
+  /** The queues that keep the dead-lettered messages. Empty if the messages may be lost, which `risks` then explains. */
   deadLetterQueues: string[]
   risks: Risk[]
 }

@@ -32,7 +32,10 @@ type RiskCause = keyof typeof riskCauses
 const lengthRemedy = 'raise the limit, or let consumers shorten the queue'
 const routeRemedy = 'keep the route until the queue is empty and idle'
 
-/** The advice that is printed for avoiding each cause of message loss. The risks of a replacement have their own `remedy`. */
+/**
+ * The advice that is printed for avoiding each cause of message loss. The cause `replacement` has none here, because each
+ * such risk sets `Risk.remedy`.
+ */
 export const riskRemedies: Record<RiskCause, string | undefined> = {
   deletion: 'empty it with move_messages or purge_queue',
   'max-length': lengthRemedy,
@@ -69,7 +72,7 @@ export interface Risk extends RiskObject {
    * When the loss happens: `now` if the operation itself drops messages, and `later` if that takes time or further traffic.
    */
   when: 'now' | 'later'
-  /** How many messages are certain to be lost unless a client consumes them. Unknown if the loss is only possible. */
+  /** How many messages are certain to be lost unless a client consumes them. `'unknown'` if the loss may or may not happen. */
   messages: Count
   /**
    * The changed settings that cause the risk, by policy key. `from` or `to` is absent if the setting is unset on that side.
@@ -82,7 +85,7 @@ export interface Risk extends RiskObject {
   detail?: string | undefined
   /** Advice on avoiding this risk, which replaces the generic advice in `riskRemedies`. */
   remedy?: string
-  /** A queue that the messages no longer reach. */
+  /** A queue that the dead-letter or alternate exchange routes to before the change, but not after it. */
   lostTarget?: string | undefined
   /** A routing key with which messages no longer reach a queue. */
   routingKey?: string | undefined
@@ -96,7 +99,7 @@ export interface Risk extends RiskObject {
   isDeadLettered?: boolean
   /** The queues that the dead-lettered or rerouted messages may overflow, so that other messages are dropped. */
   displaced?: readonly string[]
-  /** Whether the queue is still below the length limit that causes the risk. */
+  /** For a risk that a length limit causes, whether the queue with that limit still has room for another message. */
   isBelowLimit?: boolean
 }
 
@@ -113,8 +116,8 @@ export function toRisk(object: RiskObject, hazard: Hazard): Risk {
 }
 
 /**
- * Completes partial risks (`hazards`) for a queue, and keeps the worst one for each cause. That one also lists the queues
- * that the others may overflow.
+ * Converts the possible losses of a queue (`hazards`) to one `Risk` per cause, the most severe. Its `displaced` lists the
+ * queues that may overflow through any hazard with that cause.
  */
 export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
   const {vhost} = state.facts
@@ -136,7 +139,10 @@ const bySeverity = (a: Risk, b: Risk): number =>
   Number(a.isDeadLettered === true) - Number(b.isDeadLettered === true) ||
   Number(b.when === 'now') - Number(a.when === 'now')
 
-/** Identifies a risk, or its JSON form, across plans. */
+/**
+ * Returns a key from the object and the cause of a `Risk`, or of its JSON form, by which the risks of two plans are
+ * compared.
+ */
 export const toRiskKey = ({kind, vhost, name, cause}: Partial<Record<keyof Risk, unknown>>): string =>
   JSON.stringify([kind, vhost, name, cause])
 

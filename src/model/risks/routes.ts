@@ -23,8 +23,8 @@ const ranks = {never: 0, possibly: 1, certainly: 2}
 
 /**
  * Compares a dead-letter or alternate exchange before and after a change. Returns a possible loss if some messages become
- * less certain to reach a queue, or reach only new queues that drop them sooner. Queues that are reached both times are
- * assessed separately.
+ * less certain to reach a queue, or reach only new queues that drop them sooner. Changed limits of a queue that both `from`
+ * and `to` reach are ignored here, and reported for that queue.
  */
 export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messages[]): RouteHazard | undefined {
   const toSent = ({routingKey}: Outlet, messages: Messages) => ({
@@ -78,15 +78,18 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
 const delaysFor = (state: VhostState, name: string, targets: readonly string[]) =>
   state.mayDelay(name) && state.deadLetterRoute(name)?.queues.some((each) => targets.includes(each))
 
-/** Determines whether a dead-letter or alternate exchange may overflow the queues that it newly routes to. */
+/**
+ * Returns a possible loss if messages from a dead-letter or alternate exchange may push older messages out of the queues
+ * `targets`, or out of their dead-letter queues.
+ */
 export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {
   const displaced = targets.flatMap((target) => listDisplaced(target, findHazards(target)))
   return displaced.length > 0 ? {displaced, isBelowLimit: displaced.every((name) => hasRoom(state, name))} : undefined
 }
 
 /**
- * Lists sample messages for each binding that `from` reaches and `to` does not. The samples reveal a lost route when both
- * exchanges route some of the messages, but not the same ones.
+ * Lists sample routing keys and headers that match the bindings which the exchange `from` reaches and the exchange `to` does
+ * not. Routing the samples reveals a loss when each exchange routes only some messages, and not the same ones.
  */
 function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
   return from.state.routing.listLostBindings(from.exchange, to.state.routing, to.exchange).flatMap((binding) =>
@@ -101,8 +104,9 @@ function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Message
 }
 
 /**
- * Finds the ways in which an exchange loses messages after changes: its alternate exchange no longer keeps what it cannot
- * route, or its federation links stop. Any update of its policy restarts them (seen on 4.2.5).
+ * Finds the ways in which an exchange loses messages after changes: unroutable messages no longer reach a queue that keeps
+ * them through its alternate exchange, or its federation links stop and delete their upstream queues. Any update of the
+ * exchange's policy restarts those links (seen on 4.2.5).
  *
  * @param before the current virtual host, loaded with all exchanges and bindings
  * @see https://www.rabbitmq.com/docs/ae

@@ -27,7 +27,8 @@ type Stage = () => Promise<void>
 
 /**
  * Splits a plan into sequential stages: creations and updates by object type in dependency order, then deletions in reverse
- * order, and the current user last. Old policies are deleted as soon as the new ones exist.
+ * order, and last any change to the user that rmqctl is logged in as. Old policies are deleted as soon as the new ones
+ * exist.
  */
 function buildStages(execution: Execution): Stage[] {
   const {changes, username} = execution
@@ -77,7 +78,10 @@ function buildStages(execution: Execution): Stage[] {
   ]
 }
 
-/** Raises limits before creating the queues that would exceed them. Limits are lowered later, in their own stage. */
+/**
+ * Applies only the increases among changes of virtual host limits, such as `max-queues`, so that the plan's new queues fit.
+ * Decreases are applied later.
+ */
 async function raiseLimits(execution: Execution, changes: readonly Change[]): Promise<void> {
   const {outcomes} = execution
   const increases = new Map<Change, JsonObject>()

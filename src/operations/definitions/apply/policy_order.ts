@@ -5,9 +5,10 @@ import {temporaryPolicyPrefix} from '../kinds/policies.js'
 import type {Change} from '../plan/plan.js'
 
 /**
- * Orders policy changes so that every queue has either its old or its new policy at all times. New policies are set
- * first, by descending priority; then old ones are deleted, by ascending priority. An update is both, so a temporary
- * copy of the old version is kept until the end, unless that makes no difference.
+ * Orders policy changes so that every queue has either its old or its new policy at all times. New policies are set first,
+ * by descending priority; then old ones are deleted, by ascending priority. If an update may change which queues a policy
+ * applies to, and other policies of its virtual host change too, a temporary copy of its old version is created first and
+ * deleted with the old policies.
  *
  * @returns the steps, whose changes may be applied concurrently, and the temporary copies
  */
@@ -30,7 +31,10 @@ export function orderPolicyChanges(changes: readonly Change[]) {
 const groupByPriority = (changes: readonly Change[]): Change[][] =>
   [...groupBy(changes, ({item}) => Number(item.priority))].sort(([a], [b]) => a - b).map(([, group]) => group)
 
-/** Whether an updated policy may match different queues than before. That also depends on which keys it defines. */
+/**
+ * Whether an updated policy may apply to different queues than before: its pattern, priority, `apply-to` or set of keys
+ * changes. Keys matter because a queue ignores a policy with a key that its type does not support.
+ */
 function mayChangeCoverage({action, item, live}: Change): boolean {
   if (action !== 'update' || !live) return false
   const coverage = ({pattern = null, priority = null, 'apply-to': applyTo = null, definition}: JsonObject) =>
@@ -39,9 +43,9 @@ function mayChangeCoverage({action, item, live}: Change): boolean {
 }
 
 /**
- * Derives the name of a temporary copy of a policy from its contents. A broker with a busy disk can store the copy of
- * an interrupted run after the next run has made its plan (seen on 4.2.5). That run chooses the same name, and so
- * deletes the copy.
+ * Derives the name of a temporary copy of a policy from its contents. A broker with a busy disk can store the copy of an
+ * interrupted `apply` after the next `apply` has made its plan (seen on 4.2.5). The second `apply` derives the same name for
+ * its own copy, and so still cleans it up.
  *
  * @param plannedNames the names to avoid: all policies that the plan changes, including leftover copies that it deletes
  */

@@ -44,12 +44,13 @@ export async function applyRecovery(
 const toKey = ({action, kind, item}: Change) => `${action} ${itemKeyOf(kind, item)}`
 
 /**
- * Validates the plan that was recomputed after finishing interrupted replacements, against the `initial` plan from before.
- * Returns it with the users that `initial` would have blocked during its replacements.
+ * Validates `plan`, which was computed after finishing interrupted replacements, against the `initial` plan from before.
+ * Returns `plan` with the `blockedUsers` of `initial` added, because the statistics do not yet show their reconnecting
+ * clients.
  *
  * @param isReviewed whether the new plan may have only the changes and risks of `initial`, as with `--expect`
- * @throws NothingChanged, which is reported as a partial change (3), if the new plan has unreviewed changes or risks,
- *   or needs another recovery
+ * @throws NothingChanged, which is reported as a partial change (3), if the new plan has unreviewed changes or risks, or
+ *   needs another recovery
  */
 export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewed: boolean}): Plan {
   const initialChanges = new Map(initial.changes.map((change) => [toKey(change), change]))
@@ -72,8 +73,8 @@ export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewe
 }
 
 /**
- * Merges the initial plan's recoveries of interrupted runs into the plan that followed them, for the report. The changes
- * that the recoveries made are marked as done.
+ * Combines two plans for the final report: `plan`, made after interrupted replacements were finished, and the plan from
+ * before, which lists those replacements as `recoveries`. Changes that only the earlier plan has are marked as done.
  */
 export function withRecoveries(plan: Plan, {changes, recoveries, unchanged}: Plan, outcomes: Outcomes): Plan {
   const laterKeys = new Set(plan.changes.map(({kind, item}) => itemKeyOf(kind, item)))

@@ -19,8 +19,8 @@ import {loadPlanState} from '../plan/risks.js'
 import type {Execution} from './revalidate.js'
 
 /**
- * Plans again and marks applied changes as failed if their objects still differ from the desired state, or their queues
- * from the planned behaviour. Does nothing if the broker cannot be read.
+ * Compares the definitions with the broker again after they were applied. Marks a change as failed if its object still
+ * differs, or if its queue has other effective settings than the plan predicted. Does nothing if the broker cannot be read.
  */
 export async function verifyChanges(execution: Execution, {replan}: Comparison): Promise<void> {
   const {changes, outcomes, username} = execution
@@ -37,8 +37,9 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
 }
 
 /**
- * Fails the changes whose new quorum queue has no running replica. An interrupted declaration can leave a queue in that
- * state, and the broker still accepts its retry.
+ * Marks a change as failed if its new quorum queue has no running replica, or only warns if a node may be down. An
+ * interrupted declaration can leave a queue in that state, and the broker still reports success when the queue is declared
+ * again.
  */
 async function verifyReplicas({client, changes, outcomes}: Execution, {unchangedQuorumQueues}: Plan): Promise<void> {
   const quorumKeys = new Set(unchangedQuorumQueues.map(({kind, item}) => itemKeyOf(kind, item)))
@@ -53,7 +54,10 @@ async function verifyReplicas({client, changes, outcomes}: Execution, {unchanged
   }
 }
 
-/** Fails the changes whose queue has other settings than predicted, for example because someone has changed a policy. */
+/**
+ * Marks an applied change as failed if the effective settings of its queue differ from `effects.expectedSettings`, for
+ * example because someone has changed a policy in the meantime.
+ */
 async function verifyBehaviour({client, changes, outcomes}: Execution): Promise<void> {
   const doneChanges = changes.filter(outcomes.isDone).filter(({effects}) => effects.expectedSettings)
   for (const [vhost, group] of groupBy(doneChanges, vhostNameOf)) {
@@ -76,7 +80,10 @@ function findUnexpectedSettings({queue, rules}: QueueState, expected: readonly E
   return differences.some(({length}) => length === 0) ? undefined : differences[0]
 }
 
-/** Returns a client that authenticates with the current user's new password, if it has one. */
+/**
+ * Returns a client that logs in with the name and password in a user's definition, or `client` if the definition has no
+ * password.
+ */
 const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
   password === undefined ? client : client.withCredentials({username: String(name), password: String(password)})
 

@@ -36,15 +36,15 @@ export interface Execution {
   allowsLoss: (object: RiskObject) => boolean
   /** Whether the command line allows every queue and exchange to lose messages. */
   allowsAnyLoss: boolean
-  /** Stops the run: after an abort, no further change begins. */
+  /** Aborted when the command is interrupted, as by Ctrl-C. No further change then begins. */
   signal: AbortSignal
 }
 
 type Check = (execution: Execution, changes: readonly Change[]) => Promise<void>
 
 /**
- * Runs a check that records an outcome for the changes that no longer match the plan. If the check throws, all pending
- * `changes` fail.
+ * Calls `check`, such as `checkObjects` or `checkRisks`, with those of `changes` that are still pending. `check` records
+ * their outcomes itself; if it throws, all that remain pending are marked as failed.
  */
 export async function revalidate(execution: Execution, changes: readonly Change[], check: Check): Promise<void> {
   const {outcomes} = execution
@@ -57,8 +57,9 @@ export async function revalidate(execution: Execution, changes: readonly Change[
 }
 
 /**
- * Fetches objects again immediately before they are changed. A change fails if its object no longer matches the plan,
- * or has gained contents. It is done if someone else has already applied it.
+ * Fetches objects again immediately before they are changed. A change is marked as failed if its object was modified since
+ * the plan was made, or if it deletes a virtual host that has gained objects. A change that someone else has already applied
+ * is marked as done.
  */
 export const checkObjects: Check = async ({client, outcomes}, changes) => {
   for (const [kind, group] of groupBy(changes.filter(mayOverwrite), (change) => change.kind)) {
@@ -91,8 +92,8 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 
 /**
  * Reloads the virtual hosts immediately before `changes` are applied, and checks the rest of the plan for message loss. If
- * the command line does not allow a loss, the change to the affected object fails; without such a change, all `changes` in
- * that virtual host fail.
+ * `--allow-data-loss` does not cover a loss, the change to the queue or exchange at risk fails. If that object is not itself
+ * being changed, all `changes` in that virtual host fail.
  */
 export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
@@ -104,7 +105,10 @@ export const checkRisks: Check = async (execution, changes) => {
     await checkVhostRisks(execution, name, group, since)
 }
 
-/** Fails the changes of parameters if a pending shovel or upstream has a risk that the command line does not allow. */
+/**
+ * Marks all pending changes of runtime parameters in `changes` as failed if a planned change to a shovel or a federation
+ * upstream risks a message loss that `--allow-data-loss` does not cover.
+ */
 const checkLinkRisks: Check = async (execution, changes) => {
   const {client, outcomes, allowsLoss} = execution
   const parameterChanges = changes.filter(({kind}) => kind === parameter)
@@ -117,10 +121,10 @@ const checkLinkRisks: Check = async (execution, changes) => {
 }
 
 /**
- * Reloads one virtual host, and fails the changes about to be applied (`due`) if they risk a message loss that is not
- * allowed.
+ * Reloads one virtual host, and fails the changes about to be applied (`due`) if they risk a message loss that the user has
+ * not accepted with `--allow-data-loss`.
  *
- * @param since when the check began, as returned by `clock.now()`
+ * @param since when `checkRisks` began to load the virtual hosts, as returned by `clock.now()`
  */
 async function checkVhostRisks(
   execution: Execution,
@@ -146,7 +150,10 @@ async function checkVhostRisks(
   }
 }
 
-/** Whether a risk of message loss must stop any of the changes that are about to be applied (`due`). */
+/**
+ * Whether a risk of message loss stops the changes about to be applied (`due`), because `--allow-data-loss` does not cover
+ * it. The risk of a deletion counts only if that deletion is in `due`, and is also refused if the plan did not show it.
+ */
 function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]): boolean {
   if (risk.cause !== 'deletion') return !allowsLoss(risk)
   // A deletion is checked when it is due, and loses messages only if the plan has said so.
@@ -162,7 +169,7 @@ function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks:
   }
 }
 
-/** Whether the plan has shown no risk of message loss for the change of a queue or a virtual host. */
+/** Whether a change is to a queue or a virtual host, and the plan that the user saw listed no risk of message loss for it. */
 const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
 /**
@@ -182,9 +189,9 @@ export interface CheckedChanges {
 }
 
 /**
- * Returns a function that creates the HTTP client for applying given changes. If a write is delayed, that client first
- * repeats the safety checks. It throws AlreadyApplied if the changes have become needless, and ChangeWithheld if they must
- * not be sent.
+ * Returns a function that creates the HTTP client for applying given changes. If a retry or a rate limit delays a write,
+ * that client first repeats `checkObjects` and `checkRisks`. It throws AlreadyApplied if someone else has made the changes,
+ * and ChangeWithheld if one has failed, or could lose messages and the command was interrupted.
  */
 export function guardChanges(execution: Execution, checked: CheckedChanges): (...changes: Change[]) => HttpClient {
   const repeatedChecks = new RepeatedChecks(execution, checked)
@@ -202,7 +209,10 @@ class RepeatedChecks {
   readonly #execution: Execution
   readonly #checkedAt: number
   readonly #overwritingChanges: ReadonlySet<Change>
-  /** The guard that repeats the check for message loss, for each change that needs it. A virtual host shares one guard. */
+  /**
+   * For each change that can lose messages, the `Guard` that repeats `checkRisks` before a delayed write. The changes of one
+   * virtual host share a guard.
+   */
   readonly #riskGuards = new Map<Change, Guard>()
 
   constructor(execution: Execution, {objects, risks, checkedAt}: CheckedChanges) {
@@ -217,7 +227,10 @@ class RepeatedChecks {
     }
   }
 
-  /** Lists the checks to repeat before a delayed write of one change, or a delayed import of several changes. */
+  /**
+   * Lists the guards that repeat `checkObjects` and `checkRisks` if a retry or a rate limit delays the request for
+   * `changes`, which is a write of one change or an import of several.
+   */
   listGuards(changes: readonly Change[]): Guard[] {
     const riskGuards = [...new Set(changes.flatMap((change) => this.#riskGuards.get(change) ?? []))]
     const overwriting = changes.filter((change) => this.#overwritingChanges.has(change))
@@ -245,7 +258,8 @@ class RepeatedChecks {
 }
 
 /**
- * Throws AlreadyApplied if the changes are done, and ChangeWithheld if their request must not be sent.
+ * Throws AlreadyApplied if the changes are done, and ChangeWithheld if one has failed, or could lose messages and the
+ * command was interrupted.
  *
  * @param hasWritten whether an earlier request of the change was sent, in which case AlreadyApplied is not thrown
  */
@@ -255,8 +269,9 @@ function assertPending({outcomes, signal}: Execution, changes: readonly Change[]
 }
 
 /**
- * Finds the risks of the pending changes, without the future risks that exist only because the plan is half applied.
- * For example, a limit that moves from a policy to an argument is absent for a moment.
+ * Finds the risks of message loss from the pending changes. It omits a later loss that only looks new because the plan is
+ * half applied: for example, a limit that moves from a policy to a queue argument is absent for a moment, and then seems to
+ * be added.
  */
 function findRemainingRisks(state: VhostState, changes: readonly Change[], outcomes: Outcomes): Risk[] {
   const pending = changes.filter(outcomes.isPending)

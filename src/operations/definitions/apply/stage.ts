@@ -46,8 +46,9 @@ export const isDefaultTypeSwitch = (
 type GetClient = (...changes: Change[]) => HttpClient
 
 /**
- * Applies a group of independent changes, after checking them against the broker again, and records their outcomes. Several
- * methods are tried in turn, such as a bulk import and single requests; each takes the changes that are still pending.
+ * Applies a group of independent changes and records their outcomes, after checking again for concurrent modification and
+ * message loss. It tries several ways to write them, such as a definitions import and then single requests, each for the
+ * changes that are still pending.
  *
  * @param checkedAt when the first check of these changes began, as returned by `clock.now()`
  * @param changesToRevalidate the changes whose objects must still be as the plan found them
@@ -83,14 +84,14 @@ export async function applyStage(
 }
 
 /**
- * Whether the risks of a change are checked at the start of its stage. A virtual host is checked right before its request
- * instead, and policies before their first step.
+ * Whether `applyStage` checks a change for message loss before it writes any of its group. A virtual host is instead checked
+ * right before its own request, and policies are checked together before the first is written.
  */
 const hasRisksCheckedWithStage = ({kind}: Change) => kind !== vhost && !isPolicyKind(kind)
 
 /**
- * Waits for other runs that may be creating the virtual hosts in which the changes give the current user permissions. Such
- * a run could otherwise remove those permissions again.
+ * Before the current user is granted permissions in a virtual host, waits for any other rmqctl process that is still
+ * creating it. That process removes the permissions that the broker gives the creator, and would remove the new ones too.
  */
 function waitBeforeOwnGrants({client, username}: Execution, changes: readonly Change[]): Promise<void> {
   const grantedVhosts = changes
@@ -101,8 +102,8 @@ function waitBeforeOwnGrants({client, username}: Execution, changes: readonly Ch
 
 /**
  * On a cluster, creates new quorum queues one by one on chosen nodes, because an import puts all their leaders on the
- * serving node. A change that this does not complete stays pending, and is applied in the ordinary way: a declaration
- * needs permissions in the virtual host, and an import does not.
+ * serving node. If a declaration fails, its change stays pending for `applyStage` to retry, for example by an import, which
+ * needs no permissions in the virtual host.
  */
 async function createWithSpreadLeaders(
   {client, outcomes, signal}: Execution,
@@ -124,12 +125,16 @@ async function createWithSpreadLeaders(
   }
 }
 
-/** Caches the current user's permissions for each run. A plan sets permissions before it creates any importable object. */
+/**
+ * Caches the current user's permissions for each `Execution`. They do not go stale, because a plan sets permissions before
+ * `writeWithoutImport` first reads them.
+ */
 const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined>>()
 
 /**
- * Sends a few changes one by one, because after each import the broker runs the garbage collector on all its processes. A
- * change that this does not complete stays pending and is imported, which needs no permissions in the virtual host.
+ * Applies `changes` with one request each if there are at most 20, to avoid a definitions import, after which the broker
+ * garbage-collects all its processes. A change that fails or is skipped stays pending for an import, which needs no
+ * permissions in the virtual host.
  */
 async function writeWithoutImport(
   execution: Execution,
@@ -160,7 +165,7 @@ async function writeWithoutImport(
     .catch(ignoreError(ChangeWithheld))
 }
 
-/** Imports changes of one kind in chunks, whose size adapts to the speed of the broker. */
+/** Applies changes to objects of one type, such as queues, in definitions imports whose size adapts to the broker's speed. */
 async function importInChunks(execution: Execution, changes: readonly Change[], getClient: GetClient): Promise<void> {
   const {outcomes, signal} = execution
   const remaining = [...changes]
@@ -177,8 +182,8 @@ async function importInChunks(execution: Execution, changes: readonly Change[], 
 }
 
 /**
- * Applies changes of one kind with a single definitions import. Changes that the broker rejects stay pending, so that
- * they are retried individually to obtain the reason.
+ * Applies changes to objects of one type, such as queues, with a single definitions import. Changes that the broker rejects
+ * stay pending, so that they are retried individually to obtain the reason.
  */
 async function importChanges(execution: Execution, changes: readonly Change[]): Promise<void> {
   const {client, outcomes} = execution
@@ -206,7 +211,7 @@ async function importChanges(execution: Execution, changes: readonly Change[]): 
 
 /**
  * Records the outcome of a failed definitions import: objects that the broker created before the error are marked as done.
- * If they cannot be determined, all changes fail.
+ * All changes fail if the error is not a rejection of the data, or if the objects cannot be read back.
  */
 async function recordFailedImport(
   {client, outcomes}: Execution,

@@ -60,8 +60,8 @@ function pickIdentityFields(kind: Kind, item: JsonObject): JsonObject {
 }
 
 /**
- * Builds definitions in the form of a RabbitMQ export: they are not interpolated, and a binding may refer to a queue
- * that they do not contain.
+ * Builds definitions that have `rabbitmq_version`, like a RabbitMQ export. `apply` therefore takes `${…}` in them literally,
+ * and accepts a binding whose queue they do not list.
  */
 export const toExport = (version: string, items: readonly DefinitionItem[]): JsonObject => ({
   rabbitmq_version: version,

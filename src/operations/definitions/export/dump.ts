@@ -25,7 +25,10 @@ export interface DumpResult {
   unreadable: Kind[]
   /** The names of the environment variables that the dump refers to in place of secrets. */
   variables: string[]
-  /** Whether some of the `variables` are passwords of users, the only secrets that a file can omit. */
+  /**
+   * Whether some of the `variables` stand for passwords of users. Unlike other secrets, these can be deleted from the dump,
+   * because `apply` leaves an omitted password unchanged.
+   */
   hasUserPasswords: boolean
 }
 
@@ -99,7 +102,7 @@ function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
 /**
  * Converts a broker object to the form in which a user would write it, with `${env:NAME}` references in place of secrets.
  *
- * @param liveVhost the item's virtual host, if it is part of the dump
+ * @param liveVhost the definition of the object's virtual host, if it is part of the dump
  */
 function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFactory, liveVhost?: JsonObject) {
   if (kind === user) {
@@ -177,9 +180,10 @@ class ReferenceFactory {
   }
 
   /**
-   * Registers the variable for a secret, and returns its `${env:NAME}` reference.
+   * Adds an environment variable for a secret to `variables`, and returns its `${env:NAME}` reference. The name is
+   * `DEFINITIONS_` followed by `purpose`.
    *
-   * @param position where the secret occurs, which is appended to the name as a 64-bit hash; `undefined` if `purpose` is
+   * @param position the object and field of the secret, appended to the name as a 64-bit hash; `undefined` if `purpose` is
    *   unique
    */
   #create(purpose: string, position: string | undefined): string {

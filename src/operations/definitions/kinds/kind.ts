@@ -24,8 +24,8 @@ export const categories = [
 export type Category = (typeof categories)[number]
 
 /**
- * A kind of broker object, such as a queue: its identity, its representation in files and on the broker, and the
- * requests that change it. Items are JSON objects in the normal form that `normalize` returns.
+ * Defines a type of broker object, such as queues: the fields that identify an object, its form in files and on the broker,
+ * and the requests that change it. An `item` parameter is the JSON definition of one object, as `normalize` returns it.
  */
 export interface Kind {
   /** The singular name of the object type, as shown in a plan, such as `queue`. */
@@ -45,9 +45,9 @@ export interface Kind {
   /** What a plan shows about a new object, such as the type of a queue. */
   detail?: (item: JsonObject) => string
   /**
-   * Describes conflicting fields of an item in a file, as a clause, or returns `undefined`.
+   * Describes conflicting fields of an object in a definitions file, as a clause, or returns `undefined`.
    *
-   * @param isExported whether the item comes from an export; an older RabbitMQ version may have accepted it
+   * @param isExported whether the file is a RabbitMQ export, whose older broker may have accepted the conflict
    */
   findFieldConflict?: (item: JsonObject, isExported: boolean) => string | undefined
   /** Fields of which an object has at most one. An override file that sets one removes the others. */
@@ -58,11 +58,14 @@ export interface Kind {
    */
   normalize: (item: JsonObject) => JsonObject
   /**
-   * Adapts a desired item for comparison with the live one, for example by dropping a password that matches the stored
-   * hash.
+   * Adapts an object from a file for comparison with its counterpart on the broker, for example by dropping a password that
+   * matches the stored hash.
    */
   align?: (desired: JsonObject, live: JsonObject) => JsonObject
-  /** Lists the objects in the given virtual hosts, in normal form. Cluster-wide kinds ignore `vhosts`. */
+  /**
+   * Fetches the objects of this type in `vhosts`, as `normalize` returns them. Cluster-wide types, such as users, ignore
+   * `vhosts`.
+   */
   list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
   /** Lists the objects of all virtual hosts with fewer requests than `list`. It is used only for administrators. */
   listAll?: Kind['list']
@@ -70,13 +73,13 @@ export interface Kind {
   find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
   /** Whether RabbitMQ creates the object itself. Files neither create nor change such objects. */
   isBuiltIn?: (item: JsonObject) => boolean
-  /** Whether the object was left behind by an interrupted apply. The next apply deletes it. */
+  /** Whether the object is a temporary policy that an interrupted `apply` left behind. The next `apply` deletes it. */
   isLeftover?: (item: JsonObject) => boolean
   /** Whether `--prune` keeps the object even though no file lists it. */
   isExemptFromPrune?: (item: JsonObject) => boolean
   /**
-   * Returns the reason why the broker or rmqctl rejects an item, as a clause, or `undefined`. Called before the first
-   * change.
+   * Returns why the broker or rmqctl would reject the definition of an object, as a clause, or `undefined`. It is called
+   * during planning, before anything is written.
    *
    * @param live the existing object, if any
    * @param version the RabbitMQ version, such as `4.0.5`
@@ -84,7 +87,7 @@ export interface Kind {
   findBlocker?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
   /** Lists the version-dependent RabbitMQ features needed to create or update an object. Default: `listItemFeatures`. */
   listFeatures?: (item: JsonObject, live: JsonObject | undefined) => FeatureName[]
-  /** Converts an item to RabbitMQ's definitions format. Default: the normal form. */
+  /** Converts a result of `normalize` to RabbitMQ's definitions format. By default, it is used unchanged. */
   toDefinition?: (item: JsonObject) => JsonObject
   /** Whether an administrator creates and updates these objects in bulk, through a definitions import. */
   isImportable?: true
@@ -140,7 +143,7 @@ export const isInVhost = ({identity}: Kind): boolean => identity[0] === 'vhost'
 /** Converts an object from the normalised form used for comparisons to RabbitMQ's definitions format. */
 export const toDefinition = (kind: Kind, item: JsonObject): JsonObject => kind.toDefinition?.(item) ?? item
 
-/** Returns a key that is unique to the object, built from its kind and its identity fields. */
+/** Returns a unique map key for a broker object, from its type and the fields in `Kind.identity`, such as `vhost` and `name`. */
 export const itemKeyOf = (kind: Kind, item: JsonObject): string =>
   kind.identity.reduce((key, field) => {
     const value = item[field]

@@ -66,10 +66,10 @@ const toLiveItems = (liveParameters: readonly JsonObject[]) =>
   liveParameters.filter((item) => parameter.includes?.(item)).map((item) => parameter.normalize(item))
 
 /**
- * Fetches the runtime parameters of one virtual host from its definitions export, the only response limited to that host.
- * The export takes longer the more queues the virtual host has.
+ * Fetches the runtime parameters of one virtual host from its definitions export, because no other endpoint lists all
+ * components for a single virtual host. The export takes longer the more queues the virtual host has.
  *
- * @returns `undefined` if there is no such export for this user
+ * @returns `undefined` if the user is not an administrator, or the export is unavailable, too large or has no `parameters`
  */
 export async function findExportedParameters(client: HttpClient, vhost: string): Promise<JsonObject[] | undefined> {
   if (!session.isAdministrator(await session.whoami(client))) return undefined

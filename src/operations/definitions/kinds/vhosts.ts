@@ -17,7 +17,7 @@ const metadataSchemas = {
 
 /**
  * Defines how `apply` validates, reads and changes virtual hosts. Fields that a file omits are left unchanged. Exports have
- * the metadata fields at the top level up to RabbitMQ 4.0, and in `metadata` in later versions.
+ * fields such as `description` and `tags` at the top level up to RabbitMQ 4.0, and in `metadata` in later versions.
  */
 export const vhost: Kind = {
   name: 'vhost',

@@ -63,7 +63,10 @@ export class Access {
     this.#referenceRoots = [...new Set([...unlinked.filter((path) => path !== dirname(path)), ...allowed])]
   }
 
-  /** Returns why a path must not be read, as a phrase such as `is not a regular file`, or else `undefined`. */
+  /**
+   * Checks that a path is a regular file or a directory below one of `roots`, and is not hidden. Returns the problem, as a
+   * phrase such as `is not a regular file`, or `undefined`.
+   */
   checkPath(path: string, roots = this.#roots): string | undefined {
     const realPath = toRealPath(path)
     if (!roots.some((root) => isVisibleBelow(root, realPath))) return outsideReason

@@ -89,8 +89,8 @@ export class DesiredStateBuilder {
   }
 
   /**
-   * Records where a top-level list, such as `queues`, allows pruning regardless of its entries: in all the file's virtual
-   * hosts with `rmqctl.covers_vhosts`, or in the selected one if the list is empty.
+   * Records the virtual hosts in which a top-level list, such as `queues`, allows `--prune` even if no entry names them: all
+   * that the file lists, if it sets `rmqctl.covers_vhosts`, or else, for an empty list, that of `--vhost` or `rmqctl.vhost`.
    */
   async #addListScopes(document: ResolvedDocument, category: Category, settings: DocumentSettings): Promise<void> {
     const items = document.definitions[category] as JsonObject[] | undefined

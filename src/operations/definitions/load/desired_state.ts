@@ -6,7 +6,7 @@ import type {Override} from './overrides.js'
 export interface DesiredItem extends DefinitionItem {
   /** Whether a field, such as `value.src-uri`, comes from a `${env:…}` or `${file:…}` reference and must be redacted. */
   isSecret: (field: string) => boolean
-  /** Whether the item comes from an export, which may refer to objects that were not exported. */
+  /** Whether the object comes from a RabbitMQ definitions export, which may refer to objects that were not exported. */
   isExported: boolean
   /**
    * Whether the object comes from a RabbitMQ export and has an argument `"undefined"`, which is also how exports write
@@ -42,7 +42,7 @@ interface ManagedScope {
 
 /** The combined contents of all definitions files. */
 export interface DesiredState {
-  /** The name of the only cluster that may be changed. */
+  /** The cluster name in `rmqctl.cluster`. The files are refused for a cluster with another name. */
   cluster?: string
   /** The RabbitMQ version that an export comes from, such as `3.10.8`. */
   version?: string

@@ -90,7 +90,10 @@ export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, p
 export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence']): boolean =>
   isInternalItem(item) || (presence === 'present' && kind.isLeftover?.(item) === true)
 
-/** Returns why an item is invalid after overrides have been merged into it, as a clause, or else `undefined`. */
+/**
+ * Returns why an object of a definitions file is invalid once `--override` files are merged into it: a missing field,
+ * conflicting fields or a reserved name. The result is a clause, or `undefined`.
+ */
 export function findItemProblem(desiredItem: DesiredItem, presence: Entry['presence']): string | undefined {
   const {kind, raw, isExported} = desiredItem
   const missingField = presence === 'present' ? describeMissingField(desiredItem) : undefined
@@ -113,7 +116,7 @@ function describeMissingField({kind, item, raw, layer}: DesiredItem): string | u
   return `it has no ${missingField}, and no earlier file lists it${vhostClause}`
 }
 
-/** Lists the warnings about a valid item, such as likely typos, as clauses that name the item. */
+/** Lists the warnings about a valid object of a definitions file, such as likely typos, as clauses that name the object. */
 export function listItemNotes(desiredItem: DesiredItem): string[] {
   const {kind, item, redactedItem = item, isExported, isAmbiguous} = desiredItem
   const notes = isExported ? [] : findTypos(kind, redactedItem)

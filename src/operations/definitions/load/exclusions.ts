@@ -10,8 +10,9 @@ export const isNameField = (path: DocumentPath): boolean =>
   path.length === 3 && ['name', 'component', 'destination', 'user'].includes(String(path[2]))
 
 /**
- * Returns the type of the object that contains the field at `path`, if `--only` excludes the object and the field can
- * therefore stay unresolved. Identifying fields are always needed: an excluded binding keeps its queue from being pruned.
+ * Returns the type of the object that contains the field at `path`, if `--only` excludes the object and the field's `${…}`
+ * references can therefore stay unresolved. Returns `undefined` for a field that identifies the object, which must always be
+ * resolved: even an excluded binding keeps its queue from being pruned.
  *
  * @param document the unvalidated definitions, with the `${…}` references in its name fields resolved
  */

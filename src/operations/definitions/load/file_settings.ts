@@ -17,7 +17,7 @@ interface FileSettings {
   absent?: Partial<Record<Category, JsonObject[]>>
 }
 
-/** The settings in effect for the items of one document. */
+/** The default virtual host and the `rmqctl.owns` pattern that apply to the objects of one definitions document. */
 export interface DocumentSettings {
   /** The virtual host that `--vhost` or the file names, if any. */
   namedVhost: string | undefined
@@ -37,15 +37,18 @@ export const clusterWideCategories: readonly Category[] = ['users', 'vhosts', 'g
 export const getOwnSettings = (definitions: JsonObject): FileSettings =>
   (definitions.rmqctl as FileSettings | undefined) ?? {}
 
-/** Works out the settings of each document in turn, since a document inherits settings from earlier ones. */
+/**
+ * Resolves the `rmqctl` section of each definitions document, such as `rmqctl.vhost`. Documents must be read in order,
+ * because they inherit these settings from earlier ones.
+ */
 export class SettingsReader {
   /** The expected cluster name, from the last document read that sets `rmqctl.cluster`. */
   cluster: string | undefined
   /** The settings of the previous document, which also apply to the following documents of its file. */
   #previous: {file: string; settings: FileSettings} = {file: '', settings: {}}
   /**
-   * The `vhost` and `owns` settings on which all base files agree, counting only files with objects that omit their virtual
-   * host. Override files inherit them.
+   * The `rmqctl.vhost` and `rmqctl.owns` that `--override` files inherit, if all other files agree on them. Only files with
+   * objects that omit their virtual host are considered.
    */
   #commonSettings: FileSettings | undefined
   /** Maps each resolved value of `rmqctl.vhost` to its display form, which may be a `${env:…}` reference. */
@@ -59,7 +62,10 @@ export class SettingsReader {
     this.#log = log
   }
 
-  /** Returns the settings of the next document, and logs their problems. */
+  /**
+   * Returns the default virtual host and the `rmqctl.owns` pattern of a document, and logs problems in its `rmqctl` section.
+   * Call it for each document in order.
+   */
   async read(document: ResolvedDocument): Promise<DocumentSettings> {
     const {definitions, redacted, isExport} = document
     const settings = this.#inherit(document)
@@ -113,7 +119,10 @@ export class SettingsReader {
   }
 }
 
-/** Returns the `vhost` and `owns` settings if all files agree on them, otherwise `{}`. */
+/**
+ * Returns a file's `rmqctl.vhost` and `rmqctl.owns` if both equal those of the earlier files (`commonSettings`), otherwise
+ * `{}`.
+ */
 const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSettings = {vhost, owns}): FileSettings =>
   vhost === commonSettings.vhost && owns?.name === commonSettings.owns?.name ? commonSettings : {}
 

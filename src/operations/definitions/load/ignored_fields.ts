@@ -6,7 +6,10 @@ import {type Category, categories, itemKeyOf, type Kind, toDefinition} from '../
 import {type DocumentPath, isEmptyValue, toMap} from '../kinds/values.js'
 import {provenanceFields} from './schema.js'
 
-/** Finds the fields of a valid document that have no effect. Each is reported once, for the first item that has it. */
+/**
+ * Finds the fields of a valid definitions document that `apply` ignores. A field that several objects of a list have is
+ * reported only for the first.
+ */
 export function findIgnoredFields(document: JsonObject, isExport: boolean): DocumentPath[] {
   const knownFields = ['rmqctl', ...categories, ...(isExport ? provenanceFields : [])]
   const paths: DocumentPath[] = Object.entries(document).flatMap(([name, value]) =>
@@ -39,8 +42,8 @@ const findIgnoredInAbsentList = (absent: JsonObject, category: Category): Docume
   )
 
 /**
- * Finds the fields of an item that have no effect, because another value would give the same object. For an item under
- * `rmqctl.absent`, only the identity fields have an effect.
+ * Finds the fields of an object in a definitions file that `apply` ignores, by testing whether another value changes the
+ * result of `Kind.normalize`. Under `rmqctl.absent`, only the fields that identify the object have an effect.
  */
 function findIgnoredInItem(kind: Kind, item: JsonObject, isAbsent: boolean): DocumentPath[] {
   const otherValue = '\0'

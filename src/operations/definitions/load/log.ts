@@ -28,7 +28,7 @@ export class LoadLog {
     this.#problems.push(`${await where()}: ${message}.`)
   }
 
-  /** Throws a ToolError (65) that lists the first problems, if there are any. */
+  /** Throws a ToolError (65) if any problems were logged. It lists up to `maxShownProblems` of them, and counts the rest. */
   assertNoProblems(): void {
     const {length} = this.#problems
     if (length === 0) return

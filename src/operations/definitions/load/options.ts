@@ -12,7 +12,7 @@ export interface LoadOptions {
    * value of `--vhost`.
    */
   onlyVhost?: string | undefined
-  /** The virtual host to use if neither the flag nor the file names one. */
+  /** The virtual host to use if neither `--vhost` nor the definitions file names one. */
   defaultVhost: string
   /** Files that override fields of the objects in the other files. Later files take precedence. */
   overrides?: readonly string[] | undefined

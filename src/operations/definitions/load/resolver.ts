@@ -148,7 +148,10 @@ export class DocumentResolver {
   }
 }
 
-/** Returns a copy of a definitions export with version-specific quirks corrected. */
+/**
+ * Returns a copy of a definitions export with two quirks corrected: users from RabbitMQ 3.5 or earlier get MD5 as their
+ * `hashing_algorithm`, and an exchange's `auto_delete: "undefined"` becomes `false`.
+ */
 function normalizeExport(document: JsonObject): JsonObject {
   const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
   return mapItems(document, {

@@ -10,10 +10,10 @@ import {type DocumentPath, mapScalars} from '../kinds/values.js'
 import type {ResolvedReference} from './interpolation.js'
 
 /**
- * Returns a predicate that tells whether a field of a normalised object came from a `${env:…}` or `${file:…}` reference.
- * The object is normalised again with markers in place of those values, to see where they end up.
+ * Returns a predicate that tells whether a field of a normalised object came from a `${env:…}` or `${file:…}` reference. The
+ * object is normalised again with markers in place of those values, to see where they end up.
  *
- * @param references the references in the item, with their paths in the document
+ * @param references the references in the object's definition (`item`), with their paths in the document
  */
 export function createSecretPredicate(
   category: Category,
@@ -32,13 +32,14 @@ export function createSecretPredicate(
 }
 
 /**
- * Queue types, exchange types and user tags. They appear throughout plans, so they are redacted only in a field that
- * holds secrets.
+ * Words that do not count as secret merely because a `${…}` reference resolves to them: queue types, exchange types and user
+ * tags. They appear throughout plans, so they are redacted only in a field such as `password`.
  */
 const keywords = new Set([...queueTypes, ...exchangeTypes, ...userTags])
 
 /**
- * Selects the `${env:…}` and `${file:…}` references whose values must not be shown.
+ * Selects the `${env:…}` and `${file:…}` references whose values are redacted: all strings, except very short ones,
+ * `keywords` such as `quorum`, and parts of a file name.
  *
  * @param fileNames the file names, which are public: `staging` is not a secret if a file is named `staging.yaml`
  */
@@ -53,7 +54,10 @@ export function selectSecretReferences(
   return replaced.filter(({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text))
 }
 
-/** Returns a copy of an interpolated document with the given references unresolved again, as in the `written` original. */
+/**
+ * Returns a copy of `document` with the text of `references`, such as `${env:PASSWORD}`, in place of their values. `written`
+ * is the document as it was before references were resolved.
+ */
 export function restoreReferences(document: JsonObject, written: JsonObject, references: readonly ResolvedReference[]) {
   if (references.length === 0) return document
   const paths = new Set(references.map(({path}) => JSON.stringify(path)))
@@ -62,7 +66,10 @@ export function restoreReferences(document: JsonObject, written: JsonObject, ref
   return mapScalars(document, restore) as JsonObject
 }
 
-/** Whether errors and warnings may quote the value at a path: a name, a type or a setting of rmqctl. */
+/**
+ * Whether rmqctl's errors and warnings may quote the value at a path of a definitions document, such as a name, a type or a
+ * field of the `rmqctl` section.
+ */
 function isQuotedInMessages(path: DocumentPath): boolean {
   const field = String(path.at(-1))
   if (path[0] === 'rmqctl' || /(?:-exchange|-routing-key|queue[-_]type)$/.test(field) || isInPair(path)) return true
@@ -81,15 +88,16 @@ export function describeMisplacedReference({path, reference}: ResolvedReference)
 }
 
 /**
- * Matches a reference to a variable that is named like a secret, or ends in the hash that `dump` appends. Such a value
- * must not become the name of an object, because the patterns in a file could probe it.
+ * Matches a reference to a variable that is named like a secret, such as `${env:DB_PASSWORD}`, or ends in the hash that
+ * `dump` appends. Its value is refused as an object's name, because a file's author could work it out from which patterns
+ * match that name.
  */
 const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_key|_[\da-f]{16})\}$/i
 
 /**
- * Registers the values of `${…}` references and of secret fields for redaction. In rmqctl's own messages, only variables
- * that are used in names are redacted: the author of the files could make any other value equal to a part of a message, in
- * order to hide that part.
+ * Registers the values of `${…}` references and of fields such as `password` with `io.requestRedactor`. Only environment
+ * variables in fields that rmqctl's messages quote, such as names, also go to `io.redactor`. Otherwise, a file's author
+ * could hide part of a warning by using its text as a secret.
  */
 export function registerSecrets(io: Io, document: JsonObject, references: readonly ResolvedReference[]): void {
   for (const {path, text, reference} of references) {

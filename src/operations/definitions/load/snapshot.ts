@@ -8,7 +8,8 @@ import type {AccessOptions} from './access.js'
 import {loadDesiredState} from './reader.js'
 
 /**
- * Reads definitions files as a snapshot of a cluster without nodes or clients, with its permissions and virtual hosts.
+ * Converts definitions files to a `Snapshot`, so that the upgrade rules can inspect them like a live cluster. It has no
+ * nodes or clients, and additionally lists the permissions and virtual hosts of the files.
  *
  * @param defaultVersion the RabbitMQ version to assume if the files do not state one
  * @throws ToolError (65) if a file is unreadable or invalid

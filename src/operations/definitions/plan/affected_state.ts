@@ -18,7 +18,8 @@ import {loadPlanState, removesObject} from './risks.js'
 /**
  * Loads as much of a virtual host as is needed to check changes for message loss. It first finds out what the old and new
  * patterns of policies match, without querying any queue: `GET /api/queues/{vhost}` and `GET /api/exchanges/{vhost}`. If
- * only policies change, and they concern a few among many queues, the counts of the other queues stay unknown.
+ * only policies change and there are more than 20 queues, message counts may be fetched only for the matching queues and
+ * those linked to them by dead-lettering.
  *
  * @returns `undefined` if the changes cannot make the virtual host lose messages
  */

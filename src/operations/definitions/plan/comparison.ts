@@ -55,7 +55,10 @@ interface ComparisonOptions extends PruneOptions, AnalysisOptions {
 export interface MigratedQueue {
   effects: Effects
   risks: Risk[]
-  /** What another default queue type on the new cluster does to the future queues of its virtual host. */
+  /**
+   * How queues that clients declare later will behave differently, if this queue's virtual host has a different default
+   * queue type on the cluster that it migrates to.
+   */
   vhostBehaviour: BehaviourChange[]
 }
 
@@ -127,8 +130,8 @@ export async function compareWithBroker(
 }
 
 /**
- * Attaches the effects of another default queue type on the new cluster to one change per virtual host: that of the virtual
- * host itself, or else that of its first queue.
+ * In a migration, reports that a virtual host has a different default queue type on the destination cluster. The effects are
+ * attached once: to the `Change` of the virtual host, or else to that of its first queue.
  *
  * @param migrated the migrated queue, if any, for the change at the same index
  */
@@ -178,8 +181,8 @@ const selectListedItems = ({present, absent}: DesiredState, filter: ItemFilter):
   [...present.values(), ...absent.values()].filter(({kind, item}) => filter.matches(kind, item))
 
 /**
- * Reads the live state and plans the changes, without their effects. It reads only the objects that the files name,
- * unless there are many or others may be pruned.
+ * Reads the broker's objects and plans the changes, without analysing side effects or message loss. It reads only the
+ * objects that the files name, but lists a whole type when pruning, beyond 20 objects, or if the type has no `find`.
  */
 async function fetchPlan(
   client: HttpClient,
@@ -217,8 +220,8 @@ async function fetchPlan(
 }
 
 /**
- * Adapts exported items to the live objects that have a null argument. An export writes null as the text `undefined`,
- * so its item matches a live object with either value.
+ * Restores null arguments in desired objects from a RabbitMQ export, which writes null as the text `undefined`. Where the
+ * broker's object has null in place of that text, the desired object gets null too, so that the plan shows no difference.
  */
 function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
   const present = new Map(desired.present)

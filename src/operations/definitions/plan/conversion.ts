@@ -164,7 +164,10 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
   }
 }
 
-/** Lists the queues of a virtual host, and those that an interrupted run has deleted but not declared again. */
+/**
+ * Lists the queues of a virtual host, and those that an interrupted conversion or replacement has deleted but not declared
+ * again.
+ */
 function listQueues({state, unfinished}: VhostInfo): JsonObject[] {
   const queuesByName = new Map(state.queues.map((each) => [each.name, toLiveItem(each, state.facts.vhost)]))
   for (const item of unfinished.flatMap(({items}) => items))
@@ -216,7 +219,10 @@ const describeKeptDefault = (name: string, version: string, defaultType = 'class
 const formatQueueNames = (items: readonly JsonObject[]): string =>
   formatList(items.map(({name}) => quote(String(name))).sort(), 5)
 
-/** Converts a classic queue item to a quorum queue item, dropping the arguments that only classic queues support. */
+/**
+ * Converts the definition of a classic queue to that of a quorum queue, dropping the arguments that only classic queues
+ * support.
+ */
 export function toQuorumQueue(item: JsonObject): JsonObject {
   return {...item, type: 'quorum', arguments: omitFields(item.arguments as JsonObject, classicArguments)}
 }

@@ -23,7 +23,10 @@ function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: L
 export const findMissingDependency = ({kind, item}: DesiredItem, desired: DesiredState, live: LiveState) =>
   listDependencies(kind, item).find((dependency) => !willExist(dependency, desired, live))
 
-/** Lists the objects that an item cannot exist without. Each result has only its identity fields. */
+/**
+ * Lists the objects that must exist before `item` can be created, such as the virtual host, source and destination of a
+ * binding. Each result has only the fields that identify it.
+ */
 export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[] {
   if (!isInVhost(kind)) return []
   const inVhost = (name: Json | undefined) => ({vhost: item.vhost ?? '', name: name ?? ''})
@@ -36,7 +39,10 @@ export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[]
   return dependencies
 }
 
-/** Creates the error (65) for items whose dependencies are missing or marked as absent. */
+/**
+ * Creates the error (65) for objects that depend on one that is missing or under `rmqctl.absent`, such as a binding without
+ * its queue.
+ */
 export async function createMissingDependencyError(
   items: readonly DesiredItem[],
   desired: DesiredState,
@@ -69,7 +75,10 @@ export function describeMissingDependencies(desired: DesiredState): Promise<stri
   return formatMissingDependencies(pairs, () => ', which is not in the files')
 }
 
-/** Lists the dead letter and alternate exchanges that an item's arguments or policy definition refer to. */
+/**
+ * Lists the dead letter and alternate exchanges that are named in the arguments of a queue or an exchange, or in the
+ * definition of a policy.
+ */
 const listReferencedExchanges = ({vhost: name, arguments: args, definition}: JsonObject): DefinitionItem[] =>
   Object.entries({...toMap(args), ...toMap(definition)}).flatMap(([setting, value]) =>
     /^(?:x-)?(?:dead-letter|alternate)-exchange$/.test(setting)
@@ -77,7 +86,10 @@ const listReferencedExchanges = ({vhost: name, arguments: args, definition}: Jso
       : [],
   )
 
-/** Formats one line per missing object, however many items depend on it, up to 20 lines. */
+/**
+ * Formats up to 20 lines, one per missing object. Each names the first object in the files that depends on it, and counts
+ * the rest.
+ */
 function formatMissingDependencies(
   pairs: readonly {each: DesiredItem; missing: DefinitionItem}[],
   formatSuffix: (missing: DefinitionItem) => string,

@@ -58,13 +58,19 @@ interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
 }
 
 interface QueueUsers {
-  /** The users whose clients may receive from a queue, or publish to it through the default exchange. */
+  /**
+   * The users whose clients may consume from or poll the queue being replaced, or publish to it through the default
+   * exchange.
+   */
   users: string[]
   /** The users whose clients consume from the queue or may poll it. */
   receivers: string[]
 }
 
-/** What a command has already read about a virtual host, in order to work out the desired state. */
+/**
+ * The objects and clients of a virtual host that a command, such as `convert_queues`, has already read. Planning reuses
+ * them.
+ */
 export interface LoadedVhost {
   state: VhostState
   clients: ClientFacts
@@ -157,21 +163,30 @@ async function analyseVhost(
 
 const replacesQuorumQueue = (change: Change) => keepsMessages(change) && change.live?.type === 'quorum'
 
-/** Returns the users to block while a queue is replaced, or no effects if the replacement interrupts no client. */
+/**
+ * Returns the users whose clients are kept disconnected while a queue is replaced (`blockedUsers`): all who use it, except
+ * rmqctl's own user (`callerName`). Returns `{}` if the replacement interrupts no client.
+ */
 function toBlockingEffects({users, receivers}: QueueUsers, callerName: string): Effects {
   const blockedUsers = users.filter((user) => user !== callerName)
   // The caller is never blocked, but its consumers are cancelled with their queue.
   return blockedUsers.length > 0 || receivers.length > 0 ? {blockedUsers} : {}
 }
 
-/** Fetches the keys of all objects in the virtual host that a change deletes. Returns `{}` for any other change. */
+/**
+ * For the deletion of a virtual host, fetches the `itemKeyOf` of every object in it, so that objects added after planning
+ * can be detected. Returns `{}` for any other change.
+ */
 async function fetchContentEffects(client: HttpClient, change: Change): Promise<Effects> {
   if (change.kind !== vhost || change.action !== 'delete') return {}
   const contents = await fetchVhostContents(client, vhostNameOf(change))
   return {contents: new Set(contents.map(({kind, item}) => itemKeyOf(kind, item)))}
 }
 
-/** Blocks a replacement that would leave a stale replica on a node that is down, or could not restore a binding. */
+/**
+ * Sets `blocker`, the reason to refuse a change, if replacing its queue or exchange would leave a stale replica on a node
+ * that is down, or delete a binding whose arguments rmqctl cannot write back.
+ */
 async function withReplacementBlocker(client: HttpClient, change: Change, downNodes: string[]): Promise<Change> {
   const ref = toResourceRef(change.item)
   const staleReplica = replacesQuorumQueue(change) ? await findStaleReplicaRisk(client, ref, downNodes) : undefined
@@ -187,7 +202,7 @@ function toUsage(state: VhostState, queues: readonly QueueRecord[]): Effects {
   }
 }
 
-/** Adds the measured messages and consumers to the deletion of a queue or a virtual host. */
+/** If a change deletes a queue or a virtual host, adds the numbers of affected messages and consumers to its `effects`. */
 function withDeletedContents(change: Change, state: VhostState): Change {
   if (change.action !== 'delete') return change
   const toLosses = (records: readonly QueueRecord[]): Effects => ({
@@ -249,8 +264,8 @@ function describeExcess(before: VhostState, changes: readonly Change[]): string[
 }
 
 /**
- * Treats a quorum queue as available if it only looks down because an interrupted replacement has half deleted it. Resuming
- * that replacement checks the queue, and discards no messages.
+ * Returns a state in which a quorum queue counts as available if it is down only because a replacement was interrupted while
+ * deleting it. Such a queue need not block the plan, because resuming the replacement discards no messages.
  */
 async function ignorePendingDeletions(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(isAvailable)) return state
@@ -297,8 +312,9 @@ function indexStateEffects(before: VhostState, after: VhostState): (change: Chan
 }
 
 /**
- * Returns a function that finds the new behaviour of a replaced queue, and the users to block. A client that stays
- * connected may lose its unacknowledged deliveries, and messages that it publishes directly to the queue.
+ * Returns a function that predicts how a queue behaves after its replacement, and lists the users whose clients must stay
+ * disconnected meanwhile. A connected client may lose its unacknowledged deliveries, and messages that it publishes through
+ * the default exchange.
  */
 async function fetchClientEffects(
   client: HttpClient,
@@ -327,8 +343,8 @@ async function fetchClientEffects(
 }
 
 /**
- * Lists the users of a virtual host whom another run has blocked. Their clients are invisible now, but reconnect as
- * soon as that run unblocks them.
+ * Lists the users of a virtual host whom another rmqctl process has blocked from connecting while it replaces queues. Their
+ * clients appear in no list now, but reconnect as soon as they are unblocked.
  */
 async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
   const journaled = (await listJournals(client)).flatMap(({journal}) => journal.blockedUsers)
@@ -355,7 +371,10 @@ function findUnwritableBinding({action, effects: {bindings = []}}: Change): stri
   return found && `a binding from '${found.source}' cannot be restored: ${describeUnwritable(found.arguments)}`
 }
 
-/** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */
+/**
+ * Sets `blocker`, the reason to refuse a change, on changes that involve a classic queue whose node is down. Before RabbitMQ
+ * 3.13, the broker can neither delete such a queue nor list its bindings.
+ */
 async function withOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]) {
   const isAffected = ({kind, action, effects}: Change) =>
     kind === exchange ? action !== 'create' : kind === binding || (kind === queue && effects.outage)

@@ -9,7 +9,7 @@ export class ItemFilter {
 
   /**
    * @param selectors the values of `--only`, such as `policies`, `queues,exchanges` or `queues/^billing\.`
-   * @throws ToolError (64) for an unknown kind or an invalid regular expression
+   * @throws ToolError (64) for an unknown object type or an invalid regular expression
    */
   constructor(selectors: readonly string[] = []) {
     this.#selectors = selectors.map((selector) => {

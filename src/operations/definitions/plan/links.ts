@@ -23,7 +23,8 @@ type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 /**
  * Finds the risks of message loss from the federation upstreams and shovels among the pending changes of a plan.
  *
- * @param isAccepted whether the user accepts a risk, so that there is no need to wait for the count of a source queue
+ * @param isAccepted whether the user accepts a risk. If so, rmqctl does not wait for a message count of the shovel's source
+ *   queue that might rule the risk out.
  */
 export async function fetchLinkRisks(
   client: HttpClient,
@@ -63,8 +64,8 @@ function hasSecretNames({item, redactedItem = item}: Change): boolean {
 }
 
 /**
- * Finds the risks at the destination of a shovel for the messages already in its source queue. An empty source has no
- * risks, because the files decide where future messages go.
+ * Finds how the destination of a planned shovel may lose the messages that are already in its source queue. Future messages
+ * are not considered, because the definitions files send them there deliberately.
  */
 async function fetchBacklogRisks(
   client: HttpClient,

@@ -13,26 +13,29 @@ import {findExportedParameters} from '../kinds/parameters.js'
 import {toLiveItem} from '../kinds/queues.js'
 import {fetchVhostItems} from '../kinds/vhosts.js'
 
-/** The objects on a broker, for some kinds and virtual hosts, indexed by kind and key. */
+/**
+ * The objects that were fetched from a broker, indexed by object type (`Kind`) and `itemKeyOf`. It may cover only some types
+ * and virtual hosts.
+ */
 export class LiveState {
   readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>
 
   constructor(
     objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
-    /** The temporary and migration queues of rmqctl, which `objects` omits. */
+    /** The queues that rmqctl has created for its own use, temporarily or for a migration. `find` and `list` omit them. */
     readonly internalQueues: readonly ResourceRef[] = [],
   ) {
     this.#objects = objects
   }
 
   /**
-   * Returns the live object with the identity of an item, if any.
+   * Returns the broker's version of an object, or `undefined` if it is not among those fetched.
    *
-   * @param item an item with at least its identity fields
+   * @param item a definition with at least the fields in `Kind.identity`, such as `vhost` and `name`
    */
   find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(itemKeyOf(kind, item))
 
-  /** Lists the fetched objects, grouped by type in creation order. */
+  /** Lists the fetched objects, grouped by type in the order in which `apply` creates the types. */
   list = (): DefinitionItem[] =>
     kinds.flatMap((kind) => Array.from(this.#objects.get(kind)?.values() ?? [], (item) => ({kind, item})))
 }
@@ -43,15 +46,15 @@ interface Scope {
   vhosts?: readonly string[] | undefined
   /** The object types, such as queues, to list in full. */
   kinds: readonly Kind[]
-  /** Individual objects to read in addition, each with at least the fields that identify it. */
+  /** Individual objects to read besides the types in `kinds`, each with at least the fields that identify it. */
   items?: readonly DefinitionItem[]
   /** The states of all `vhosts`, if the caller has just loaded them. Their queues and policies are not read again. */
   states?: readonly VhostState[] | undefined
 }
 
 /**
- * The most queues that a virtual host may have for its parameters to be read from its export. The time of an export
- * grows with the product of queues and bindings.
+ * Up to this number of queues, the runtime parameters of a virtual host are read from its definitions export. Beyond it, the
+ * export is too slow: its duration grows with the product of queues and bindings.
  */
 const maxExportedQueues = 1000
 
@@ -99,8 +102,8 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
 }
 
 /**
- * Omits the `QUEUE.rmqctl` exchanges through which rmqctl delivers to single queues, and their bindings, unless they are
- * among `named`.
+ * Omits the `QUEUE.rmqctl` exchanges through which rmqctl delivers to single queues, and their bindings, except the
+ * exchanges that the caller asked for individually (`named`).
  */
 function withoutLastingExchanges(objects: Map<Kind, Map<string, JsonObject>>, named: readonly DefinitionItem[]) {
   const namedKeys = new Set(named.filter(({kind}) => kind === exchange).map(({item}) => itemKeyOf(exchange, item)))
