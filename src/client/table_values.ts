@@ -37,7 +37,10 @@ const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): 
  */
 const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
 
-/** Returns the name of an AMQP table's entry with the string `undefined`, which stands either for itself or for null. */
+/**
+ * Returns the key of the first entry of an AMQP table whose value is or contains the string `undefined`. The management
+ * API also shows null that way, so the real value is unknown. `x-queue-type` is ignored.
+ */
 export const findAmbiguousEntry = (table: Json | undefined) => findEntry(table, (value) => value === 'undefined')
 
 /** Returns the name of an AMQP table's entry that is or contains null. */

@@ -89,7 +89,10 @@ export interface Risk extends RiskObject {
   lostTarget?: string | undefined
   /** A routing key with which messages no longer reach a queue. */
   routingKey?: string | undefined
-  /** The last known number of messages in the queue. A count of 0 that may be stale is unknown. */
+  /**
+   * The last known number of messages in the queue, or `'unknown'` if there is no count or the broker reports a 0 that may
+   * be stale.
+   */
   backlog?: Count
   /** Why the queue is unavailable, if it is, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
   outage?: string

@@ -40,8 +40,9 @@ export interface PlanEntry {
 }
 
 /**
- * The entries of a plan under one heading: a virtual host or `cluster`. Headings are not unique: a virtual host can be
- * literally named `${env:X}`, which is also shown for one whose name comes from that variable.
+ * A heading of a plan (a virtual host, or `cluster` for cluster-wide objects) and its entries. Headings can repeat: a name
+ * that a definitions file takes from the environment is shown as `${env:X}`, which could be another virtual host's real
+ * name.
  */
 export type PlanGroup = [heading: string, entries: PlanEntry[]]
 

@@ -95,7 +95,7 @@ export async function fetchDeadLetterQueues(
   return follow(measured).deadLetterQueues
 }
 
-/** Tells the user where requeued messages may go, as a clause. */
+/** Returns the text of a warning that messages which reach the delivery limit of queue `name` go to `deadLetterQueues`. */
 export const describeDeadLettering = (name: string, deadLetterQueues: readonly string[]): string =>
   `messages that reach the delivery limit of '${name}' meanwhile go to ${formatList(deadLetterQueues.map((each) => `'${each}'`))}`
 

@@ -24,7 +24,10 @@ export interface QueueReplacement {
   /** The queue being replaced, or already its successor, as last listed; `undefined` if neither exists. */
   queue?: Queue | undefined
   hasTempQueue?: boolean
-  /** Whether the queue needs a temporary queue even if it looks empty and unbound. */
+  /**
+   * Forces the use of a temporary queue, which an empty classic queue without bindings normally does without. It is set
+   * for the retry after a `TemporaryQueueNeededError`.
+   */
   needsTempQueue?: boolean
   /** Whether the temporary queue may hold messages that must be moved back, from this attempt or from an interrupted one. */
   hasBacklog?: boolean
