@@ -28,8 +28,8 @@ export const isModelledType = (type: string): boolean =>
   ['direct', 'topic', 'headers', ...broadcastTypes].includes(type)
 
 /**
- * Returns the routing key or topic pattern of the messages that match a binding key; `{}` (any) for other exchange types
- * than direct and topic.
+ * Describes the messages that match the binding key `key` on an exchange of `type`, by their routing key or topic pattern.
+ * For types other than direct and topic, it returns `{}`, which stands for any message.
  */
 export function toBoundMessages(type: string | undefined, key: string): Messages {
   if (type !== 'direct' && type !== 'topic') return {}
@@ -38,16 +38,16 @@ export function toBoundMessages(type: string | undefined, key: string): Messages
 }
 
 /**
- * Creates the limit on the work of matching unusually long topic keys in one virtual host, in pairs of words to
- * compare.
+ * Creates a counter of how many more pairs of words `matchBinding` may compare in unusually long topic keys. It keeps such
+ * keys from making the analysis of a virtual host slow.
  */
 export const createTopicBudget = () => ({pairs: 2_000_000})
 
 type TopicBudget = ReturnType<typeof createTopicBudget>
 
 /**
- * Deducts the cost of comparing two topic keys from the budget, and returns whether the budget covers it. Short keys cost
- * nothing.
+ * Deducts from `budget` the pairs of words that matching two topic keys would compare. Returns `false` if that exceeds the
+ * budget. Keys that need at most 200 comparisons cost nothing.
  */
 function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
   const pairs = (left.length + 1) * (right.length + 1)

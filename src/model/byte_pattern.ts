@@ -19,8 +19,9 @@ export function compileBytePattern(pattern: string, budget?: MatchBudget): (name
 }
 
 /**
- * Compiles several PCRE patterns, which share a time limit, to match the UTF-8 bytes of a name as the broker does. A
- * pattern that cannot be evaluated yields `undefined` instead of an error.
+ * Compiles PCRE patterns to match the UTF-8 bytes of a name, as the broker does. `match(name)(index)` on the result tells
+ * whether the pattern at `index` matches. It is `undefined` if the pattern has no JavaScript equivalent, or exceeds the
+ * time limit that all the patterns share.
  */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
   const compiled = new PatternSet(patterns.map(tryCompile))

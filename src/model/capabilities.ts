@@ -14,13 +14,13 @@ interface VersionRange {
   source: string
 }
 
-/** A capability whose absence is reported to the user. */
+/** A RabbitMQ feature, such as streams, that rmqctl names in an error if the broker's version lacks it. */
 export interface Feature extends VersionRange {
   /** A noun phrase that completes "RabbitMQ 3.8.19 does not have …". */
   description: string
   /**
-   * Matches the API paths that exist only with the feature. If a request for such a path fails, the client checks the
-   * version.
+   * Matches the API paths that exist only with the feature. If a request for such a path fails, the client checks whether
+   * the broker's version lacks the feature, and if so reports that as the cause.
    */
   endpoint?: RegExp
   /**

@@ -10,19 +10,22 @@ export interface DeadLetterRoute {
   /** The queues that possibly or certainly get dead letters. */
   queues: string[]
   /**
-   * The queues that dead letters could reach only through the extra routing keys of a `CC` header. Empty if a known routing
-   * key reaches a queue, or if a dead-letter routing key is set, which removes that header.
+   * For dead letters that are otherwise unroutable, the queues that they could reach through the extra routing keys of a
+   * `CC` header. Empty if a dead-letter routing key is set, because the broker then removes that header.
    */
   ccQueues: string[]
   /** Whether dead letters without a `CC` header reach any queue. */
   arrival: Certainty
-  /** The routing keys or patterns of the queue's bindings for which dead letters are not certain to reach a queue. */
+  /**
+   * The binding keys of the source queue that the dead-letter exchange may fail to route. They matter because dead letters
+   * keep their original routing key, unless a dead-letter routing key is set.
+   */
   uncertainRoutes: {messages: Messages; arrival: Certainty}[]
 }
 
 /**
- * Follows the dead letters of a queue. Without a dead-letter routing key, they have a key with which messages can
- * reach the queue: that of a binding, or its name.
+ * Finds the queues that a queue's dead letters reach. Without a dead-letter routing key, messages keep their original keys.
+ * Those are assumed to be the queue's binding keys and, for the default exchange, its name.
  *
  * @param exists whether a queue exists, which matters for the default exchange
  * @returns `undefined` if the queue has no dead-letter exchange

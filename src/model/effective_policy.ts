@@ -9,8 +9,8 @@ import type {NamedPolicy, Policy} from './policy.js'
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
 export type PolicyTarget = ({queue: string; type: string} | {exchange: string}) & {
   /**
-   * The name of the policy that the broker reports for the queue or exchange. If several matching policies have equal
-   * priority, this one is listed first.
+   * The name of the policy that the broker reports for the queue or exchange. `resolveEffectivePolicy` prefers this policy
+   * if several of equal priority match.
    */
   reported?: string | null | undefined
 }
@@ -43,16 +43,16 @@ export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules)
 }
 
 /**
- * Returns a policy or operator policy that may apply to a queue or an exchange, but whose pattern rmqctl cannot evaluate,
- * because it has no JavaScript equivalent or is too slow. `undefined` if there is none.
+ * Returns a policy or operator policy of which rmqctl cannot tell whether it applies to a queue or an exchange, or
+ * `undefined`. That happens if the policy's pattern has no JavaScript equivalent or takes too long to match.
  */
 export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
   findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
   findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
 
 /**
- * The most policies with a pattern that cannot be evaluated that may apply to one object. The limit is low, because
- * callers compare every pair of possible policies for every queue.
+ * How many policy patterns that rmqctl cannot evaluate are tolerated for one queue or exchange, before it throws. Each adds
+ * a policy that may apply, and the risk analysis compares every possible old policy with every possible new one.
  */
 const maxUnknownPolicies = 5
 
@@ -104,8 +104,8 @@ export function listMatching(policies: readonly NamedPolicy[], target: PolicyTar
 }
 
 /**
- * Finds the policies that may be in effect, and those among them whose pattern cannot be evaluated. Stops when there are
- * more than `maxUnknown` of the latter.
+ * Finds the policies that may be in effect for a queue or an exchange (`candidates`). `unknown` lists the candidates whose
+ * pattern rmqctl cannot evaluate. The search stops once `unknown` has more than `maxUnknown` entries.
  */
 function findCandidates(policies: readonly NamedPolicy[], target: PolicyTarget, version: string, maxUnknown: number) {
   const {sorted, match} = compilePolicies(policies)
@@ -179,7 +179,8 @@ export type PolicyBlocker = {setting: string} | {policy: NamedPolicy}
  * Determines why a policy has no effect on a queue that it matches.
  *
  * @param policy one of `rules.policies`
- * @returns `undefined` if the policy does not match the queue or is in effect, or if either is unknown
+ * @returns `undefined` if the policy does not match the queue, if it is in effect, or if the answer depends on a pattern
+ *   that rmqctl cannot evaluate
  */
 export function findPolicyBlocker(
   policy: NamedPolicy,
@@ -212,7 +213,10 @@ export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinitio
   return {...policyDefinition, ...merged}
 }
 
-/** Chooses between the `value` of a policy and the `limit` of an operator policy for one setting. */
+/**
+ * Returns the effective value of a setting that a policy sets to `value` and an operator policy to `limit`. For example,
+ * the lower `max-length` applies.
+ */
 function mergeSetting(name: string, value: Json | undefined, limit: Json): Json {
   if (value === undefined) return limit
   if (name === 'ha-mode') return ['all', 'exactly'].find((mode) => mode === value || mode === limit) ?? limit
@@ -225,8 +229,8 @@ function mergeSetting(name: string, value: Json | undefined, limit: Json): Json 
 }
 
 /**
- * Ranks a value of `ha-params`. Any count outranks a list of nodes, and a longer list a shorter one
- * (rabbit_mirror_queue_misc.erl).
+ * Ranks a value of `ha-params`. If both a policy and an operator policy set one, the higher rank applies. Any number of
+ * mirrors outranks a list of nodes, and a longer list outranks a shorter one (rabbit_mirror_queue_misc.erl).
  */
 const rankMirrors = (params: Json) => (Array.isArray(params) ? -1 / params.length : Number(params))
 
@@ -249,8 +253,8 @@ const classicOnlySettings =
   'max-priority queue-mode queue-master-locator ha-mode ha-params ha-sync-mode ha-sync-batch-size ha-promote-on-shutdown ha-promote-on-failure'
 
 /**
- * Policy keys, separated by spaces, that a queue type does not support. The entry holds for all RabbitMQ versions, or only
- * for those that have the capability in `with`, or lack the one in `without`.
+ * Policy keys, separated by spaces, that a queue type does not support. `with` restricts the entry to the RabbitMQ versions
+ * that have a capability, and `without` to those that lack one.
  */
 interface UnsupportedSettings {
   keys: string

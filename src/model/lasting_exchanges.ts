@@ -6,9 +6,9 @@ import type {Binding, Exchange} from './topology.js'
 // a task. rmqctl therefore delivers messages to a queue through its lasting exchange, which it does not delete.
 
 /**
- * The properties of a lasting exchange (`QUEUE.rmqctl`), through which rmqctl delivers messages to one queue. A fanout
- * exchange keeps routing keys, and sends no copies for a `CC` header. It is auto-deleted with its queue, so that a shovel
- * that publishes to it then fails and leaves the messages in its source queue.
+ * The properties of the exchange `QUEUE.rmqctl`, through which rmqctl delivers messages to one queue. It is a fanout
+ * exchange, so messages can keep their routing keys and a `CC` header causes no copies. It is auto-delete, so it disappears
+ * with the queue. A shovel that publishes to it then fails, instead of losing messages as unroutable.
  */
 export const lastingExchangeProperties = {
   type: 'fanout',
@@ -23,8 +23,8 @@ export const lastingSuffix = '.rmqctl'
 const maxNameBytes = 255
 
 /**
- * How many characters of a queue's name begin the hashed alternative to the exchange name `QUEUE.rmqctl`. Even at four bytes
- * each, they fit into AMQP's 255 bytes together with the hash and the suffix.
+ * How many characters of a queue's name go into the name of its delivery exchange, if `QUEUE.rmqctl` cannot be used and a
+ * hash is added. Even at four bytes per character, the whole name stays within AMQP's 255 bytes.
  */
 const maxPrefixLength = 50
 
@@ -53,7 +53,10 @@ export function listLastingNames(queue: string): [string, ...string[]] {
 const hasLastingProperties = (exchange: ExchangeTopology['exchanges'][number]): boolean =>
   exchange.type === 'fanout' && exchange.auto_delete === true && exchange.durable !== false && !exchange.internal
 
-/** Returns the names of the `QUEUE.rmqctl` exchanges that rmqctl delivers through, if they are bound only to their queue. */
+/**
+ * Returns the names of the `QUEUE.rmqctl` exchanges, which rmqctl declares to deliver messages to a single queue. An
+ * exchange that has a binding to or from anything other than that queue is left out.
+ */
 export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): Set<string> {
   const candidates = exchanges.filter((each) => each.name.endsWith(lastingSuffix) && hasLastingProperties(each))
   const names = new Set(candidates.map(({name}) => name))

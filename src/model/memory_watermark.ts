@@ -15,8 +15,9 @@ interface MemorySettings {
 const pageBytes = 4096
 
 /**
- * Returns the configured watermark, unless the node's limit shows that it is no longer in effect.
- * `set_vm_memory_high_watermark` changes the limit, but not the application environment (3.13.7 to 4.3.6).
+ * Returns a node's configured memory high watermark, or `undefined` if it does not yield the memory limit that the node
+ * reports. The two can disagree because `set_vm_memory_high_watermark` changes the limit, but not the configuration in the
+ * application environment (3.13.7 to 4.3.6).
  *
  * @param limitBytes `mem_limit` of `GET /api/nodes/{name}`
  * @param localBytes the memory of this machine, on which the node may run
@@ -54,8 +55,8 @@ function inferTotalBytes(fraction: number, limitBytes: number, localBytes: numbe
 }
 
 /**
- * Converts a size such as `"2G"` to bytes in both ways, with powers of 1000 and of 1024. The caller compares the results
- * with the memory limit that the node reports.
+ * Returns the numbers of bytes that a configured size such as `"2G"` may stand for: one for powers of 1000 and one for
+ * powers of 1024, because RabbitMQ versions differ. Empty if the term is not a size.
  */
 function parseBytes(term: Term | undefined): number[] {
   if (typeof term === 'number') return [term]

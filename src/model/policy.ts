@@ -38,6 +38,6 @@ const mirrorSettings = new Set([
 export const federates = (definition: JsonObject): boolean =>
   Object.keys(definition).some((key) => key.startsWith('federation-upstream'))
 
-/** Whether the definition of a policy affects where messages go or come from. */
+/** Whether the definition of a policy sets a dead-letter exchange, an alternate exchange or federation upstreams. */
 export const affectsRoutes = (definition: JsonObject): boolean =>
   'dead-letter-exchange' in definition || 'alternate-exchange' in definition || federates(definition)

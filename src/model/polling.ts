@@ -8,7 +8,7 @@ export type PollCounters = {
   get_empty?: number
 }
 
-/** A queue or a channel with its statistics. */
+/** A queue or a channel, with the counters that show whether it has received or sent `basic.get` requests. */
 type Pollable = {vhost: string; message_stats?: PollCounters}
 
 /** The API fields with the `basic.get` counters of a queue or a channel. */

@@ -3,9 +3,8 @@ import {pluralize} from '../lib/text.js'
 import {countsFromStatistics, type Queue} from './queue.js'
 
 /**
- * A number of messages, bytes, consumers or channels. The API has no count for an unavailable queue, nor from the
- * statistics until they have refreshed. That is `'unknown'` rather than `undefined`, so that no default can turn it into
- * 0 and a comparison does not compile without a check.
+ * A number of messages, bytes, consumers or channels. It is `'unknown'` if the API reports none, as for a queue that is
+ * down or whose statistics have not arrived yet. Unlike `undefined`, that value cannot be turned into 0 by `?? 0`.
  */
 export type Count = number | 'unknown'
 
@@ -45,8 +44,8 @@ export const hasNoReplica = ({type, state, online}: Availability): boolean =>
   type === 'quorum' && state === 'down' && online?.length === 0
 
 /**
- * The advice for a quorum queue without a running replica, without a full stop. It offers both deletion and a restart,
- * because the API does not tell whether the queue has ever had messages.
+ * The advice for a quorum queue without a running replica, without a full stop. The API does not tell a half-declared
+ * queue, which can be deleted, from one that holds messages, so the advice covers both cases.
  */
 export const noReplicaAdvice =
   'If its declaration was interrupted, delete it and declare it again; otherwise restart its nodes'
@@ -62,9 +61,9 @@ export const withOutageState = (queue: Queue): Queue =>
 export const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'] as const
 
 /**
- * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams are
- * seconds old, and so are counts taken from the statistics. The broker checks only classic queues before deleting them: it
- * rejects if-empty and if-unused for quorum queues, and ignores them for streams.
+ * Whether a queue may have more messages or consumers than the broker reports. The counts of quorum queues and streams are
+ * seconds old, and so are counts taken from the statistics. Deleting with `if-empty` or `if-unused` is no substitute for a
+ * current count: the broker rejects both for quorum queues, and ignores them for streams.
  */
 export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
   queue.type !== 'classic' || queue[countsFromStatistics] !== undefined
@@ -73,7 +72,10 @@ type CountField = (typeof totalFields)[number] | 'message_bytes' | 'message_byte
 
 type Counted = Partial<Record<CountField, number>> & Availability
 
-/** Returns a count of a queue, channel or connection, or `'unknown'` if it is absent or the queue is unavailable. */
+/**
+ * Reads a count, such as `messages`, from a queue, channel or connection. Returns `'unknown'` if the API omitted the field
+ * or the queue is not running.
+ */
 export function countOf(owner: Counted, field: CountField = 'messages'): Count {
   const value = owner[field]
   return typeof value === 'number' && isAvailable(owner) ? value : 'unknown'
@@ -90,11 +92,14 @@ export const sumOf = (counts: readonly Count[]): Count =>
 export const describeMessages = (count: Count): string =>
   count === 'unknown' ? 'an unknown number of messages' : pluralize(count, 'message')
 
-/** Explains why a queue has no count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
+/** Explains why a queue has no message count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
 export const describeOutage = (queue: Pick<Queue, 'vhost' | 'name'> & Availability): string =>
   `queue '${queue.name}' in vhost '${queue.vhost}' ${describeState(queue)}`
 
-/** Returns a sentence that names the first of the queues that is unavailable and counts the others, if there are any. */
+/**
+ * Returns a warning that the counts of unavailable queues are unknown. It names the first such queue and says how many more
+ * there are. Returns `undefined` if all `queues` are available.
+ */
 export function describeUnknownCounts(queues: readonly Queue[], vhost: string): string | undefined {
   const [first, ...others] = queues.filter((queue) => !isAvailable(queue))
   const more = others.length > 0 ? `, as are those of ${pluralize(others.length, 'other queue')}` : ''

@@ -100,7 +100,10 @@ export class Retention {
     return this.#mayDiscard
   }
 
-  /** Whether properties and headers count toward `max-length-bytes`, in addition to bodies. */
+  /**
+   * Whether the properties and headers of messages count toward the queue's `max-length-bytes`, in addition to their
+   * bodies.
+   */
   get countsMetadata(): boolean {
     this.#countsMetadata ??= this.#queue.type === 'quorum' && supports(this.#version, 'quorumMetadataSize')
     return this.#countsMetadata
@@ -112,8 +115,8 @@ export class Retention {
   }
 
   /**
-   * Whether the queue holds dead-lettered messages until a target confirms them. It discards them if the strategy
-   * changes.
+   * Whether at-least-once dead-lettering is in effect: the queue holds each dead letter until the dead-letter queues
+   * confirm it. The broker discards the held messages if `dead-letter-strategy` changes.
    */
   get deadLettersAtLeastOnce(): boolean {
     const isRequested = this.#queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
@@ -126,9 +129,10 @@ export class Retention {
   }
 
   /**
-   * Lists the limits that make the queue drop unconsumed messages.
+   * Lists the limits that make this queue drop unconsumed messages.
    *
-   * @param baseline the settings of another queue; if given, only the limits that are stricter than its own are listed
+   * @param baseline the settings of another queue; if given, a limit is listed only if it is stricter here than in
+   *   `baseline`
    */
   listDroppingLimits(baseline?: Retention): RetentionLimit[] {
     const getDropThreshold = (retention: Retention | undefined, name: RetentionLimit) =>

@@ -28,7 +28,10 @@ export interface Topology {
   policies: readonly Pick<NamedPolicy, 'name' | 'definition'>[]
   /** The queues whose bindings the broker does not list, as while their node is down. They may be bound to any exchange. */
   queuesWithUnknownBindings?: readonly string[]
-  /** The names of the exchanges that were fetched, if not all were. Routing through any other exchange throws NotLoaded. */
+  /**
+   * The names of the exchanges that were fetched from the broker. Routing through any other exchange throws NotLoaded.
+   * Absent if all exchanges were fetched.
+   */
   loadedExchanges?: ReadonlySet<string>
 }
 
@@ -40,11 +43,16 @@ export interface Route {
   kind: 'queue' | 'exchange'
   name: string
   via: 'binding' | 'alternate-exchange'
-  /** The binding that the step follows. Absent for an alternate exchange, and for a queue whose bindings are unknown. */
+  /**
+   * The binding that leads to this queue or exchange. Absent for an alternate exchange, and for a queue whose bindings the
+   * broker does not list, as while its node is down.
+   */
   binding?: Pick<Binding, 'routing_key' | 'arguments'> | undefined
   /** For a step to an alternate exchange, the name of the policy that sets that exchange, if a policy does. */
   policy?: string | undefined
-  /** Whether this step's source exchange passes all of the traced messages that it receives to this destination. */
+  /**
+   * Whether every traced message that reaches the previous exchange goes on to this queue or exchange, and not just some.
+   */
   isCertain: boolean
   /** The type of the destination exchange. */
   type?: string
@@ -62,7 +70,10 @@ interface Hop {
   targets: {name: string; isQueue: boolean; isCertain: boolean; binding?: Route['binding']}[]
   /** Whether each message matches at least one binding. */
   isAlwaysMatched: boolean
-  /** The name of the exchange's alternate exchange, if it has one and some of the messages may match no binding. */
+  /**
+   * The name of the alternate exchange that gets the unmatched messages. `undefined` if there is none, or if every message
+   * matches a binding.
+   */
   alternate: string | undefined
   /** Whether the exchange has a policy that the user cannot see, which may set an alternate exchange. */
   hasUnknownPolicy: boolean
@@ -92,8 +103,8 @@ const maxCachedRoutes = 500
 export class Routing {
   readonly queuesWithUnknownBindings: readonly string[]
   /**
-   * The `QUEUE.rmqctl` exchanges through which rmqctl delivers to single queues. Their bindings say nothing about the keys
-   * that applications use.
+   * The names of the `QUEUE.rmqctl` exchanges, through which rmqctl delivers to single queues. Applications do not publish
+   * to them, so their bindings are ignored when the routing keys in a queue are inferred.
    */
   readonly lastingExchanges: ReadonlySet<string>
   readonly #exchanges: ReadonlyMap<string, Exchange>
@@ -146,7 +157,10 @@ export class Routing {
     return [this, other].every((routing) => routing.findReachableExchanges(exchange).every(isSame))
   }
 
-  /** Lists the bindings that messages may pass from `exchange` in this routing, but not from `otherExchange` in `other`. */
+  /**
+   * Lists the bindings that a change takes out of the path of messages. They are reachable from `exchange` in this
+   * `Routing` (before the change), but not from `otherExchange` in `other` (after it).
+   */
   listLostBindings(exchange: string, other: Routing, otherExchange: string): readonly Binding[] {
     const cache = getOrCompute(this.#lostBindings, other, () => new Map())
     return getOrCompute(cache, JSON.stringify([exchange, otherExchange]), () => {
@@ -171,7 +185,10 @@ export class Routing {
     })
   }
 
-  /** Returns the names of the queues that all of the messages reach along the same path. */
+  /**
+   * Returns the names of the queues that are certain to get all of `messages` when these are published to `exchange`. A
+   * queue counts only if a single chain of bindings or alternate exchanges carries all of them.
+   */
   findCertainQueues(exchange: string, messages: Messages = {}): Set<string> {
     const hops = this.#follow(exchange, messages)
     const reached = {exchange: new Set([exchange]), queue: new Set<string>()}
@@ -181,7 +198,10 @@ export class Routing {
     return reached.queue
   }
 
-  /** Returns the routes that messages may take, as a tree. Like the broker, it follows each exchange only once. */
+  /**
+   * Returns the tree of exchanges and queues that messages published to `exchange` may reach. Like the broker, it follows
+   * each exchange only once.
+   */
   trace(exchange: string, messages: Messages = {}): Route[] {
     const hops = this.#follow(exchange, messages)
     const visited = new Set([exchange])
@@ -220,7 +240,10 @@ export class Routing {
     return [...hops.values()].some(mayDeliver) ? 'possibly' : 'never'
   }
 
-  /** Whether messages published to an exchange may take different routes, as for different routing keys. */
+  /**
+   * Whether the destinations of a message published to `exchange` may depend on the message, such as on its routing key or
+   * headers.
+   */
   dependsOnKey(exchange: string): boolean {
     const hops = [...this.#follow(exchange, {}).values()]
     return exchange === '' || hops.some(({targets}) => targets.some(({isCertain}) => !isCertain))
@@ -332,7 +355,12 @@ export class Routing {
   }
 }
 
-/** Whether every message that is published to `exchange` and routed along `hops` reaches a queue that `counts` selects. */
+/**
+ * Whether every message published to `exchange` is certain to reach a queue.
+ *
+ * @param hops the destinations of each exchange that the messages may pass, by exchange name
+ * @param counts whether reaching a given queue counts as a delivery
+ */
 function deliversAll(exchange: string, hops: ReadonlyMap<string, Hop>, counts: (queue: string) => boolean): boolean {
   const first = hops.get(exchange)
   // The rest of the route cannot save a message that matches no binding here.

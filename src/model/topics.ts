@@ -9,7 +9,10 @@ export const toWords = (text: string): Words => (text === '' ? [] : text.split('
 /** Whether a topic pattern matches a routing key. `*` stands for exactly one word, and `#` for zero or more. */
 export const matchesKey = (pattern: Words, key: Words): boolean => matchesWords(pattern, key, () => true)
 
-/** Whether a topic pattern matches every key that another one matches. May be `false` for pairs such as `*.#` and `#.*`. */
+/**
+ * Whether the topic pattern `pattern` matches every routing key that the pattern `other` matches. `true` is always right,
+ * but the result may be a false negative for equivalent patterns such as `*.#` and `#.*`.
+ */
 export const includesPattern = (pattern: Words, other: Words): boolean =>
   matchesWords(pattern, other, (word) => word !== '#')
 
@@ -53,8 +56,10 @@ const skipRight: Step = [0, 1]
 const skipBoth: Step = [1, 1]
 
 /**
- * Whether two lists of topic words can both be consumed to the end by the steps that `listSteps` allows. Each position is
- * tried once, so many `#` stay cheap.
+ * Matches two topic patterns or routing keys word by word, and returns whether the ends of both can be reached. Each pair
+ * of positions is tried only once, so many `#` wildcards do not take exponential time.
+ *
+ * @param listSteps given the current word of each side, lists the ways to advance: on the left, on the right or on both
  */
 function walk(left: Words, right: Words, listSteps: (left?: string, right?: string) => Step[]): boolean {
   const width = right.length + 1

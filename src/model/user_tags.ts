@@ -12,8 +12,8 @@ const guessedTags = new Map([
 ])
 
 /**
- * Finds the tags that were probably meant to be one of `userTags`, such as `admin`, `Monitoring`, or several in one
- * string. A tag is deliberate if the user also has the one that it resembles.
+ * Finds user tags that look like mistakes for RabbitMQ's own, such as `admin`, `Monitoring`, or several tags in one string.
+ * A tag is not reported if the user also has the correct one, such as `administrator` next to `admin`.
  */
 export function findMistakenTags(tags: readonly string[]): {tag: string; intended: string}[] {
   return tags.flatMap((tag) => {

@@ -34,7 +34,10 @@ export interface VhostFacts {
   /** The loaded queues, by name. The value is `undefined` for a queue that is known not to exist. */
   queues: ReadonlyMap<string, QueueRecord | undefined>
   hasAllQueues: boolean
-  /** The effective policy definitions of some queues, by name. They take precedence over those computed from `rules`. */
+  /**
+   * Effective policy definitions that are already known, by queue name. For a queue without an entry, the definition is
+   * computed from the policies in `rules`.
+   */
   definitions?: ReadonlyMap<string, JsonObject> | undefined
   topology?: Omit<Topology, 'policies'> | undefined
   consumers?: ReadonlyMap<string, Count> | undefined
@@ -110,8 +113,8 @@ export class VhostState {
   }
 
   /**
-   * Returns a queue, or `undefined` if it does not exist. A state from `withChanges` returns the same object as the original
-   * state unless the queue is replaced, so `!==` detects a replacement.
+   * Returns a queue, or `undefined` if it does not exist. `withChanges` reuses the objects of the queues that it keeps, so
+   * `before.findQueue(name) !== after.findQueue(name)` detects a replaced queue.
    */
   findQueue(name: string): QueueRecord | undefined {
     const {queues, hasAllQueues} = this.facts
@@ -130,9 +133,10 @@ export class VhostState {
   }
 
   /**
-   * Returns the settings of a queue under each policy that may apply to it.
+   * Returns the limits and dead-letter settings of a queue, once for each policy that may apply to it. There are several if
+   * priorities are equal or rmqctl cannot evaluate a pattern.
    *
-   * @throws ToolError (65) if too many policy patterns cannot be evaluated
+   * @throws ToolError (65) if more than five policy patterns cannot be evaluated
    */
   possibleRetentions(name: string): Retention[] {
     return getOrCompute(this.#retentions, name, () => {
@@ -171,7 +175,10 @@ export class VhostState {
     return [...this.routing.findReachableQueues(exchange, messages)].filter((name) => this.findQueue(name))
   }
 
-  /** Returns the ready and unacknowledged messages of a queue. Sizes and stale counts are unknown until measured. */
+  /**
+   * Returns the number and size of a queue's messages, ready and unacknowledged. Without a measurement in `facts.volumes`,
+   * the size of a non-empty queue is `'unknown'`. So is a count that may be seconds old, as for a quorum queue.
+   */
   volume(name: string): Volume {
     const {queue} = this.queueState(name)
     const messages = hasStaleCounts(queue) ? 'unknown' : countOf(queue)
@@ -183,7 +190,10 @@ export class VhostState {
     return this.facts.volumes?.get(name)?.messages ?? countOf(this.queueState(name).queue)
   }
 
-  /** Returns the number of messages to show for a queue at risk: its last count, but 0 only if it is known to be empty. */
+  /**
+   * Returns the last known message count of a queue, for a report of possible message loss. A count of 0 that may be stale
+   * is returned as `'unknown'`.
+   */
   backlog(name: string): Count {
     return this.lastCount(name) || (this.isEmpty(name) ? 0 : 'unknown')
   }
@@ -206,8 +216,8 @@ export class VhostState {
   }
 
   /**
-   * Returns a state whose consumer counts come from `listClients`, so that clients that poll with `basic.get` can count as
-   * consumers.
+   * Returns a copy of this state in which each queue has as many consumers as `listClients` returns for it. This lets a
+   * caller count clients that poll with `basic.get`, which the broker does not report as consumers.
    */
   withConsumers(listClients: (queue: string) => readonly unknown[] | undefined): VhostState {
     return this.withFacts({consumers: new Map(this.queues.map(({name}) => [name, listClients(name)?.length ?? 0]))})

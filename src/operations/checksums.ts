@@ -40,8 +40,8 @@ export interface ChecksumStore {
 
 /**
  * Creates a `ChecksumStore` that keeps checksums in the tags of a user without a password or permissions
- * (`/api/users/{name}`). Only administrators can write it, so it protects the stored progress (journal) of an operation that
- * needs an administrator.
+ * (`/api/users/{name}`). Only administrators can change users, so nobody else can forge the stored progress (journal) of an
+ * administrator's operation.
  */
 export const createUserStore = (client: HttpClient, name: string): ChecksumStore & {remove(): Promise<void>} => ({
   read: async () => session.parseTags((await findIfVisible(users.get(client, name)))?.tags ?? []),
@@ -50,8 +50,9 @@ export const createUserStore = (client: HttpClient, name: string): ChecksumStore
 })
 
 /**
- * Creates a `ChecksumStore` that keeps checksums in the pattern of a policy that matches no queue (`/api/policies/{vhost}`).
- * It protects the stored progress (journal) of an operation that changes only that virtual host.
+ * Creates a `ChecksumStore` that keeps checksums in the pattern of a policy that matches no queue
+ * (`/api/policies/{vhost}`). Only users who can set policies in `vhost` can then forge an operation's stored progress
+ * (journal). Use it for operations that change no other virtual host.
  */
 export const createPolicyStore = (client: HttpClient, vhost: string, name: string): ChecksumStore => ({
   async read() {
@@ -89,7 +90,10 @@ export class ChecksumWriter {
     this.#candidates = initial === undefined ? [] : [initial]
   }
 
-  /** Adds `checksum` to `store`, calls `writeJournal`, and then removes the older checksums. Calls must not overlap. */
+  /**
+   * Saves a new version of an operation's stored progress (journal). It adds the version's `checksum` to `store`, calls
+   * `writeJournal`, and then removes the checksums of older versions. Calls must not overlap.
+   */
   async write(store: ChecksumStore, checksum: string, writeJournal: () => Promise<unknown>): Promise<void> {
     await this.#store(store, [...new Set([...this.#candidates, checksum])])
     await writeJournal()

@@ -6,7 +6,7 @@ import type {Count} from '../queue_counts.js'
 import type {BehaviourChange} from './change.js'
 import type {QueueDefinition, QueueState} from './settings.js'
 
-/** What the API shows about the use of a queue. */
+/** The messages and clients of a queue, from which rmqctl predicts what replacing or migrating the queue would break. */
 export interface QueueActivity {
   messages: Count
   /** The applications that consume from the queue or may poll it. */
@@ -30,7 +30,11 @@ export interface QueueActivity {
 export interface DeclarationRules {
   /** The queue type that the broker adds to a declaration without `x-queue-type`, before and after the change. */
   defaultType: {before: string | undefined; after: string | undefined}
-  /** Whether `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration` is set after the change. */
+  /**
+   * Whether the broker that will host the new queue sets
+   * `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration`, which lets clients redeclare a quorum queue as
+   * classic.
+   */
   hasRelaxedChecks: boolean
   /**
    * The applications that use the virtual host. Any of them may declare a queue without consuming from it, as publishers do.

@@ -35,8 +35,8 @@ export const compareBehaviour = (
 ]
 
 /**
- * Predicts the behaviour of a replaced queue. A change that the desired state asks for is not a side effect, and needs
- * no `--ignore-clients`.
+ * Predicts the behaviour changes and the effective settings of a replaced queue. A side effect that breaks clients needs
+ * `--ignore-clients`. A change that the definitions ask for, such as a new `max-length`, is at most a notice.
  */
 export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
   const [before, after] = args
@@ -50,9 +50,9 @@ export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
 }
 
 /**
- * Lists the `BehaviourChange.feature` names whose change the definitions ask for, as opposed to side effects of a new queue
- * type: settings that would also change with the old type, `declaration` if the type stays, and always `delivery-limit`,
- * because any queue created from these definitions gets that limit.
+ * Lists the behaviour changes that the user's definitions ask for, by `BehaviourChange.feature`. These are the changed
+ * settings that are not a side effect of a new queue type, plus `declaration` if the type stays. `delivery-limit` is always
+ * listed, because any queue created from the definitions would get the same limit.
  */
 function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
   const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
@@ -104,7 +104,10 @@ function describePriorities({queue, rules: {version}}: QueueState): string {
     : 'quorum queues have two priorities, normal (0 to 4) and high (5 and above)'
 }
 
-/** The settings that work in both classic and quorum queues, or whose loss `compareSettings` reports. */
+/**
+ * The settings that need no warning that they may not work with a new queue type. Each either works in both classic and
+ * quorum queues, or is already reported by `compareSettings` when it stops working.
+ */
 const knownSettings = new Set<string>([
   ...retentionLimits,
   ...['overflow', 'dead-letter-exchange', 'dead-letter-routing-key', 'dead-letter-strategy', 'max-priority'],
@@ -145,7 +148,10 @@ const requeuesAtBack = ({queue, rules}: QueueState, settings: EffectiveSettings)
 const hasConsumerTimeout = ({queue, rules}: QueueState): boolean =>
   queue.type === 'quorum' || supports(rules.version, 'classicConsumerTimeout')
 
-/** Lists the effects of moving messages and bindings to a new queue, even to an identical one. */
+/**
+ * Lists the side effects of moving messages and bindings to a new queue, even one with the same settings: message TTLs
+ * start again, and hash exchanges map routing keys to different queues.
+ */
 function listMoveEffects(before: QueueState, {messages, hashExchanges}: QueueActivity): BehaviourChange[] {
   const [settings = {}] = listPossibleSettings(before)
   const changes = hashExchanges.map(

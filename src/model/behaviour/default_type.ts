@@ -17,9 +17,11 @@ const changesDefaultType = ({before = 'classic', after = 'classic'}: Declaration
   before !== after
 
 /**
- * Lists what a new default queue type does to the queues that clients declare later. Empty if the default stays. Temporary
- * delay queues break unless they are classic. Signs of them are reported even without a connected client, because a PHP
- * application connects only for a request.
+ * Lists how a new default queue type affects the queues that clients declare later. Empty if the default stays.
+ *
+ * It also warns if an application seems to use temporary delay queues (`listSignsOfDelayQueues`), which work only as
+ * classic queues. No client need be connected for this warning, because a PHP application connects only while it serves a
+ * request.
  *
  * @param state the virtual host that the clients use now, with all queues and routes
  */
@@ -39,9 +41,9 @@ export function compareFutureQueues(state: VhostState, {defaultType}: Declaratio
 }
 
 /**
- * Names the queues and exchanges which suggest that an application keeps a temporary delay queue alive by declaring it
- * before each message, as Symfony Messenger does. While no message is delayed, the only sign is an unbound direct exchange
- * with a name such as `delays`.
+ * Names the queues and exchanges which suggest that an application uses temporary delay queues, as Symfony Messenger does.
+ * Such a queue expires unless the application redeclares it before each message, so it may not exist at the moment. An
+ * unbound direct exchange with a name such as `delays` therefore counts too.
  */
 function listSignsOfDelayQueues({queues, topology}: VhostState): string[] {
   const boundExchanges = new Set(topology.bindings.map(({source}) => source))

@@ -31,7 +31,10 @@ export interface TargetVhost {
   vhost: string
   /** The current or planned policies of the virtual host that will contain the converted or migrated queues. */
   rules: PolicyRules
-  /** The queues to which no policy added by `derivePreservingPolicies` may apply. */
+  /**
+   * The queues that the virtual host already has. `derivePreservingPolicies` does not copy policies with their patterns if
+   * the copies would affect one of these queues.
+   */
   existingQueues: readonly QueueDefinition[]
   /** Whether the new policies should also cover queues that are declared later, as when a whole virtual host is converted. */
   includesFutureQueues: boolean
@@ -81,7 +84,7 @@ export function describePreservingPolicies(policies: readonly NamedPolicy[]): st
 
 /** A queue that gets another type or version, with the policy definition that would preserve its settings. */
 interface Goal extends QueueTransition {
-  /** The policy that applied to the old queue. */
+  /** The policy that applies to the queue before its conversion or migration. */
   source: NamedPolicy | undefined
   /** The policy definition under which the queue keeps as many of its settings as possible after its conversion or migration. */
   definition: JsonObject
@@ -109,8 +112,8 @@ const addPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): Poli
 const priorityOf = (policy: NamedPolicy): number => Number(policy.priority)
 
 /**
- * Whether the old queue's policy is for classic queues, and the user has written a quorum policy with the same pattern. The
- * user has then chosen the settings of the new queue, so the old ones are not preserved.
+ * Whether a queue passes from a `classic_queues` policy to a user-written `quorum_queues` policy with the same pattern. The
+ * user has then chosen the settings of the quorum queue, so rmqctl adds no policy to preserve the old settings.
  */
 function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
   const next = resolveFor(after, rules).policy
@@ -131,9 +134,9 @@ function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
 }
 
 /**
- * Copies the policies that apply to the type that queues have before a conversion, and adapts them to the new type. The
- * copies also apply to queues that are declared later, so they keep the priority order of the originals, even of those that
- * match no queue now.
+ * Copies the policies of the old queue type and adapts them to the new type, so that converted queues keep their settings.
+ * The copies keep the priority order of the originals. That includes originals that match no queue yet, because a queue
+ * that is declared later may match them.
  *
  * @param goals the queues to convert, which all have the same old and new type
  * @returns no copies if one would override a policy that exists only for the new type
@@ -150,8 +153,8 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const copies: {source: NamedPolicy; copy: NamedPolicy}[] = []
   let {rules} = target
   /**
-   * Adds a copy of a policy to `copies` and `rules` if `isRequired` is set, or if the copy preserves the settings of a queue
-   * in `goals`.
+   * Adapts the policy `source` to the new queue type. The copy is added to `copies` and `rules` if a queue needs it to keep
+   * its settings, or if `isRequired` is set.
    */
   const considerCopy = (source: NamedPolicy, priority: number, isRequired: boolean) => {
     const draft = {...source, priority, definition: copyDefinition(source, goals[0], version)}
@@ -195,8 +198,8 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
 }
 
 /**
- * Adapts the definition of a policy to the new queue type, ignoring the arguments and operator policy of any particular
- * queue.
+ * Returns the definition for a copy of the policy `source` that preserves its effect after a change of queue type or
+ * RabbitMQ version. Queue arguments and operator policies are ignored, because many queues share the copy.
  */
 function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: string): JsonObject {
   const govern = (queue: QueueDefinition, policy: NamedPolicy | undefined) => ({
@@ -213,8 +216,9 @@ function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: str
 const maxNamesPerPattern = 100
 
 /**
- * Returns a policy that matches exactly the queues of `goals`. Its priority is one above the policies that they would
- * otherwise get, or -1 without any, so that users can easily override it.
+ * Returns a policy that preserves the settings of the queues in `goals`, and matches only their exact names. Its priority
+ * is as low as possible, so that users can easily override it: one above the highest policy that the queues would otherwise
+ * get, or -1 if there is none.
  */
 function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
   const [{source, after, definition}] = goals
@@ -237,7 +241,10 @@ const neutralDefinitions: Readonly<Record<string, JsonObject>> = {
   quorum: {'max-in-memory-length': 0},
 }
 
-/** Limits a policy to a queue type, and gives it an unused name such as `ha-quorum`. */
+/**
+ * Completes a draft policy for one queue type. It appends the type to the name, so that `ha` becomes `ha-quorum`, or
+ * `ha-quorum-2` if that is taken. `apply-to` is limited to the type if the RabbitMQ version allows it.
+ */
 function completePolicy(
   {name: baseName, pattern, priority, definition}: Omit<NamedPolicy, 'vhost' | 'apply-to'>,
   type: string,

@@ -8,15 +8,18 @@ import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 
 /** Messages that are about to be published to a queue. */
 export interface Incoming extends Volume {
-  /** The routing key of the messages. Absent if they can have any key. */
+  /** The routing key with which the messages arrive in the queue. Absent if they can have any key. */
   routingKey?: string | undefined
   /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
   ifRejected?: 'dropped' | 'retried' | undefined
-  /** Whether exceeding a length limit is a risk even if the dropped messages are dead-lettered to a queue that keeps them. */
+  /**
+   * Whether all the messages must fit into the receiving queue itself. By default, exceeding its length limit is no risk if
+   * the excess is dead-lettered to a queue that keeps it.
+   */
   mustFit?: boolean
   /**
-   * The number and size of the messages that the operation sends to other queues, which may share dead-letter queues with
-   * this one. By default, it is unknown.
+   * The number and size of the messages that the same command sends to other queues. They count because those queues may
+   * overflow into the same dead-letter queues as the receiving queue. Default: unknown.
    */
   elsewhere?: Volume
 }
@@ -30,13 +33,19 @@ interface Path {
   budget: {queues: number}
   /** An upper bound on the messages and bytes that the last queue in `queues` may dead-letter. */
   volume: Volume
-  /** The number and size of the dead letters that each queue has received so far, summed over all routes that lead to it. */
+  /**
+   * The number and size of the dead letters that the search has so far predicted for each queue, by name. If several
+   * dead-letter chains lead to a queue, their amounts are added up.
+   */
   received: Map<string, Volume>
 }
 
 const maxExaminedQueues = 50
 
-/** Creates the initial state of a search along the dead-letter routes of a queue, for an unknown number of messages. */
+/**
+ * Creates the `Path` with which a search starts to follow dead letters from the queue `name` through further queues. The
+ * number of dead letters is set to `'unknown'`.
+ */
 export const startPath = (name: string): Path => ({
   queues: [name],
   budget: {queues: maxExaminedQueues},
@@ -47,8 +56,9 @@ export const startPath = (name: string): Path => ({
 const mayForward = (state: VhostState, name: string) => state.possibleRetentions(name).some((each) => each.mayDiscard)
 
 /**
- * Deducts one from `budget.queues`, the number of queues that a dead-letter search may still examine, for each queue in
- * `targets` that may dead-letter in turn. Deducting in advance ends a search early if it is too large to finish.
+ * Reduces `budget.queues`, the number of queues that a search along dead-letter exchanges may still examine. Each queue in
+ * `targets` that may itself dead-letter costs one. They are counted before they are examined, so that an oversized search
+ * ends early.
  */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
   budget.queues -= targets.filter(
@@ -100,8 +110,8 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
 }
 
 /**
- * Returns a possible loss for each length limit that this many messages or bytes may exceed, whether the queue drops or
- * rejects the excess.
+ * Returns a possible loss for each of `max-length` and `max-length-bytes` that a queue may exceed if it holds `messages`
+ * and `bytes`. The queue's `overflow` setting is not considered.
  */
 export function findOverflows(retention: Retention, {messages, bytes}: Volume): Hazard[] {
   const mayExceed = (count: Count, limit: number) => (count === 'unknown' ? Number.isFinite(limit) : count > limit)
@@ -137,8 +147,10 @@ export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
 })
 
 /**
- * Whether a queue has room for another message under its length limits in `state`. Its last known length is read from
- * `counted`, which may be the virtual host before a change.
+ * Whether one more message fits under the length limits of a queue.
+ *
+ * @param state the virtual host that supplies the limits, such as the predicted one after a change
+ * @param counted the virtual host that supplies the queue's length, such as the one before that change
  */
 export function hasRoom(state: VhostState, name: string, counted = state): boolean {
   const messages = counted.lastCount(name)
@@ -185,16 +197,22 @@ function findRejections(
 export const displacesOthers = ({cause, displaced = []}: Hazard): boolean =>
   displaced.length > 0 || cause.startsWith('max-length') || cause === 'flooding'
 
-/** Lists the queues that may overflow when messages arrive in `target`: that queue, or those that it dead-letters to. */
+/**
+ * Lists the queues that may drop older messages when new ones arrive in the queue `target`. They can be `target` itself and
+ * its dead-letter queues.
+ *
+ * @param hazards the possible losses that the arrival in `target` causes
+ */
 export const listDisplaced = (target: string, hazards: readonly Hazard[]): string[] =>
   hazards
     .filter(displacesOthers)
     .flatMap(({cause, displaced = []}) => (cause === 'message-ttl' ? displaced : [target, ...displaced]))
 
 /**
- * Reassesses a possible loss of messages from the queue `name` (`hazard`) by following its dead-letter exchange. The result
- * is empty if another queue is certain to keep the messages without dropping others. If `path.volume` is unknown, as by
- * default, any dead-letter queue with a length limit may overflow.
+ * Checks whether dead-lettering saves the messages that the queue `name` would lose through `hazard`, such as a TTL.
+ * Returns the losses that remain: none if another queue is certain to keep the messages without dropping others. Unless
+ * `path.volume` bounds the number of messages, every dead-letter queue with a length limit is assumed to be able to
+ * overflow.
  *
  * @see https://www.rabbitmq.com/docs/dlx
  */
@@ -242,7 +260,12 @@ function findKeptMs(
   return Math.max(0, ...[...new Set(keptMs.values())].filter(isKeptFor))
 }
 
-/** Returns the time until dead letters may push other messages out of a queue; `Infinity` if they never do. */
+/**
+ * Returns the time until arriving dead letters may first make a full queue drop older messages; `Infinity` if they never
+ * do.
+ *
+ * @param hazardsByTarget the possible losses in each dead-letter queue, by queue name
+ */
 const findDisplacementMs = (hazardsByTarget: ReadonlyMap<string, Hazard[]>): number =>
   findEarliestMs([...hazardsByTarget.values()].flat().filter(displacesOthers))
 

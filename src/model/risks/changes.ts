@@ -27,7 +27,7 @@ interface Transition {
   after: VhostState
   from: Retention
   to: Retention
-  /** Whether the queue's messages are moved to another queue of the same name. */
+  /** Whether the queue is replaced or migrated, so that its messages move to a new queue of the same name. */
   isMoved: boolean
 }
 
@@ -71,8 +71,9 @@ export function deadLettersExcess(before: VhostState, after: VhostState, name: s
 }
 
 /**
- * Finds how deleting a queue may lose messages. A count that was 0 seconds ago does not prove that the queue is empty,
- * and consumers show that more messages are on the way.
+ * Returns the possible message loss from deleting a queue. The result is empty only if the queue is proven to have neither
+ * messages nor consumers. A count of 0 that is seconds old is no proof, and consumers suggest that more messages are on the
+ * way.
  */
 function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   const {queue} = state.queueState(name)
@@ -142,8 +143,8 @@ function findLengthHazards(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds the possible losses of a queue that already exceeds its new length limit. There are none if dead-letter queues are
- * certain to keep the excess, have no limits, and are not affected by the change.
+ * Finds the possible losses when a queue is longer than its new length limit, and so sheds the excess at once. Nothing is
+ * lost if the excess is certain to be dead-lettered to queues that have no limits and are not being changed themselves.
  */
 function followExcess(transition: Transition, hazard: Hazard): Hazard[] {
   const {name, after, to} = transition
@@ -188,9 +189,9 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds how a change may lose the at-least-once dead letters that a queue holds because no dead-letter queue accepts them.
- * Consumers cannot get these messages, so moving the queue's contents leaves them behind. A new dead-letter queue does
- * receive them, but may let them expire.
+ * Finds how a change may lose held dead letters. With at-least-once dead-lettering, a queue holds them while no dead-letter
+ * queue accepts them. They cannot be consumed, so they are lost if the queue is replaced. If the queue gets a new
+ * dead-letter queue instead, they go there, and may expire under its TTL.
  */
 function findHeldHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to, isMoved} = transition
@@ -237,8 +238,8 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds the possible losses of a queue whose dead-letter queues start to reject publishes when full, or do so sooner. The
- * rejected dead letters are lost, which is reported for the queue that sent them.
+ * Finds the dead-letter queues of the queue `name` that a change makes reject publishes when full, or reject them at a
+ * lower limit. Rejected dead letters are lost, so each such queue yields a possible loss for `name`.
  */
 function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
   if (to.deadLettersAtLeastOnce || !after.hasRejectingQueues) return []
@@ -258,8 +259,8 @@ function findRejectingTargets({name, before, after, from, to}: Transition): Haza
 }
 
 /**
- * Whether a queue's dead letters pass the same exchanges and bindings to the same queues before and after a change. If so,
- * callers need not trace them, which takes seconds for thousands of queues.
+ * Whether a queue's dead letters pass the same exchanges and bindings to the same queues before and after a change. This
+ * quick test lets callers skip simulating the routing, which takes seconds for thousands of queues.
  */
 const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boolean =>
   !isMoved &&
@@ -284,8 +285,9 @@ function hasStableTargets(transition: Transition): boolean {
 const describeLostTarget = (target: string | undefined) => target && `loses its dead-letter route to '${target}'`
 
 /**
- * Extends `risks` along chains of delay queues, which have a TTL and a dead-letter exchange. If one loses its dead-letter
- * route, this returns a risk for each delay queue that feeds it, because their messages will arrive there later.
+ * Returns additional risks for chains of delay queues, which have a TTL and a dead-letter exchange. For example, if A
+ * dead-letters to B, and `risks` says that the dead letters of B will be lost, the messages that now wait in A are at risk
+ * too.
  */
 export function findDelayedRisks(before: VhostState, after: VhostState, risks: readonly Risk[]): Risk[] {
   const isBroken = ({cause}: Risk) => cause === 'dead-letter-route' || cause === 'dead-letter-exchange'

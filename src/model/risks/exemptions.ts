@@ -13,13 +13,16 @@ import {describeRisk, type Risk} from './risk.js'
  */
 export type Operation = 'move' | 'requeue' | 'hold' | 'update' | 'replace' | 'convert' | 'migrate'
 
-/** The facts, besides the risk itself, on which an exemption can depend. */
+/** Facts about a queue that help to decide whether a risk of message loss is accepted without `--allow-data-loss`. */
 interface Circumstances {
   /** Whether the queue is known to have no messages. */
   isEmpty?: boolean
   /** Whether the queue's `message-ttl` comes from a policy that the plan creates or updates. */
   isTtlExplicit?: boolean
-  /** For messages that wait in a temporary queue, the `message-ttl` of their original queue. */
+  /**
+   * The `message-ttl` of a queue that is being replaced, for comparison with that of the temporary queue that holds its
+   * messages.
+   */
   previousTtlMs?: number
 }
 
@@ -28,7 +31,10 @@ type Exemption = (risk: Risk, circumstances: Circumstances) => boolean | undefin
 const hourMs = 3_600_000
 const weekMs = 7 * 24 * hourMs
 
-/** Exempts a time limit of a week or more, which counts as routine clean-up, unless the operation introduces it. */
+/**
+ * Waives `--allow-data-loss` for messages that expire only after a week or more, which counts as routine clean-up. If the
+ * operation itself changes the setting that causes the loss, this applies only to messages that are dead-lettered.
+ */
 const longTimeLimit: Exemption = ({delayMs = 0, fields, isDeadLettered}) =>
   delayMs >= weekMs && (fields.length === 0 || isDeadLettered)
 
@@ -46,8 +52,8 @@ const unreachedLimit: Exemption = ({isBelowLimit}) => isBelowLimit
 const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-ttl' && isTtlExplicit
 
 /**
- * Waives `--allow-data-loss` for the TTL of a temporary queue, if it is at least an hour and no shorter than the TTL of the
- * messages' original queue. They wait there for only minutes while that queue is replaced.
+ * Waives `--allow-data-loss` for the `message-ttl` of the temporary queue in which messages wait, usually for minutes,
+ * while their own queue is replaced. The TTL must be at least an hour, and no shorter than that of their own queue.
  */
 const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
   cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)
@@ -68,8 +74,9 @@ const emptyQueue: Exemption = ({cause}, {isEmpty}) => isEmpty && backlogCauses.i
 const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
 
 /**
- * Waives `--allow-data-loss` in a migration for at-least-once dead letters that no queue has confirmed. They are not lost:
- * they stay in the queue on the old cluster, and keep the migration from finishing.
+ * Waives `--allow-data-loss` in a migration for the messages that a queue with at-least-once dead-lettering holds until a
+ * dead-letter queue confirms them. They cannot be moved, but are not lost: they stay on the old cluster, and the migration
+ * does not finish while they do.
  */
 const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-strategy' && fields.length === 0
 
@@ -91,7 +98,10 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
 export const isExempt = (operation: Operation, risk: Risk, circumstances: Circumstances = {}): boolean =>
   exemptions[operation].some((exemption) => exemption(risk, circumstances))
 
-/** Whether a risk of message loss in a plan needs `--allow-data-loss` only if its queue may have messages. */
+/**
+ * Whether a risk of message loss needs `--allow-data-loss`, but would not if its queue were known to be empty. An example
+ * is a changed dead-letter exchange.
+ */
 export const dependsOnBacklog = (risk: Risk): boolean =>
   isExempt('update', risk, {isEmpty: true}) && !isExempt('update', risk)
 

@@ -5,7 +5,7 @@ import {findDeadLetterHazards, listDisplaced, startPath} from './arrivals.js'
 import {isExempt} from './exemptions.js'
 import {type Risk, toQueueRisks} from './risk.js'
 
-/** What becomes of the messages that a requeue takes past the delivery limit of their queue. */
+/** Whether messages are dead-lettered or lost if requeueing them exceeds the delivery limit of their quorum queue. */
 export interface RequeueOutcome {
   /** The queues that keep the dead-lettered messages. Empty if the messages may be lost, which `risks` then explains. */
   deadLetterQueues: string[]
@@ -13,8 +13,8 @@ export interface RequeueOutcome {
 }
 
 /**
- * Determines whether the messages that exceed a quorum queue's delivery limit are safely dead-lettered or lost, under each
- * policy that may apply. It assumes that all messages exceed the limit.
+ * Predicts what happens if all messages of a quorum queue exceed its delivery limit: dead-letter queues keep them, or they
+ * may be lost. If several policies may apply, a loss under any of them counts.
  *
  * @param state the virtual host, loaded with the queue and the routes of its dead-letter exchanges
  * @param contents the routing keys of the messages; by default, any

@@ -87,7 +87,10 @@ export interface Risk extends RiskObject {
   remedy?: string
   /** A queue that the dead-letter or alternate exchange routes to before the change, but not after it. */
   lostTarget?: string | undefined
-  /** A routing key with which messages no longer reach a queue. */
+  /**
+   * An example of a routing key that the dead-letter or alternate exchange routes to a queue before the change, but may not
+   * after it.
+   */
   routingKey?: string | undefined
   /**
    * The last known number of messages in the queue, or `'unknown'` if there is no count or the broker reports a 0 that may
@@ -98,29 +101,38 @@ export interface Risk extends RiskObject {
   outage?: string
   /** The time until the messages are lost: the sum of the TTLs and other time limits along their dead-letter route. */
   delayMs?: number
-  /** Whether the messages may reach a dead-letter queue, although it is not certain to keep them. */
+  /**
+   * Whether the messages at risk may be dead-lettered instead of dropped. They are still at risk, because no dead-letter
+   * queue is certain to receive and keep them.
+   */
   isDeadLettered?: boolean
-  /** The queues that the dead-lettered or rerouted messages may overflow, so that other messages are dropped. */
+  /**
+   * The queues that may exceed a length limit, and drop older messages, because they receive messages through a dead-letter
+   * or alternate exchange.
+   */
   displaced?: readonly string[]
   /** For a risk that a length limit causes, whether the queue with that limit still has room for another message. */
   isBelowLimit?: boolean
 }
 
 /**
- * A way to lose messages that is not yet attributed to a queue or an exchange. By default, it is a possible loss at a later
- * time.
+ * A way to lose messages: a partial `Risk` that does not yet name its queue or exchange. `toRisk` completes it, with the
+ * defaults `when: 'later'` and `messages: 'unknown'`.
  */
 export type Hazard = Pick<Risk, 'cause'> & Partial<Risk>
 
-/** Creates the risk of a queue or an exchange, which need not exist, by completing a partial risk (`hazard`) with defaults. */
+/**
+ * Creates a `Risk` of message loss for a queue or an exchange from `hazard`, with defaults for the fields that `hazard`
+ * omits.
+ */
 export function toRisk(object: RiskObject, hazard: Hazard): Risk {
   const {kind, vhost, name} = object
   return {when: 'later', messages: 'unknown', fields: [], ...hazard, kind, vhost, name}
 }
 
 /**
- * Converts the possible losses of a queue (`hazards`) to one `Risk` per cause, the most severe. Its `displaced` lists the
- * queues that may overflow through any hazard with that cause.
+ * Converts the possible message losses of a queue (`hazards`) to `Risk` values. Of several with the same cause, only the
+ * most severe is kept, and their lists of overflowing queues (`displaced`) are merged.
  */
 export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
   const {vhost} = state.facts
@@ -143,8 +155,8 @@ const bySeverity = (a: Risk, b: Risk): number =>
   Number(b.when === 'now') - Number(a.when === 'now')
 
 /**
- * Returns a key from the object and the cause of a `Risk`, or of its JSON form, by which the risks of two plans are
- * compared.
+ * Returns a key that identifies a `Risk` by its queue or exchange and its cause, so that the same risk can be found in
+ * another plan. It also accepts a risk parsed from a plan's JSON output.
  */
 export const toRiskKey = ({kind, vhost, name, cause}: Partial<Record<keyof Risk, unknown>>): string =>
   JSON.stringify([kind, vhost, name, cause])

@@ -7,7 +7,7 @@ import {unknownVolume, type VhostState} from '../vhost_state.js'
 import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom, listDisplaced} from './arrivals.js'
 import {type Hazard, type Risk, toRisk} from './risk.js'
 
-/** A dead-letter exchange or an alternate exchange, in one state of the virtual host. */
+/** A dead-letter exchange or an alternate exchange, with its virtual host as it is either before or after a change. */
 interface Outlet {
   state: VhostState
   exchange: string
@@ -22,9 +22,9 @@ type RouteHazard = Pick<Risk, 'routingKey' | 'lostTarget' | 'isDeadLettered' | '
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
 /**
- * Compares a dead-letter or alternate exchange before and after a change. Returns a possible loss if some messages become
- * less certain to reach a queue, or reach only new queues that drop them sooner. Changed limits of a queue that both `from`
- * and `to` reach are ignored here, and reported for that queue.
+ * Compares a dead-letter or alternate exchange before (`from`) and after (`to`) a change. Returns a possible loss if some
+ * messages become less certain to reach a queue, or go to other queues that drop them sooner. If they reach the same queue
+ * and only its limits change, `findChangeRisks` reports that for the receiving queue instead.
  */
 export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messages[]): RouteHazard | undefined {
   const toSent = ({routingKey}: Outlet, messages: Messages) => ({
@@ -79,8 +79,8 @@ const delaysFor = (state: VhostState, name: string, targets: readonly string[]) 
   state.mayDelay(name) && state.deadLetterRoute(name)?.queues.some((each) => targets.includes(each))
 
 /**
- * Returns a possible loss if messages from a dead-letter or alternate exchange may push older messages out of the queues
- * `targets`, or out of their dead-letter queues.
+ * Returns a possible loss if the messages that a dead-letter or alternate exchange routes to the queues in `targets` may
+ * exceed a length limit, so that older messages are dropped. The dead-letter queues of `targets` are checked too.
  */
 export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {
   const displaced = targets.flatMap((target) => listDisplaced(target, findHazards(target)))
@@ -88,8 +88,9 @@ export function findDisplacement({state, findHazards}: Outlet, targets: readonly
 }
 
 /**
- * Lists sample routing keys and headers that match the bindings which the exchange `from` reaches and the exchange `to` does
- * not. Routing the samples reveals a loss when each exchange routes only some messages, and not the same ones.
+ * Builds sample messages for the bindings that a dead-letter or alternate exchange leads to before a change (`from`), but
+ * not after it (`to`). Without samples, a binding key that changes from `a` to `b` would go unnoticed, because an arbitrary
+ * message is `possibly` routed in both cases.
  */
 function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
   return from.state.routing.listLostBindings(from.exchange, to.state.routing, to.exchange).flatMap((binding) =>

@@ -6,8 +6,8 @@ import {listDifferences} from '../kinds/values.js'
 import {findMissingReplicas} from '../plan/missing_replicas.js'
 
 /**
- * Creates a queue or an exchange, or does nothing if an identical one exists. The broker reports success even if an
- * argument differs, so the object is compared here.
+ * Creates a queue or an exchange, or does nothing if an identical one exists. It compares the broker's object with
+ * `desired` itself, because the broker may accept a redeclaration with different arguments without applying them.
  *
  * @returns whether the object was created
  * @throws ToolError (65) that lists the differing properties, if the object exists with other properties

@@ -34,8 +34,8 @@ export function assertExpectedPlan(expected: JsonObject, {cluster, plan}: Compar
 }
 
 /**
- * Returns a comparable key for each risk of message loss in a JSON plan, and for each change of behaviour that breaks
- * clients.
+ * Returns a string that identifies each risk of message loss and each client-breaking change in a JSON plan. `--expect`
+ * compares these strings between the reviewed plan and the current one.
  */
 const listRisks = ({changes, losses = []}: JsonObject): string[] => [
   ...(losses as JsonObject[]).map(toRiskKey),

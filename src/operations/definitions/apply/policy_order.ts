@@ -43,9 +43,9 @@ function mayChangeCoverage({action, item, live}: Change): boolean {
 }
 
 /**
- * Derives the name of a temporary copy of a policy from its contents. A broker with a busy disk can store the copy of an
- * interrupted `apply` after the next `apply` has made its plan (seen on 4.2.5). The second `apply` derives the same name for
- * its own copy, and so still cleans it up.
+ * Names the temporary copy of a policy after a hash of its contents, so that a repeated `apply` chooses the same name. A
+ * broker with a busy disk may store the copy of an interrupted `apply` so late that the next `apply` does not see it when
+ * planning (seen on 4.2.5). As the names are equal, that leftover is still deleted.
  *
  * @param plannedNames the names to avoid: all policies that the plan changes, including leftover copies that it deletes
  */
@@ -58,8 +58,8 @@ function nameCopy(policy: JsonObject, plannedNames: ReadonlySet<string>): string
 }
 
 /**
- * Returns the changes that create and delete a copy of a policy's old version, which exists until all other policies have
- * been changed.
+ * Returns the changes that create and later delete a temporary copy of a policy as it is before an update. The copy keeps
+ * queues on their old settings until their new policies are in place.
  */
 function toTemporaryPolicy(
   change: Change,

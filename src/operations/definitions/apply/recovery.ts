@@ -44,9 +44,9 @@ export async function applyRecovery(
 const toKey = ({action, kind, item}: Change) => `${action} ${itemKeyOf(kind, item)}`
 
 /**
- * Validates `plan`, which was computed after finishing interrupted replacements, against the `initial` plan from before.
- * Returns `plan` with the `blockedUsers` of `initial` added, because the statistics do not yet show their reconnecting
- * clients.
+ * Checks the `plan` that was made after finishing interrupted queue replacements against the `initial` plan, made before
+ * that. Returns `plan`, with the users whose clients must be blocked (`blockedUsers`) copied from `initial`. `plan` may
+ * miss these users, because their clients have only just been unblocked and are not in the statistics yet.
  *
  * @param isReviewed whether the new plan may have only the changes and risks of `initial`, as with `--expect`
  * @throws NothingChanged, which is reported as a partial change (3), if the new plan has unreviewed changes or risks, or
@@ -73,8 +73,9 @@ export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewe
 }
 
 /**
- * Combines two plans for the final report: `plan`, made after interrupted replacements were finished, and the plan from
- * before, which lists those replacements as `recoveries`. Changes that only the earlier plan has are marked as done.
+ * Merges two plans for the final report. If `apply` finds interrupted replacements (`recoveries`), it finishes them and
+ * plans again. `plan` is the new plan, and the second parameter is the initial one. Changes that only the initial plan has
+ * are marked as done.
  */
 export function withRecoveries(plan: Plan, {changes, recoveries, unchanged}: Plan, outcomes: Outcomes): Plan {
   const laterKeys = new Set(plan.changes.map(({kind, item}) => itemKeyOf(kind, item)))

@@ -86,7 +86,10 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
   }
 }
 
-/** Converts a change to the input of `replaceAll`. A queue whose file specifies no type keeps its current type. */
+/**
+ * Converts a planned replacement of a queue or an exchange to the old and new definitions that `replaceAll` takes. A queue
+ * keeps its current type if the definitions file specifies none.
+ */
 export function toReplacementItem({kind, item, live = {}, effects: {outage}}: Change): ReplacementItem {
   const toResourceDefinition = (source: JsonObject) => {
     const definition = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})

@@ -55,8 +55,8 @@ async function verifyReplicas({client, changes, outcomes}: Execution, {unchanged
 }
 
 /**
- * Marks an applied change as failed if the effective settings of its queue differ from `effects.expectedSettings`, for
- * example because someone has changed a policy in the meantime.
+ * Marks an applied change as failed if its queue does not have the effective settings that the plan predicted, for example
+ * because someone has changed a policy since the plan was made.
  */
 async function verifyBehaviour({client, changes, outcomes}: Execution): Promise<void> {
   const doneChanges = changes.filter(outcomes.isDone).filter(({effects}) => effects.expectedSettings)

@@ -91,9 +91,9 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 }
 
 /**
- * Reloads the virtual hosts immediately before `changes` are applied, and checks the rest of the plan for message loss. If
- * `--allow-data-loss` does not cover a loss, the change to the queue or exchange at risk fails. If that object is not itself
- * being changed, all `changes` in that virtual host fail.
+ * Checks the pending changes of a plan for message loss against fresh broker state, just before `changes` are applied. If
+ * `--allow-data-loss` does not cover a loss, the change to the queue or exchange at risk is marked as failed. If there is
+ * no such change, as when a policy causes the loss, all `changes` in that virtual host are marked as failed.
  */
 export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
@@ -151,8 +151,9 @@ async function checkVhostRisks(
 }
 
 /**
- * Whether a risk of message loss stops the changes about to be applied (`due`), because `--allow-data-loss` does not cover
- * it. The risk of a deletion counts only if that deletion is in `due`, and is also refused if the plan did not show it.
+ * Whether a risk of message loss must stop the changes about to be applied (`due`). Normally it does unless
+ * `--allow-data-loss` covers it. The risk of a deletion is ignored until that deletion is in `due`. It must then both be
+ * covered by the option and have been shown in the plan.
  */
 function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]): boolean {
   if (risk.cause !== 'deletion') return !allowsLoss(risk)
@@ -161,7 +162,10 @@ function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]):
   return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
 }
 
-/** Marks the change to each queue or exchange at risk as failed. If no change targets that object, all `changes` fail. */
+/**
+ * For each risk of message loss, marks the change to the affected queue or exchange as failed. If there is no such change,
+ * as when a policy causes the risk, it marks all `changes` as failed.
+ */
 function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks: readonly Risk[]): void {
   for (const risk of risks) {
     const owners = changes.filter((change) => isRiskOf(change, risk))
@@ -169,18 +173,19 @@ function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks:
   }
 }
 
-/** Whether a change is to a queue or a virtual host, and the plan that the user saw listed no risk of message loss for it. */
+/** Whether a change affects a queue or a virtual host and was shown to the user, in the plan, as losing no messages. */
 const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
 /**
- * Thrown instead of sending a write, if the run was interrupted or the change has failed a repeated safety check. Code that
- * catches it records no outcome for the change.
+ * Thrown instead of sending a write, if the command was interrupted or a last check has found a concurrent modification or
+ * possible message loss. The change is already marked as failed or must stay pending, so code that catches this records
+ * nothing.
  */
 export class ChangeWithheld extends Error {}
 
 /**
- * The changes that have passed the checks for concurrent modification (`objects`) and message loss (`risks`). `checkedAt`
- * is when the first check began, as returned by `clock.now()`.
+ * The changes that have passed the checks before a write. `objects` were checked for concurrent modification, and `risks`
+ * for message loss. `checkedAt` is the `clock.now()` at which checking began.
  */
 export interface CheckedChanges {
   objects: readonly Change[]
@@ -189,9 +194,11 @@ export interface CheckedChanges {
 }
 
 /**
- * Returns a function that creates the HTTP client for applying given changes. If a retry or a rate limit delays a write,
- * that client first repeats `checkObjects` and `checkRisks`. It throws AlreadyApplied if someone else has made the changes,
- * and ChangeWithheld if one has failed, or could lose messages and the command was interrupted.
+ * Returns a function that creates an HTTP client for applying given changes. If a retry or a rate limit delays a write, the
+ * client first checks again for concurrent modification and message loss.
+ *
+ * The client throws AlreadyApplied if someone else has made the changes. It throws ChangeWithheld if a change fails a
+ * check, or if the command was interrupted before a change that could lose messages.
  */
 export function guardChanges(execution: Execution, checked: CheckedChanges): (...changes: Change[]) => HttpClient {
   const repeatedChecks = new RepeatedChecks(execution, checked)
@@ -204,7 +211,10 @@ export function guardChanges(execution: Execution, checked: CheckedChanges): (..
   }
 }
 
-/** Provides request guards, which repeat the checks for concurrent modification and message loss before a delayed write. */
+/**
+ * Creates the `Guard` callbacks that the HTTP client runs before a write. If a retry or a rate limit has delayed the write,
+ * they check again for concurrent modification and message loss.
+ */
 class RepeatedChecks {
   readonly #execution: Execution
   readonly #checkedAt: number
@@ -228,8 +238,8 @@ class RepeatedChecks {
   }
 
   /**
-   * Lists the guards that repeat `checkObjects` and `checkRisks` if a retry or a rate limit delays the request for
-   * `changes`, which is a write of one change or an import of several.
+   * Lists the `Guard` callbacks for the request that applies `changes`. If a retry or a rate limit delays the request, they
+   * check again for concurrent modification and message loss.
    */
   listGuards(changes: readonly Change[]): Guard[] {
     const riskGuards = [...new Set(changes.flatMap((change) => this.#riskGuards.get(change) ?? []))]
@@ -241,8 +251,8 @@ class RepeatedChecks {
   }
 
   /**
-   * Creates one guard that repeats both `checkObjects` and `checkRisks`. With two slow guards, each would delay the write
-   * enough to trigger the other again.
+   * Creates a single `Guard` that checks again for both concurrent modification and message loss. A guard repeats its check
+   * whenever the write has been delayed, so two slow guards would keep triggering each other.
    */
   #createCombinedGuard(changes: readonly Change[], overwriting: readonly Change[]): Guard {
     const risky = changes.filter((change) => this.#riskGuards.has(change))
@@ -258,10 +268,11 @@ class RepeatedChecks {
 }
 
 /**
- * Throws AlreadyApplied if the changes are done, and ChangeWithheld if one has failed, or could lose messages and the
- * command was interrupted.
+ * Checks that a write for `changes` should still be sent.
  *
- * @param hasWritten whether an earlier request of the change was sent, in which case AlreadyApplied is not thrown
+ * @param hasWritten whether rmqctl has already sent a write for these changes
+ * @throws AlreadyApplied if all the changes are marked as done, and `hasWritten` is false
+ * @throws ChangeWithheld if a change has failed, or if the command was interrupted and a change could lose messages
  */
 function assertPending({outcomes, signal}: Execution, changes: readonly Change[], hasWritten: boolean): void {
   if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()
@@ -269,9 +280,9 @@ function assertPending({outcomes, signal}: Execution, changes: readonly Change[]
 }
 
 /**
- * Finds the risks of message loss from the pending changes. It omits a later loss that only looks new because the plan is
- * half applied: for example, a limit that moves from a policy to a queue argument is absent for a moment, and then seems to
- * be added.
+ * Finds the risks of message loss from the pending changes of a half-applied plan. A risk with `when: 'later'` is omitted
+ * if the plan as a whole does not have it. For example, a limit that moves from a policy to a queue argument would
+ * otherwise look new once the policy is gone.
  */
 function findRemainingRisks(state: VhostState, changes: readonly Change[], outcomes: Outcomes): Risk[] {
   const pending = changes.filter(outcomes.isPending)

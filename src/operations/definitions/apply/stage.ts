@@ -32,7 +32,10 @@ const maxImportSize = 5000
 /** The intended duration of one definitions import, short enough to show progress and to stop the run between imports. */
 const targetImportDurationMs = 2000
 
-/** Whether a change only switches the default queue type of a virtual host in which queues are replaced. */
+/**
+ * Whether a change updates only the default queue type of a virtual host, and `allChanges` also replaces queues in that
+ * virtual host. Such a change is applied together with the replacements, so that clients can keep declaring the queues.
+ */
 export const isDefaultTypeSwitch = (
   {kind, action, item, differences}: Change,
   allChanges: readonly Change[],
@@ -46,9 +49,9 @@ export const isDefaultTypeSwitch = (
 type GetClient = (...changes: Change[]) => HttpClient
 
 /**
- * Applies a group of independent changes and records their outcomes, after checking again for concurrent modification and
- * message loss. It tries several ways to write them, such as a definitions import and then single requests, each for the
- * changes that are still pending.
+ * Applies a group of independent changes and records their outcomes. It first checks again for concurrent modification and
+ * message loss. Large numbers of objects are written by definitions imports where the object type and the user's tags allow
+ * it; any change still pending after that gets its own requests.
  *
  * @param checkedAt when the first check of these changes began, as returned by `clock.now()`
  * @param changesToRevalidate the changes whose objects must still be as the plan found them
@@ -84,8 +87,8 @@ export async function applyStage(
 }
 
 /**
- * Whether `applyStage` checks a change for message loss before it writes any of its group. A virtual host is instead checked
- * right before its own request, and policies are checked together before the first is written.
+ * Whether a change is included in the check for message loss at the start of `applyStage`. Two object types are checked
+ * elsewhere: a virtual host right before its own request, and all policies together before the first is written.
  */
 const hasRisksCheckedWithStage = ({kind}: Change) => kind !== vhost && !isPolicyKind(kind)
 
@@ -101,9 +104,9 @@ function waitBeforeOwnGrants({client, username}: Execution, changes: readonly Ch
 }
 
 /**
- * On a cluster, creates new quorum queues one by one on chosen nodes, because an import puts all their leaders on the
- * serving node. If a declaration fails, its change stays pending for `applyStage` to retry, for example by an import, which
- * needs no permissions in the virtual host.
+ * Declares new quorum queues individually, to spread their leaders over the cluster. A definitions import would put all
+ * leaders on the node that serves the request. If a declaration fails, as it does without permissions in the virtual host,
+ * its change stays pending, and `applyStage` tries another way.
  */
 async function createWithSpreadLeaders(
   {client, outcomes, signal}: Execution,
@@ -132,9 +135,9 @@ async function createWithSpreadLeaders(
 const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined>>()
 
 /**
- * Applies `changes` with one request each if there are at most 20, to avoid a definitions import, after which the broker
- * garbage-collects all its processes. A change that fails or is skipped stays pending for an import, which needs no
- * permissions in the virtual host.
+ * Applies `changes` with one request each, or does nothing if there are more than 20. This avoids a definitions import,
+ * which makes the broker garbage-collect all its processes. A change that cannot be applied this way, for example without
+ * permissions in its virtual host, stays pending, and `applyStage` then imports it.
  */
 async function writeWithoutImport(
   execution: Execution,

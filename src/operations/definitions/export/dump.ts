@@ -16,7 +16,10 @@ import {escapeReferences, InterpolatedString, type Template} from './serialize.j
 
 export interface DumpResult {
   definitions: Template
-  /** The queues, exchanges and shovels that were omitted because they delete themselves. */
+  /**
+   * The objects that the dump omits because they are temporary: auto-delete or expiring queues and exchanges, and shovels
+   * that delete themselves when they finish.
+   */
   omitted: DefinitionItem[]
   /**
    * The object types, such as users, that the current user cannot read. The dump has no list for them, so `--prune` skips
@@ -34,9 +37,10 @@ export interface DumpResult {
 
 /**
  * Reads the broker's definitions as a starting point for a definitions file: without built-in objects and default values,
- * and with `${env:NAME}` references in place of secrets. Every type that was read has a list, even an empty one.
+ * and with `${env:NAME}` references in place of secrets. Each object type that the user can read gets a top-level list,
+ * such as `queues`, even if it is empty.
  *
- * @param onlyVhost the only virtual host to dump; its items then omit `vhost`
+ * @param onlyVhost the only virtual host to dump; the dumped objects then have no `vhost` field
  * @throws VhostNotFound (65), and the errors of `listReadableKinds`
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
@@ -77,13 +81,16 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
 }
 
 /**
- * Whether a queue or an exchange is auto-delete or expires. Exclusive queues do not count: they end with their
- * connection anyway.
+ * Whether a queue or an exchange is auto-delete or has `x-expires`, so that `dump` reports it as omitted. Exclusive queues
+ * are omitted without a report, because they belong to one connection.
  */
 const isSelfDeleting = ({auto_delete, exclusive, arguments: args}: JsonObject) =>
   exclusive !== true && (auto_delete === true || (isObject(args) && 'x-expires' in args))
 
-/** Whether an object was defined by a user, as opposed to RabbitMQ, a plugin or a client that redeclares it. */
+/**
+ * Whether an object belongs in a dump. Objects that RabbitMQ or a plugin creates do not, nor do temporary ones such as
+ * auto-delete queues, or the bindings of omitted objects. Bindings of built-in exchanges are kept.
+ */
 function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
   if (kind.isBuiltIn?.(item) || kind.isLeftover?.(item)) return false
   if (kind === queue) return !queue.isExemptFromPrune?.(item)
@@ -134,9 +141,9 @@ function withoutDefaults(kind: Kind, item: Template): Template {
 }
 
 /**
- * Creates the `${env:NAME}` references that replace secrets in a dump. Each name has a fixed prefix, and depends only on
- * the object and field of its secret. A tenant therefore cannot name an object so that it gets another object's secret, not
- * even in a later dump.
+ * Creates the `${env:NAME}` references that replace secrets in a dump. Each variable name is unique to the object and field
+ * of its secret, and is the same in every dump. Otherwise, a broker user could name a shovel so that it shares a variable
+ * with someone else's, and receive that password when the dump is applied.
  */
 class ReferenceFactory {
   readonly variables: string[] = []
@@ -180,11 +187,11 @@ class ReferenceFactory {
   }
 
   /**
-   * Adds an environment variable for a secret to `variables`, and returns its `${env:NAME}` reference. The name is
-   * `DEFINITIONS_` followed by `purpose`.
+   * Names an environment variable for a secret, adds it to `variables`, and returns its `${env:NAME}` reference.
    *
-   * @param position the object and field of the secret, appended to the name as a 64-bit hash; `undefined` if `purpose` is
-   *   unique
+   * @param purpose the readable part of the name: `billing_password` gives `DEFINITIONS_BILLING_PASSWORD`
+   * @param position identifies the object and field of the secret. If given, its 64-bit hash is appended to make the name
+   *   unique.
    */
   #create(purpose: string, position: string | undefined): string {
     const suffix = position === undefined ? '' : `_${createHash('sha256').update(position).digest('hex').slice(0, 16)}`

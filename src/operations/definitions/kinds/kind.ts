@@ -89,7 +89,10 @@ export interface Kind {
   listFeatures?: (item: JsonObject, live: JsonObject | undefined) => FeatureName[]
   /** Converts a result of `normalize` to RabbitMQ's definitions format. By default, it is used unchanged. */
   toDefinition?: (item: JsonObject) => JsonObject
-  /** Whether an administrator creates and updates these objects in bulk, through a definitions import. */
+  /**
+   * Whether `apply` may create and update objects of this type in bulk, through a definitions import. It does so only if
+   * the user is an administrator.
+   */
   isImportable?: true
   create: (client: HttpClient, item: JsonObject) => Promise<unknown>
   /** Changes an existing object. Absent if the broker cannot do that, so that the object must be replaced. */

@@ -12,7 +12,10 @@ import {toMap} from './values.js'
 const normalize = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) =>
   ({vhost, name, pattern, 'apply-to': applyTo, definition: toMap(definition), priority}) as JsonObject
 
-/** The name prefix of temporary policies, which exist only while other policies are being changed. */
+/**
+ * The name prefix of the temporary policy copies with which `apply` keeps queues on their old settings while it changes
+ * several policies.
+ */
 export const temporaryPolicyPrefix = 'rmqctl-stand-in-'
 
 /** Creates the functions to list, validate, set and delete either policies or operator policies. */

@@ -79,7 +79,7 @@ const toLiveItem = (liveVhost: vhosts.Vhost): JsonObject => ({
 export const fetchVhostItems = async (client: HttpClient, names: readonly string[]): Promise<JsonObject[]> =>
   (await listNamedVhosts(client, names, vhostFields)).map(toLiveItem)
 
-/** Whether a virtual host has this default queue type. If the broker reports none, the default is classic. */
+/** Whether the default queue type of a virtual host is `type`. If the broker reports none, it counts as `classic`. */
 const matchesDefaultType = (type: Json, {default_queue_type: liveType = 'classic'}: JsonObject) => type === liveType
 
 function pickChangedFields(item: JsonObject, live: JsonObject): JsonObject {

@@ -40,9 +40,11 @@ export class Access {
   readonly #options: AccessOptions
 
   /**
-   * @param paths the files and directories on the command line
-   * @throws ToolError (65) if a path leaves the working directory through a symbolic link, which a pull request may
-   *   have put in its place
+   * Allows reading from the directories of `paths`, and from those of `--allow-dir`.
+   *
+   * @param paths the definitions files and directories on the command line
+   * @throws ToolError (65) if a path leaves the working directory through a symbolic link. In CI, an untrusted pull request
+   *   could replace a definitions file with a link to a secret.
    */
   constructor(paths: readonly string[], options: AccessOptions) {
     this.#options = options
@@ -108,7 +110,10 @@ export class Access {
   }
 }
 
-/** Resolves symbolic links as far as the path exists, so that no error reveals whether a forbidden file does. */
+/**
+ * Resolves the symbolic links in the part of a path that exists, and appends the rest. It does not throw for a missing
+ * file, because that would reveal which files exist outside the allowed directories.
+ */
 function toRealPath(path: string): string {
   const absolute = resolve(path)
   for (let parent = absolute; parent !== dirname(parent); parent = dirname(parent))

@@ -41,8 +41,8 @@ export class DesiredStateBuilder {
   }
 
   /**
-   * Adds the objects of a document, and the collections in which it allows pruning, to the desired state. Logs any
-   * problems.
+   * Adds the objects of a definitions document to the desired state, and logs any problems. It also records where the
+   * document lets `--prune` delete unlisted objects, such as among the queues of one virtual host.
    */
   async add(document: ResolvedDocument): Promise<void> {
     if (document.exportVersion !== undefined) this.#desired.version = document.exportVersion
@@ -89,8 +89,9 @@ export class DesiredStateBuilder {
   }
 
   /**
-   * Records the virtual hosts in which a top-level list, such as `queues`, allows `--prune` even if no entry names them: all
-   * that the file lists, if it sets `rmqctl.covers_vhosts`, or else, for an empty list, that of `--vhost` or `rmqctl.vhost`.
+   * Lets `--prune` delete objects of a type, such as queues, in virtual hosts for which the document's list has no entry.
+   * With `rmqctl.covers_vhosts`, this applies to every virtual host that the document lists. Otherwise, an empty list such
+   * as `queues: []` applies to the virtual host named by `--vhost` or `rmqctl.vhost`.
    */
   async #addListScopes(document: ResolvedDocument, category: Category, settings: DocumentSettings): Promise<void> {
     const items = document.definitions[category] as JsonObject[] | undefined

@@ -9,11 +9,11 @@ export const vhostOf = (kind: Kind, item: JsonObject) =>
   isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
 
 /**
- * Lists the objects that `--vhost` forbids, with the reason: they are outside that virtual host, or their URIs lead outside
- * it.
+ * Lists the objects in definitions files that reach outside the virtual host of `--vhost`, each with an error message. They
+ * either do not belong to it, or have a URI that leads elsewhere, as a shovel may.
  *
- * @param mayBeUnresolved whether an object will not be applied, so that its URIs may still have unresolved `${…}`
- *   references
+ * @param mayBeUnresolved selects the objects that will not be applied. Their URIs are not checked if they still have
+ *   unresolved `${…}` references.
  */
 export function listOverreaches(
   {present, absent}: DesiredState,

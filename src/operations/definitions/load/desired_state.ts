@@ -9,8 +9,8 @@ export interface DesiredItem extends DefinitionItem {
   /** Whether the object comes from a RabbitMQ definitions export, which may refer to objects that were not exported. */
   isExported: boolean
   /**
-   * Whether the object comes from a RabbitMQ export and has an argument `"undefined"`, which is also how exports write
-   * null.
+   * Whether the object comes from a RabbitMQ export and has an argument with the value `"undefined"`. Exports also write
+   * null that way, so the real value may be either the string or null.
    */
   isAmbiguous?: boolean
   /** Resolves the source location, such as `orders.yaml:12`. */
@@ -31,7 +31,10 @@ export interface DesiredItem extends DefinitionItem {
  */
 export type NamePredicate = (name: string) => boolean
 
-/** A collection of objects that the files describe completely, such as the queues of one virtual host. */
+/**
+ * A collection of objects, such as the queues of one virtual host, in which `--prune` deletes what the definitions files do
+ * not list.
+ */
 interface ManagedScope {
   category: Category
   /** The virtual host of the objects. Absent for users, virtual hosts and global parameters. */
@@ -55,7 +58,7 @@ export interface DesiredState {
   absent: Map<string, DesiredItem>
   /** The changes made by `--override` files. */
   overrides: Override[]
-  /** Listed objects that RabbitMQ creates itself. They are ignored. */
+  /** The objects in the definitions files that RabbitMQ creates itself, such as `amq.topic`. `apply` ignores them. */
   builtIn: DesiredItem[]
   /** Warnings, such as an unresolved reference when the files are only being validated. */
   notes: string[]

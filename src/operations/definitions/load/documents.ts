@@ -183,7 +183,11 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
 const maxAliasExpansion = 2_000_000
 const aliasProblem = 'an alias (*name) or a merge (<<) in the YAML is unresolved or expands too far.'
 
-/** Counts nodes and characters as if aliases were expanded. The parser's own limit misses aliases of empty collections. */
+/**
+ * Returns the size of a YAML node, in nodes plus characters, as if its aliases were expanded. This detects a small file
+ * that would exhaust memory. The YAML parser's `maxAliasCount` is not enough, because it misses aliases of empty
+ * collections.
+ */
 function measureExpanded(yaml: typeof Yaml, node: unknown, anchors = new Map<string, {size: number}>()): number {
   if (yaml.isAlias(node)) return anchors.get(node.source)?.size ?? 0
   // An alias inside its own anchor expands for ever.

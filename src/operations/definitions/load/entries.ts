@@ -84,15 +84,16 @@ export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, p
 }
 
 /**
- * Whether an object has a name that rmqctl reserves for its own objects. As an exception, a file may mark a temporary
- * policy of an interrupted `apply` as absent.
+ * Whether an object in a definitions file has a name that rmqctl reserves for its own objects. The name of a temporary
+ * policy (`rmqctl-stand-in-…`) is allowed under `rmqctl.absent`, so that a file can delete one that an interrupted `apply`
+ * left.
  */
 export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence']): boolean =>
   isInternalItem(item) || (presence === 'present' && kind.isLeftover?.(item) === true)
 
 /**
- * Returns why an object of a definitions file is invalid once `--override` files are merged into it: a missing field,
- * conflicting fields or a reserved name. The result is a clause, or `undefined`.
+ * Returns an error message if an object of a definitions file has a missing field, conflicting fields or a name reserved
+ * for rmqctl, and otherwise `undefined`. Call it after `--override` files have been merged into the object.
  */
 export function findItemProblem(desiredItem: DesiredItem, presence: Entry['presence']): string | undefined {
   const {kind, raw, isExported} = desiredItem

@@ -10,9 +10,9 @@ export const isNameField = (path: DocumentPath): boolean =>
   path.length === 3 && ['name', 'component', 'destination', 'user'].includes(String(path[2]))
 
 /**
- * Returns the type of the object that contains the field at `path`, if `--only` excludes the object and the field's `${…}`
- * references can therefore stay unresolved. Returns `undefined` for a field that identifies the object, which must always be
- * resolved: even an excluded binding keeps its queue from being pruned.
+ * Decides whether the `${…}` references in the field at `path` may stay unresolved because `--only` excludes the field's
+ * object. If so, it returns the object's type, and otherwise `undefined`. Fields that identify an object must always be
+ * resolved: for example, `--prune` needs the destination of an excluded binding in order to keep that queue.
  *
  * @param document the unvalidated definitions, with the `${…}` references in its name fields resolved
  */

@@ -120,8 +120,8 @@ export class SettingsReader {
 }
 
 /**
- * Returns a file's `rmqctl.vhost` and `rmqctl.owns` if both equal those of the earlier files (`commonSettings`), otherwise
- * `{}`.
+ * Narrows down the `rmqctl.vhost` and `rmqctl.owns` on which all definitions files agree, and which `--override` files
+ * inherit. Returns `commonSettings` (the result so far) if the next file has the same two values, and otherwise `{}`.
  */
 const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSettings = {vhost, owns}): FileSettings =>
   vhost === commonSettings.vhost && owns?.name === commonSettings.owns?.name ? commonSettings : {}

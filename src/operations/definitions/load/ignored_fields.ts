@@ -42,8 +42,10 @@ const findIgnoredInAbsentList = (absent: JsonObject, category: Category): Docume
   )
 
 /**
- * Finds the fields of an object in a definitions file that `apply` ignores, by testing whether another value changes the
- * result of `Kind.normalize`. Under `rmqctl.absent`, only the fields that identify the object have an effect.
+ * Finds the fields of an object in a definitions file that `apply` ignores. A field counts as ignored if changing its value
+ * does not change the result of `Kind.normalize`.
+ *
+ * @param isAbsent whether the object is listed for deletion under `rmqctl.absent`, where only its identifying fields matter
  */
 function findIgnoredInItem(kind: Kind, item: JsonObject, isAbsent: boolean): DocumentPath[] {
   const otherValue = '\0'

@@ -8,8 +8,8 @@ export interface LoadOptions {
   /** The value of `--vhost`, which takes precedence over the virtual host of a file. */
   vhost?: string | undefined
   /**
-   * The only virtual host that the objects may belong to or connect to. Default: any. `loadDesiredState` sets it to the
-   * value of `--vhost`.
+   * Confines the definitions to one virtual host: it is an error if an object belongs to another, or has a URI that leads
+   * to another, as a shovel may. `loadDesiredState` sets it to the value of `--vhost`. Default: no restriction.
    */
   onlyVhost?: string | undefined
   /** The virtual host to use if neither `--vhost` nor the definitions file names one. */

@@ -6,7 +6,7 @@ import type {DefinitionItem} from '../kinds/kind.js'
 import {listDifferences} from '../kinds/values.js'
 import {describeItem} from './naming.js'
 
-/** The changes that an override file makes to one object of an earlier file. */
+/** The changes that an `--override` file makes to one object, such as a queue, of an earlier definitions file. */
 export interface Override {
   /** The override file. */
   file: string

@@ -21,7 +21,10 @@ import {
   selectSecretReferences,
 } from './secrets.js'
 
-/** A definitions document whose `${…}` references are resolved and that matches the schema. `value` keeps the original. */
+/**
+ * A definitions document that matches the schema and whose `${…}` references are resolved. The inherited field `value`
+ * still has the contents with unresolved references.
+ */
 export interface ResolvedDocument extends DefinitionsDocument {
   /** The contents of the document, with `${env:…}` and `${file:…}` references replaced by their values. */
   definitions: JsonObject
@@ -97,7 +100,10 @@ export class DocumentResolver {
     return resolve((path) => credentialKinds.has(findExcludedKind(this.#filter, named, path)))
   }
 
-  /** Returns whether every secret is in a field where it can be redacted, and logs the first that is not. */
+  /**
+   * Checks that no `${…}` reference puts a secret where rmqctl cannot redact it, such as in an object's name. If one does,
+   * it logs the problem and returns `false`.
+   */
   async #checkSecretPositions(
     document: DefinitionsDocument,
     references: readonly ResolvedReference[],

@@ -88,16 +88,18 @@ export function describeMisplacedReference({path, reference}: ResolvedReference)
 }
 
 /**
- * Matches a reference to a variable that is named like a secret, such as `${env:DB_PASSWORD}`, or ends in the hash that
- * `dump` appends. Its value is refused as an object's name, because a file's author could work it out from which patterns
- * match that name.
+ * Matches a reference to a variable that is named like a secret, such as `${env:DB_PASSWORD}`, or that ends in a hash, like
+ * those that `dump` generates. Such a reference must not be used in an object's name. The author of an untrusted file could
+ * otherwise guess the secret by seeing which patterns match the name.
  */
 const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_key|_[\da-f]{16})\}$/i
 
 /**
- * Registers the values of `${…}` references and of fields such as `password` with `io.requestRedactor`. Only environment
- * variables in fields that rmqctl's messages quote, such as names, also go to `io.redactor`. Otherwise, a file's author
- * could hide part of a warning by using its text as a secret.
+ * Registers the secrets of a definitions document for redaction. All values of `${…}` references and of fields such as
+ * `password` go to `io.requestRedactor`.
+ *
+ * `io.redactor` also rewrites rmqctl's own messages, so a file's author could hide a warning by using its text as a
+ * password. It therefore gets only the `${env:…}` values in fields that those messages quote, such as names.
  */
 export function registerSecrets(io: Io, document: JsonObject, references: readonly ResolvedReference[]): void {
   for (const {path, text, reference} of references) {
@@ -142,15 +144,18 @@ export const mayContainSecrets = (category: Category): boolean =>
   category === 'users' || category === 'parameters' || category === 'global_parameters'
 
 /**
- * Returns the name of the field that contains the value at a path. For the `value` of a parameter, that is the
- * parameter's name.
+ * Returns the name by which to judge whether the value at a path is secret: the last key of the path, such as `password`.
+ * If that key is `value`, as in a runtime parameter, it returns the parameter's name instead.
  */
 function findFieldName(document: JsonObject, path: DocumentPath): string {
   const field = String(path.findLast((segment) => typeof segment === 'string'))
   return field === 'value' ? String((valueAt(document, path.slice(0, 2)) as JsonObject).name) : field
 }
 
-/** A placeholder for the value of a `${…}` reference, which survives normalisation and never occurs in a real value. */
+/**
+ * A marker that `createSecretPredicate` puts in place of secret values, to see in which fields they end up after
+ * `Kind.normalize`. It is a Unicode noncharacter, so real values do not contain it.
+ */
 const sentinel = '\ufffe'
 
 /** Returns the value at a path. Every parent along the path must exist. */

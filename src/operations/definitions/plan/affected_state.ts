@@ -16,10 +16,10 @@ import {predictState} from './prediction.js'
 import {loadPlanState, removesObject} from './risks.js'
 
 /**
- * Loads as much of a virtual host as is needed to check changes for message loss. It first finds out what the old and new
- * patterns of policies match, without querying any queue: `GET /api/queues/{vhost}` and `GET /api/exchanges/{vhost}`. If
- * only policies change and there are more than 20 queues, message counts may be fetched only for the matching queues and
- * those linked to them by dead-lettering.
+ * Loads as much of a virtual host as is needed to check `changes` for message loss. Unless a change removes an object, it
+ * first lists queues and exchanges without message counts (`GET /api/queues/{vhost}`, `GET /api/exchanges/{vhost}`), to see
+ * whether a changed policy matches any. If only policies change and there are more than 20 queues, it tries to count only
+ * the matching queues and those linked to them by dead-lettering.
  *
  * @returns `undefined` if the changes cannot make the virtual host lose messages
  */
@@ -57,9 +57,11 @@ export function selectMatching(policies: readonly JsonObject[], objects: readonl
 }
 
 /**
- * Loads a virtual host with message counts only for the `matching` queues and the queues on their dead-letter routes.
+ * Loads a virtual host without counting the messages of every queue. It counts only the queues that a changed policy
+ * matches (`matching`), and those linked to them by dead-lettering.
  *
- * @returns `undefined` if a full listing is needed, because there are too many such queues or one has no count
+ * @returns `undefined` if there are too many queues to count one by one, or one reports no count. The caller must then list
+ *   all queues with their counts.
  */
 async function loadWithFewCounts(
   client: HttpClient,
@@ -94,8 +96,10 @@ async function fetchCounts(client: HttpClient, vhost: string, names: readonly st
 }
 
 /**
- * Lists the other queues that dead-lettering links to the named ones in any of the states: those whose dead letters may
- * reach them, and the dead-letter targets of both groups.
+ * Lists the queues that dead-letter to the queues in `names`, directly or indirectly, and then every queue to which any of
+ * these or of `names` dead-letters. The result omits `names`.
+ *
+ * @param states the virtual host before and after a change; a link in either counts
  */
 function listRelatedQueues(states: readonly VhostState[], names: readonly string[]): string[] {
   const routes = states.flatMap(groupByDeadLetterRoute)
@@ -106,8 +110,8 @@ function listRelatedQueues(states: readonly VhostState[], names: readonly string
 }
 
 /**
- * Returns the named queues, followed by all queues that their dead-letter routes lead to. It gives up beyond `maxCount`
- * queues.
+ * Returns `names`, followed by all queues that their dead letters may reach, directly or indirectly. Once it has more than
+ * `maxCount` queues, it returns the incomplete list.
  */
 function followRoutes(routes: readonly SharedRoute[], names: readonly string[], maxCount: number): string[] {
   const reached = new Set(names)

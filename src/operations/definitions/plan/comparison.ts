@@ -51,13 +51,13 @@ interface ComparisonOptions extends PruneOptions, AnalysisOptions {
   findMigratedQueue?: (queue: ResourceRef) => MigratedQueue | undefined
 }
 
-/** How a new queue differs from its counterpart on another cluster. */
+/** The side effects and the risks of message loss of migrating one queue to another cluster. */
 export interface MigratedQueue {
   effects: Effects
   risks: Risk[]
   /**
-   * How queues that clients declare later will behave differently, if this queue's virtual host has a different default
-   * queue type on the cluster that it migrates to.
+   * The effects on queues that clients declare after the migration, if the virtual host has another default queue type on
+   * the destination cluster than on the source.
    */
   vhostBehaviour: BehaviourChange[]
 }
@@ -130,10 +130,11 @@ export async function compareWithBroker(
 }
 
 /**
- * In a migration, reports that a virtual host has a different default queue type on the destination cluster. The effects are
- * attached once: to the `Change` of the virtual host, or else to that of its first queue.
+ * Adds warnings to the changes of a migration if a virtual host has another default queue type on the destination cluster.
+ * So that the plan shows them only once, they go on the `Change` of the virtual host, or on that of its first queue if the
+ * virtual host has none.
  *
- * @param migrated the migrated queue, if any, for the change at the same index
+ * @param migrated for each entry of `changes`, the analysis of the queue that it migrates, if any
  */
 function withVhostBehaviour(changes: readonly Change[], migrated: readonly (MigratedQueue | undefined)[]): Change[] {
   const pending = new Map<string, BehaviourChange[]>()
@@ -150,8 +151,8 @@ function withVhostBehaviour(changes: readonly Change[], migrated: readonly (Migr
 }
 
 /**
- * Removes the values of `${env:…}` and `${file:…}` references from the risks and behaviour changes of a plan. The limit in
- * a live policy may also have come from a reference.
+ * Removes `secrets`, the values of `${env:…}` and `${file:…}` references, from the risks and behaviour changes of a plan.
+ * If the old or the new value of a setting is secret, both are hidden, because both may have come from the same reference.
  */
 function withoutSecrets(plan: Plan, secrets: ReadonlySet<string>): Plan {
   const encodedSecrets = [...secrets].flatMap((secret) => [...listEncodings(secret)])
@@ -181,8 +182,9 @@ const selectListedItems = ({present, absent}: DesiredState, filter: ItemFilter):
   [...present.values(), ...absent.values()].filter(({kind, item}) => filter.matches(kind, item))
 
 /**
- * Reads the broker's objects and plans the changes, without analysing side effects or message loss. It reads only the
- * objects that the files name, but lists a whole type when pruning, beyond 20 objects, or if the type has no `find`.
+ * Reads the broker's objects and plans the changes, without analysing side effects or message loss. Normally it fetches the
+ * objects of the definitions files one by one. It lists all objects of a type instead when pruning, if the files have more
+ * than 20 of them, or if the type has no `Kind.find`.
  */
 async function fetchPlan(
   client: HttpClient,
@@ -237,8 +239,9 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
 }
 
 /**
- * Finds the shovels that must be deleted while a queue is replaced. A shovel that the files do not list blocks the
- * replacement, because nothing could restore it after an interruption.
+ * Finds the shovels that use a queue that the plan replaces. They must be deleted for the duration of the replacement. If
+ * the definitions files do not list such a shovel, the replacement is refused, because nothing could recreate the shovel
+ * after an interruption.
  *
  * @param listedItems the objects that the files list, even if they need no change
  * @returns the changes with their shovels, the risks of stopping them, and notes about AMQP 1.0 clients and about
