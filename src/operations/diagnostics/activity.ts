@@ -53,7 +53,10 @@ export const sumRecentIncreases = (details: MetricDetails | undefined): number =
 export const isReceiving = ({message_stats: stats}: QueueSnapshot): boolean =>
   sumRecentIncreases(stats?.publish_details) > 0
 
-/** Whether a counter increased in at least three sampling intervals. A single burst can straddle two. */
+/**
+ * Whether a counter shows ongoing activity, by increasing in at least three sampling intervals. Two would not suffice,
+ * because a single burst can span two intervals.
+ */
 export const isSustained = (increases: readonly number[]): boolean =>
   increases.filter((increase) => increase > 0).length >= 3
 
@@ -71,7 +74,10 @@ export const hasHadConsumer = ({message_stats: stats}: QueueSnapshot): boolean =
 export const hasBeenDrainedByPolling = ({message_stats: stats}: QueueSnapshot): boolean =>
   Boolean(stats?.get_no_ack || (stats?.get && stats.ack && !stats.deliver))
 
-/** Whether a queue has a consumer, or a worker that polls it. A polling worker may connect for each message. */
+/**
+ * Whether a queue has a consumer, or a worker that polls it with `basic.get`. A worker may connect anew for each message, so
+ * recently taken messages count as evidence even if no polling channel is open.
+ */
 export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean {
   if (queue.consumers) return true
   const {message_stats: stats} = queue
@@ -84,8 +90,8 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
 }
 
 /**
- * Whether a queue was polled with `basic.get` continuously, but not in the last ten seconds. Requiring continuous polls
- * excludes scheduled jobs, for which a pause is normal.
+ * Whether a worker seems to have stopped polling a queue: `basic.get` was called in three consecutive sampling intervals,
+ * but not in the last ten seconds. A scheduled job, which polls briefly and then pauses, does not match.
  */
 function hasPollingStopped({message_stats: stats, messages_unacknowledged: heldCount}: QueueSnapshot): boolean {
   if (heldCount) return false
@@ -105,7 +111,10 @@ export const isAgeing = (cluster: ClusterView, queue: QueueSnapshot): boolean =>
   Number.isFinite(cluster.retention(queue).limit('expires')) &&
   !isConsumed(cluster, queue)
 
-/** Whether a queue is the only target of its expired messages. The broker drops them, since they were not rejected. */
+/**
+ * Whether a queue dead-letters its expired messages only to itself. The broker drops them, as it does any message that
+ * completes a dead-letter cycle without a consumer having rejected it.
+ */
 export function expiresToItself(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const targets = cluster.deadLetterRoute(queue)?.queues
   return targets?.length === 1 && targets[0] === queue.name && cluster.retention(queue).isDelayQueue

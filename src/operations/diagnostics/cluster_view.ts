@@ -161,8 +161,8 @@ export class ClusterView {
   }
 
   /**
-   * Resolves the policies that apply to a queue from those in the snapshot. If a pattern cannot be evaluated, which
-   * `uncheckedPoliciesRule` reports, only the statistics of the queue are used.
+   * Finds the policy and the operator policy that apply to a queue, by matching the patterns of those in the snapshot. If
+   * rmqctl cannot evaluate a pattern, it uses the policies that the broker reports for the queue instead.
    */
   resolvePolicy(queue: QueueSnapshot): EffectivePolicy {
     const target = {queue: queue.name, type: queue.type, reported: queue.policy}

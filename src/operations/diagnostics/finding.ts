@@ -27,8 +27,9 @@ export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names
   names.length > 0 ? names.map((name) => ({kind, vhost, name})) : [vhostSubject(vhost)]
 
 /**
- * How serious a finding is. Only an error fails a command. For `doctor`, an error means that something is being lost,
- * or is stuck or down, now. Parked messages, risks, and symptoms that an intended usage pattern also has are warnings.
+ * How serious a finding is. Only an error fails a command. For `doctor`, an error means that something is being lost, or is
+ * stuck or down, now. A warning is for a future risk, or for a symptom that may be intended, such as messages left in an
+ * error queue.
  */
 export type Severity = 'error' | 'warning'
 
@@ -95,7 +96,10 @@ export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
     restrictTo?: (isKept: (name: string) => boolean) => RuleFinding
   }
 
-/** Returns a finding about several objects, which `runRules` can split if only some of them are ignored. */
+/**
+ * Builds one `RuleFinding` about several objects with `describe`. If `--ignore` names only some of the objects, `runRules`
+ * calls `describe` again to split the finding into an ignored and a reported one.
+ */
 export const divisibleFinding = <T extends {name: string}>(
   items: T[],
   describe: (items: T[]) => RuleFinding,
@@ -104,7 +108,10 @@ export const divisibleFinding = <T extends {name: string}>(
 /** Whether the user ignores a rule for the object with this name or, without a name, altogether. */
 export type IgnoreTest = (rule: string, name?: string) => boolean
 
-/** Whether the user ignores the rule of a finding, or all of its objects. */
+/**
+ * Whether `--ignore` hides a `Finding`: its rule is ignored either altogether, or for every object that the finding is
+ * about.
+ */
 export const isIgnoredFinding = ({rule, objects}: Finding, ignores: IgnoreTest): boolean =>
   objects.length === 0 ? ignores(rule) : objects.every(({name}) => ignores(rule, name))
 
@@ -138,8 +145,8 @@ function splitFinding(finding: RuleFinding, isIgnored: (name: string) => boolean
 }
 
 /**
- * Merges the findings of a cluster that was checked one virtual host at a time, and sorts them by rule. Repeated findings
- * about a node or the cluster become one, with the clients of all.
+ * Merges the findings of a cluster that was checked one virtual host at a time, and sorts them by rule. Duplicates, such as
+ * the same alarm found for each virtual host, become one `Finding` that combines their `clients`.
  */
 export function mergeFindings(parts: readonly Finding[][], rules: readonly {name: string}[]): Finding[] {
   if (parts.length === 1) return parts.flat()

@@ -29,7 +29,7 @@ export interface LinkKind {
   plugin: RequiredPlugin
   /** The values that the broker uses for absent keys. */
   defaults: JsonObject
-  /** The current name of each key that RabbitMQ has renamed. */
+  /** Maps the old names of keys in the definition of a shovel or an upstream to the names that RabbitMQ uses now. */
   renamedKeys?: Readonly<Record<string, string>>
   /**
    * Returns how declaring the shovel or federation upstream may lose messages, as a clause, or `undefined`.

@@ -46,7 +46,10 @@ export const shovel: LinkKind = {
   },
 }
 
-/** Renames the keys of a shovel for RabbitMQ 3.6, if a node runs it: `GET /api/overview` and `GET /api/nodes`. */
+/**
+ * Returns a shovel definition with the old key names of RabbitMQ 3.6 if any node runs that version, and otherwise unchanged.
+ * Reads the versions with `GET /api/overview` and `GET /api/nodes`.
+ */
 export async function withSupportedKeys(client: HttpClient, value: JsonObject): Promise<JsonObject> {
   if (await clusterSupports(client, 'shovelProtocols')) return value
   const oldKeys = new Map(Object.entries(renamedKeys).map(([oldKey, key]) => [key, oldKey]))

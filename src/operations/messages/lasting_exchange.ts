@@ -109,8 +109,9 @@ export function describeLastingExchanges(exchangeNames: Iterable<string>): strin
 }
 
 /**
- * Returns a warning, without a full stop, for each user who may consume moved messages, but not republish them to the
- * exchange through which they arrived. Users without any write permission are skipped, since they never republish.
+ * Returns a warning, without a full stop, for each user who can read a destination queue but lacks write permission on its
+ * `QUEUE.rmqctl` exchange. Clients such as Celery publish retries to the exchange that a message came through, so those
+ * retries would be lost. Users without any write permission are skipped, since they never publish.
  */
 export function describeDeniedConsumers(
   grants: readonly Pick<permissions.Grant, 'vhost' | 'user' | 'read' | 'write'>[],
@@ -151,8 +152,8 @@ export async function listPermissionWarnings(
 }
 
 /**
- * Warns of the consumers of a queue that may not republish to the exchange through which moved messages arrive. Changes
- * nothing.
+ * Warns of users who can consume from a queue, but lack write permission on the exchange through which moved messages arrive
+ * (`QUEUE.rmqctl`). Retries that they publish to that exchange, as Celery does, would be lost. Changes nothing.
  */
 export async function warnOfDeniedConsumers(client: HttpClient, queue: ResourceRef): Promise<void> {
   const deliveries = [{queue: queue.name, exchange: (await chooseLastingExchange(client, queue)).name}]

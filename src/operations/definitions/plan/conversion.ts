@@ -46,12 +46,12 @@ export interface QuorumConversion {
 }
 
 /**
- * Builds definitions that turn classic queues into quorum queues. Additional policies preserve their settings. The
- * default queue type of a virtual host becomes `quorum` unless a remaining classic queue needs the
+ * Builds definitions that turn classic queues into quorum queues, and any extra policies needed to preserve the queues'
+ * settings. They also set the virtual host's default queue type to `quorum`, unless a queue that stays classic relies on the
  * old default.
  *
- * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if clients prevent the conversion
- *   of a named queue, or of all selected queues
+ * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if the clients of a named queue, or of
+ *   every selected queue, are incompatible with quorum queues
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
   const [{rabbitmq_version: version}, liveVhosts, journals] = await Promise.all([

@@ -58,9 +58,8 @@ export async function createMissingDependencyError(
 }
 
 /**
- * Returns a warning for each object that is referenced but not listed, although the files list objects of that type. Such
- * an object must already exist on the broker: a queue with a wrong dead letter exchange silently drops dead-lettered
- * messages.
+ * Returns a warning for each object that the definitions files refer to but do not define, such as a misspelt dead-letter
+ * exchange, which would silently drop dead letters. Object types that the files do not list at all are not checked.
  */
 export function describeMissingDependencies(desired: DesiredState): Promise<string[]> {
   const isExpected = ({kind, item}: DefinitionItem) =>
@@ -87,8 +86,8 @@ const listReferencedExchanges = ({vhost: name, arguments: args, definition}: Jso
   )
 
 /**
- * Formats up to 20 lines, one per missing object. Each names the first object in the files that depends on it, and counts
- * the rest.
+ * Formats up to 20 lines, one per object that the definitions files need but that is missing. Each line names the first
+ * object that depends on the missing one, and says how many others do.
  */
 function formatMissingDependencies(
   pairs: readonly {each: DesiredItem; missing: DefinitionItem}[],

@@ -279,7 +279,10 @@ async function ignorePendingDeletions(client: HttpClient, state: VhostState): Pr
   return state.withFacts({queues})
 }
 
-/** Returns a function that finds the queues, messages and bindings that a change affects. */
+/**
+ * Returns a function that finds the queues, messages and bindings that one change of a plan affects. `before` and `after`
+ * are the states of the virtual host before and after the whole plan.
+ */
 function indexStateEffects(before: VhostState, after: VhostState): (change: Change) => Effects {
   const {vhost: vhostName, topology} = before.facts
   const bindingEnds = (topology?.bindings ?? []).flatMap((each) => {
@@ -353,7 +356,11 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
   return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
 }
 
-/** Describes the risk of message loss from clients that cannot be blocked while a queue or an exchange is replaced, if any. */
+/**
+ * Returns a clause that says which clients may lose messages while a queue or an exchange is replaced, or `undefined`.
+ * rmqctl normally keeps a queue's clients disconnected meanwhile, but cannot if they log in as its own user, or if it cannot
+ * list their connections. For an exchange, the clause is about its publishers.
+ */
 async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, {users, receivers}: QueueUsers) {
   if (kind === exchange) return describePublishers(client, toResourceRef(item))
   const caller = await session.whoami(client)

@@ -102,8 +102,8 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
 }
 
 /**
- * Omits the `QUEUE.rmqctl` exchanges through which rmqctl delivers to single queues, and their bindings, except the
- * exchanges that the caller asked for individually (`named`).
+ * Deletes from `objects` the `QUEUE.rmqctl` exchanges, through which rmqctl delivers moved messages, and their bindings. The
+ * exchanges in `named`, which the caller has explicitly asked to read, are kept.
  */
 function withoutLastingExchanges(objects: Map<Kind, Map<string, JsonObject>>, named: readonly DefinitionItem[]) {
   const namedKeys = new Set(named.filter(({kind}) => kind === exchange).map(({item}) => itemKeyOf(exchange, item)))

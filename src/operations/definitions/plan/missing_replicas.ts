@@ -23,15 +23,19 @@ const responseTimeoutMs = 2000
 /** A quorum queue of which no replica is running. */
 interface MissingReplicas<T> {
   queue: T
-  /** Whether all nodes are known to be in service, so that no returning node can bring the queue back. */
+  /**
+   * Whether the queue has no replica although all nodes are known to be in service, so that starting a node cannot repair
+   * it.
+   */
   isBroken: boolean
   /** A message that names the queue and gives advice, without a full stop. */
   description: string
 }
 
 /**
- * Finds the quorum queues that have no running replica. Only a request with `enable_queue_totals` shows that, so one is
- * sent per queue, or per virtual host if there are many queues. A queue whose request fails is omitted.
+ * Finds the quorum queues that have no running replica. The API reveals this state only to a request with
+ * `enable_queue_totals`. Sends one such request per queue, or per virtual host if there are many queues. A queue whose
+ * request fails is not reported.
  */
 export async function findMissingReplicas<T extends DefinitionItem>(
   client: HttpClient,

@@ -12,11 +12,14 @@ export class Outcomes {
   /** The estimated share of the work that is done, from 0 to 1, for each queue whose replacement has begun. */
   readonly shares = new Map<Change, number>()
   /**
-   * The interim limits of each virtual host whose limits `apply` raises first and lowers later. For the second step, they
-   * replace `Change.live` as the broker's current value.
+   * `apply` changes the limits of a virtual host in two steps: it raises limits early, and lowers others later. This holds
+   * the limits after the first step, which the second step expects to find on the broker instead of `Change.live`.
    */
   readonly interimItems = new Map<Change, JsonObject>()
-  /** The replaced quorum queues whose reported counts may not yet include the messages that were moved back. */
+  /**
+   * The replaced quorum queues whose reported counts, which lag by seconds, may not yet include the messages that were moved
+   * back from the temporary queue.
+   */
   readonly pendingCounts = new Map<ResourceRef, PendingCount>()
   readonly #outcomes = new Map<Change, Outcome>()
 

@@ -133,8 +133,9 @@ export const keepsMessages = ({action, live, effects}: Change): boolean =>
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 /**
- * The part of a plan that finishes an interrupted replacement of queues or exchanges, before any other change. They get the
- * definitions in the current plan; one that the plan does not change only gets its messages and bindings back.
+ * The part of a plan that finishes an interrupted replacement of queues or exchanges, before any other change. Each such
+ * queue or exchange gets its definition from the current plan. If the plan does not change it, only its messages and
+ * bindings are restored.
  */
 export interface Recovery {
   run: UnfinishedRun
@@ -162,20 +163,23 @@ export type Plan = Readonly<{
   recoveries: Recovery[]
   /** The temporary and migration queues of rmqctl in the compared virtual hosts. */
   internalQueues: readonly ResourceRef[]
-  /** The quorum queues in the files that need no change. */
+  /** The quorum queues that already match the definitions files. They are still checked for having a running replica. */
   unchangedQuorumQueues: readonly DefinitionItem[]
   changes: readonly Change[]
   /** The risks that need `--allow-data-loss`. */
   risks: readonly Risk[]
   unchanged: number
   /**
-   * The number of live objects, in the categories and virtual hosts of the files, that no file lists and that are kept.
-   * It is unknown if only the objects of the files were read.
+   * The number of objects on the broker that no definitions file lists and that the plan keeps. Only the object types and
+   * virtual hosts that the files cover are counted. It is `'unknown'` if only the objects named in the files were read.
    */
   unmanaged: Count
   /** Whether `--prune` was omitted, but might delete objects that exist only on the broker. */
   isPrunable: boolean
-  /** Unmanaged objects that `--prune-vhosts` or `--prune-users` would delete if the broker did not protect them. */
+  /**
+   * The virtual hosts and users that no definitions file lists, but that `--prune-vhosts` or `--prune-users` keeps because
+   * they are marked on the broker as protected from deletion.
+   */
   protectedItems: DefinitionItem[]
   /** The number of objects in the files that RabbitMQ creates itself. */
   builtIn: number
@@ -310,7 +314,10 @@ function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveS
 const isPruneRequested = (kind: Kind, {prune, pruneUsers, pruneVhosts}: PlanOptions): boolean =>
   (kind === user ? pruneUsers : kind === vhost ? pruneVhosts : prune) === true
 
-/** Whether `--prune-users` or `--prune-vhosts` would delete an object if the broker did not protect it. */
+/**
+ * Whether `--prune-users` or `--prune-vhosts` skips a user or a virtual host because it is marked as protected from
+ * deletion.
+ */
 const isProtectedFromPrune = ({kind, item}: DefinitionItem, options: PlanOptions): boolean =>
   (kind === user || kind === vhost) &&
   isPruneRequested(kind, options) &&

@@ -9,8 +9,9 @@ import type {Kind} from '../kinds/kind.js'
 import {ItemFilter} from './item_filter.js'
 
 /**
- * Returns the user tag needed to list the objects of a type. Operator policies and limits need `policymaker`, since they are
- * in the `parameters` list of a dump: if that list lacked them, applying it with `--prune` would delete them.
+ * Returns the user tag that rmqctl requires for reading the objects of a type. Everything in the `parameters` list of a
+ * dump, including operator policies and limits, needs the same tag, `policymaker`. A dump could otherwise have a partial
+ * list, and `apply --prune` would delete what it lacks.
  */
 function tagToRead(kind: Kind): AccessLevel {
   if (kind === vhost) return 'management'

@@ -96,7 +96,10 @@ interface Forecast {
   withOldTypes: VhostState
   /** The definitions of all objects that the plan changes. */
   plannedItems: ReadonlySet<unknown>
-  /** The names of the queues that the plan replaces by classic queues without having to block any user's clients meanwhile. */
+  /**
+   * The names of the queues that the plan deletes and declares again as classic queues, and that have no clients to
+   * disconnect.
+   */
   unusedClassicReplacements: ReadonlySet<unknown>
 }
 
@@ -183,8 +186,9 @@ const isUnreachableLimit = ({before, unusedClassicReplacements}: Forecast, {caus
   cause === 'delivery-limit' && unusedClassicReplacements.has(name) && before.consumers(name) === 0
 
 /**
- * Creates a `displacement` risk for each existing queue that dead-lettered or rerouted messages may overflow, so that
- * accepting loss for the queue that they come from does not also accept it for the queue that they fill.
+ * Creates a `displacement` risk for each existing queue that may overflow with messages dead-lettered or rerouted from
+ * elsewhere. It is a separate risk so that, if queue A overflows queue B, `--allow-data-loss-for=A` does not accept the loss
+ * in B.
  */
 const findDisplacementRisks = (before: VhostState, risks: readonly Risk[]): Risk[] =>
   [...new Set(risks.flatMap((risk) => risk.displaced ?? []))]
@@ -192,9 +196,9 @@ const findDisplacementRisks = (before: VhostState, risks: readonly Risk[]): Risk
     .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
 
 /**
- * Selects the queues to analyse for message loss, normally all. If the changes can only remove routing and no delay queue
- * holds messages, it skips the empty queues that stay. At worst they lose their dead-letter destination, which needs no
- * `--allow-data-loss` and is slow to work out for a chain of delay queues.
+ * Selects the queues to analyse for message loss, normally all. To save time, empty queues that the plan keeps are skipped
+ * if the changes cannot send messages anywhere new and no delay queue holds messages. At worst, a skipped queue loses its
+ * dead-letter destination, which needs no `--allow-data-loss`.
  */
 function selectExposedQueues(before: VhostState, after: VhostState, changes: readonly Change[]): QueueRecord[] {
   const mayAddRoutes =
@@ -206,8 +210,8 @@ function selectExposedQueues(before: VhostState, after: VhostState, changes: rea
 }
 
 /**
- * Lists the points at which a partly applied plan may lose messages, each as the changes applied so far. They follow the
- * steps that change a policy or replace an object, which may break routing or a setting until a later step restores it.
+ * Lists the intermediate states of a plan to check for message loss, each as the changes applied so far. There is one after
+ * each step that changes policies or replaces objects, since such a step may break routing until a later step repairs it.
  */
 function listStages(changes: readonly Change[]): Change[][] {
   const ofKind = (selected: Kind) => changes.filter(({kind}) => kind === selected)
@@ -227,8 +231,9 @@ const withOldType = (change: Change): Step =>
   replacesQueue(change) ? {...change, item: omitFields(change.item, ['type'])} : change
 
 /**
- * Selects the changes that create the queues and bindings behind a dead-letter or alternate exchange which the plan sets on
- * existing objects. `apply` makes them before it sets policies, or the exchange would drop messages meanwhile.
+ * A plan may give existing objects a dead-letter or alternate exchange. This selects the changes that create the bindings of
+ * that exchange and the queues that they lead to. `apply` makes these changes before it sets policies, or the exchange would
+ * drop messages meanwhile.
  */
 export const selectNewRoutes = (changes: readonly Change[]): Change[] =>
   groupValues(changes, vhostNameOf).flatMap((group) => {

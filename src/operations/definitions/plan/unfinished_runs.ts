@@ -57,8 +57,9 @@ export async function planRecoveries(
 }
 
 /**
- * Whether a change could disturb an unfinished replacement of unknown queues or exchanges in `vhostName`. Changes of
- * permissions never count, or a tenant could keep its access by forging the record of a replacement (`Journal`).
+ * Whether a change could disturb an interrupted replacement in `vhostName`, for when it is not known which queues or
+ * exchanges were being replaced. True for deleting the virtual host, and for any change in it except to permissions. Those
+ * are exempt so that a user cannot prevent the loss of its access by forging the record of a replacement (`Journal`).
  */
 function mayDisturbRun({kind, item, action}: Change, vhostName: string): boolean {
   if (kind === vhost) return action === 'delete' && item.name === vhostName
@@ -112,8 +113,8 @@ export const concernsUsers = (journal: Journal, changes: readonly Change[]): boo
   )
 
 /**
- * Whether a plan concerns the objects of an unfinished replacement, so that the live state is incomplete or a change
- * could lose the messages in a temporary queue.
+ * Whether a plan lists or affects a queue or an exchange of an interrupted replacement (`journal`). If so, the broker may
+ * lack objects that the replacement has yet to restore, and a change could lose the messages in its temporary queue.
  *
  * @param listedItems the objects that the files list, even if they need no change
  */

@@ -13,7 +13,8 @@ function listClassicArguments({kind, action, item}: Change): string[] {
 }
 
 /**
- * Blocks the creation of queues without a type whose arguments the default queue type would reject.
+ * Sets `blocker`, the reason to refuse a change, on each change that creates a queue with classic-only arguments and no
+ * explicit type, if the virtual host's default queue type will be `quorum` or `stream`.
  *
  * @param changes the changes in the named virtual host
  */

@@ -40,8 +40,8 @@ export interface PlanEntry {
 }
 
 /**
- * A heading of a plan (a virtual host, or `cluster` for cluster-wide objects) and its entries. Headings can repeat: a name
- * that a definitions file takes from the environment is shown as `${env:X}`, which could be another virtual host's real
+ * A heading of a printed plan (a virtual host, or `cluster` for cluster-wide objects) and its entries. Headings are not
+ * unique: a virtual host named by an environment variable is shown as `${env:X}`, and another could literally have that
  * name.
  */
 export type PlanGroup = [heading: string, entries: PlanEntry[]]

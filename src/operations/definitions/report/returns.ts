@@ -1,7 +1,10 @@
 import {describeLastingExchanges} from '../../messages/lasting_exchange.js'
 import type {PlanReport} from './report.js'
 
-/** Returns notes, without full stops, that name the exchanges through which messages are moved back to replaced queues. */
+/**
+ * Returns notes for the user, without full stops, that name the exchanges (`QUEUE.rmqctl`) through which messages return
+ * from a temporary queue to a queue that was deleted and declared again.
+ */
 export function describeReturns({plan, outcomes}: PlanReport): string[] {
   // A replacement that was rolled back has moved its messages too.
   const changes = plan.changes.filter((each) => !outcomes || outcomes.isDone(each) || outcomes.shares.get(each))

@@ -66,7 +66,10 @@ function measureConsumeRate(cluster: ClusterView, queue: QueueSnapshot, growth: 
   return publishRate > 0 ? Math.max(0, publishRate - growth) : undefined
 }
 
-/** Whether no message is waiting, and the consumers may be collecting a batch or holding Celery tasks with a countdown. */
+/**
+ * Whether the consumers of a queue may be delaying acknowledgements on purpose. True if no message is ready, and a consumer
+ * has a prefetch limit (it may be filling a batch) or may be Celery (which holds scheduled tasks until they are due).
+ */
 const mayHoldOnPurpose = (cluster: ClusterView, queue: QueueSnapshot) =>
   queue.messages_ready === 0 &&
   cluster
@@ -162,8 +165,8 @@ function judgeBacklog(
 }
 
 /**
- * Whether work keeps arriving in a queue that last delivered to a consumer over a minute ago. A former consumer alone is
- * no evidence, since it may have been a shovel that moved parked messages.
+ * Whether a queue seems to have lost its consumers: it has had one, has delivered nothing for a minute, and still receives
+ * messages. Arrivals are required because the former consumer may just have been a shovel that once emptied an error queue.
  */
 function hasLostItsConsumers(queue: QueueSnapshot): boolean {
   const {message_stats: stats} = queue

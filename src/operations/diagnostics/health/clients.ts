@@ -25,15 +25,15 @@ interface ConsumerGroup {
 interface Inactivity {
   ms: number
   /**
-   * Whether the inactivity began before the oldest sample. The broker keeps up to ten minutes of channel samples, and
-   * sometimes only one minute.
+   * Whether the inactivity may have lasted longer than `ms`, because it began before the oldest statistics sample. The
+   * broker keeps between one and ten minutes of samples for a channel.
    */
   isLowerBound: boolean
 }
 
 /**
- * Measures how long a channel or a queue has had no deliveries and no acknowledgements. Deliveries to a new channel are not
- * counted for the first few seconds.
+ * Measures how long a channel or a queue has had no deliveries and no acknowledgements. Returns 0 ms if its statistics show
+ * no delivery yet, as in the first few seconds of a channel.
  */
 function measureInactivity(stats: ConsumerGroup['stats']): Inactivity {
   if (!stats?.deliver_get_details?.samples?.[0]?.sample) return {ms: 0, isLowerBound: false}
@@ -65,9 +65,9 @@ export const mayBeCelery = (connection: Connection | undefined) => connection?.c
 const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
 
 /**
- * Reports consumers that hold messages without acknowledging them. A hung consumer looks like one with a long job, or like
- * a Celery worker with countdown tasks. So the finding is an error only if the consumer has never acknowledged a message,
- * and keeps others waiting because it is at a prefetch limit above 1.
+ * Reports consumers that hold messages without acknowledging them. This is normally a warning, because a long job or a
+ * scheduled Celery task looks the same as a hung consumer. It is an error if the consumer has never acknowledged a message,
+ * has filled a prefetch limit above 1, and more messages are waiting.
  */
 export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) => {
   const judge = (group: ConsumerGroup) => findStuckConsumer(cluster, group) ?? []

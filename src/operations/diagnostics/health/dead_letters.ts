@@ -60,8 +60,9 @@ const exceptions: Partial<Record<DeadEnd['affects'], string>> = {
 }
 
 /**
- * Returns the severity of a broken dead-letter route: an error only while messages are being dead-lettered to it. `outcome`
- * says what happens to them, such as `are lost`. Returns `undefined` if there is nothing to report.
+ * Rates a queue whose dead letters reach no queue: an error if they are being lost now, otherwise a warning. `outcome` says
+ * what happens to them, such as `are lost`. Returns `undefined` for an empty, unused queue with `at-least-once`
+ * dead-lettering.
  */
 function judgeDeadEnd(
   cluster: ClusterView,
@@ -111,8 +112,9 @@ function isRejecting(cluster: ClusterView, queue: QueueSnapshot): boolean {
 }
 
 /**
- * Whether a delay queue's dead letters seem to lack the `CC` header that they need to be routed: messages have left it, but
- * no queue that such a header could select has ever had a message.
+ * For a delay queue whose expired messages are routable only by extra keys in a `CC` header, returns whether publishers seem
+ * to omit that header. True if messages have left the queue, but none of the queues reachable by `CC` shows any sign of
+ * getting one.
  */
 function hasCcRoutedNothing(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const targets = cluster.findCcQueues(queue)
@@ -153,9 +155,10 @@ export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (c
 const maxInFlight = 32
 
 /**
- * Whether the `count` unconfirmed dead letters of a queue may be in flight rather than stuck. True if they are at most one
- * second of its publishes. A queue that is fed by dead-lettering has no publish rate, so also true for up to `maxInFlight`,
- * if it has ready messages or held fewer than `count` within the last minute.
+ * Whether the `count` dead letters for which a quorum queue awaits confirms may be in flight rather than stuck. True if at
+ * least `count` messages are published to the queue per second. A queue that is fed by dead-lettering has no publish rate,
+ * so there is a second test: `count` is at most `maxInFlight`, and the queue has ready messages or was shorter than `count`
+ * in the last minute.
  */
 function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
   if (Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= count) return true
@@ -164,8 +167,8 @@ function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
 }
 
 /**
- * Reports queues whose dead-letter queue is unavailable. `stuckDeadLettersRule` reports the queues that already hold
- * dead letters.
+ * Reports queues whose dead-letter queue is unavailable. Skips quorum queues that are already holding undelivered dead
+ * letters, because `stuckDeadLettersRule` reports those.
  */
 export const deadLetterTargetDownRule = warningRule('dead-letter-target-down', 'down', (cluster) => {
   const sources = cluster.queues.filter((queue) => isAvailable(queue) && !queue.messages_dlx)
@@ -178,7 +181,10 @@ export const deadLetterTargetDownRule = warningRule('dead-letter-target-down', '
   })
 })
 
-/** Returns, as a sentence, what keeps the dead letters of a queue from being confirmed. */
+/**
+ * Returns why a quorum queue cannot deliver the dead letters that it holds, such as `queue "failed" is full`, or `undefined`
+ * if no cause is found.
+ */
 function findObstacle(cluster: ClusterView, queue: QueueSnapshot, mayBeInFlight: boolean): string | undefined {
   const deadEnd = findDeadEnd(cluster, queue)
   if (deadEnd && (deadEnd.affects === 'all' || !mayBeInFlight))

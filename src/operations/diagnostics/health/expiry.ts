@@ -5,15 +5,15 @@ import {healthRule} from '../cluster_view.js'
 import {queueFinding} from '../finding.js'
 
 /**
- * A quorum delay queue is deleted `expires` after its creation, so only messages that arrive in its first
- * `expires - message-ttl` are dead-lettered in time. The API does not report a queue's age, so `doctor` assumes that one in
- * use is losing messages if that period is at most this long.
+ * The value of `expires - message-ttl` at or below which `doctor` reports a quorum delay queue that is in use as losing
+ * messages. Such a queue is deleted `expires` after its creation, so this difference is how long it can accept messages and
+ * still dead-letter them in time. A threshold is needed because the API does not report a queue's age.
  */
 const shortSafePeriodMs = 60_000
 
 /**
- * Reports quorum queues that `expires` will delete with their messages. A queue that expires does not dead-letter its
- * messages. A delay queue never gets the consumer that would renew it, so it is reported even while it is empty.
+ * Reports quorum queues that `expires` will delete with their messages, which are not dead-lettered. Empty queues are
+ * skipped, except delay queues: those never get a consumer that would restart the expiry timer.
  *
  * @see https://www.rabbitmq.com/docs/ttl#queue-ttl
  */

@@ -7,9 +7,9 @@ import {type ClusterView, healthRule} from '../cluster_view.js'
 import {queueFinding, vhostSubject} from '../finding.js'
 
 /**
- * Returns the length limit that a queue has reached, if any. A queue stays below `max-length-bytes`, and is full when
- * another message of average size does not fit. For a stream, that setting is its retention.
- * `uncheckedQueuesRule` reports the queues whose counts are unknown.
+ * Returns the `max-length` or `max-length-bytes` that a queue has reached. The byte limit counts as reached if another
+ * message of average size would not fit. Returns `undefined` if neither is known to be reached, and for a stream, where
+ * reaching it is normal retention.
  *
  * @see https://www.rabbitmq.com/docs/maxlength
  */
@@ -28,8 +28,8 @@ export function findReachedLimit(
 }
 
 /**
- * Reports queues at their length limit. The finding is an error only while new messages are rejected, or displace
- * others that reach no queue.
+ * Reports queues at their length limit. It is an error if messages are arriving, and the queue either rejects them or drops
+ * its oldest ones without dead-lettering them to a queue. Otherwise, or for a limit of 0 or 1, it is a warning.
  */
 export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   cluster.queues.flatMap((queue) => {
@@ -51,7 +51,10 @@ export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   }),
 )
 
-/** Reports virtual hosts and users that have reached a limit. The API does not tell whether a client has been refused. */
+/**
+ * Reports virtual hosts and users that have reached a limit such as `max-connections`. They are reported even if no client
+ * has been refused yet, because the API does not show refusals.
+ */
 export const limitReachedRule = healthRule('limit-reached', 'limit', (cluster) =>
   (cluster.snapshot.limits ?? [])
     .filter(({used, limit}) => used >= limit)

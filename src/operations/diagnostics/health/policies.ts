@@ -10,7 +10,10 @@ import type {QueueSnapshot} from '../../snapshot/history.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
 import {queueCommandArgs, type RuleFinding} from '../finding.js'
 
-/** Reports policies whose pattern is too slow to match, or has no JavaScript equivalent. */
+/**
+ * Reports policies that `doctor` cannot check, because rmqctl cannot evaluate their regular expression: it is too slow, or
+ * uses syntax that JavaScript lacks.
+ */
 export const uncheckedPoliciesRule = healthRule('unchecked-policies', 'unknown', (cluster) =>
   listUnknownPolicies(cluster).map((policy) => {
     const kind = cluster.snapshot.operatorPolicies.includes(policy) ? 'operator policy' : 'policy'

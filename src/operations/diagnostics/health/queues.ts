@@ -58,8 +58,8 @@ export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', (
 })
 
 /**
- * Reports quorum queues that would lose quorum if one more member stopped. A single member is intended on a single
- * node, and if the queue was declared with that group size.
+ * Reports quorum queues that would lose quorum if one more replica stopped. A queue with one replica is skipped if that is
+ * deliberate: the broker has one node, or `x-quorum-initial-group-size` is 1.
  */
 export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({queues, snapshot: {nodes}}) => {
   // `online` includes the members on drained nodes.

@@ -17,12 +17,12 @@ const dropRate = ({message_stats: stats}: ChannelSnapshot) => toRate(stats?.drop
 const minDropRatio = 0.8
 
 /**
- * Reports unroutable messages that are being dropped. Only channels whose messages are all unroutable count, because
- * clients routinely publish events without subscribers and replies to clients that have disconnected. MQTT is excluded,
- * since topics without subscribers are normal there.
- *
- * The finding is an error for a direct exchange, whose messages have an addressee. Any other exchange may just have no
+ * Reports unroutable messages that are being dropped. Only channels whose messages are all unroutable count, because a few
+ * are normal, such as replies to clients that have disconnected. MQTT is excluded, since its topics often have no
  * subscriber.
+ *
+ * It is an error for a direct exchange, whose messages are meant for a particular queue. For other exchange types it is a
+ * warning, because they may be broadcasting events to which nobody subscribes.
  */
 export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) => {
   const droppingChannels = cluster.snapshot.channels.filter(
@@ -71,8 +71,8 @@ const routesNothing = (exchange: ExchangeSnapshot) =>
   publishRate(exchange) > 0 && Number(exchange.message_stats?.publish_out_details?.avg_rate ?? 0) === 0
 
 /**
- * Whether `otherRate` is at most twice `rate`, so that both may describe the same messages. The margin is needed because
- * channels and exchanges are not sampled simultaneously.
+ * Whether the messages counted in `rate` could account for those in `otherRate`, when an exchange's publish rate is compared
+ * with the drop rate of channels. `otherRate` may be up to twice as high, because the two are sampled at different times.
  */
 const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
 
@@ -80,8 +80,8 @@ const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
 const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || name.endsWith('.pidbox')
 
 /**
- * Omits Celery's channels if its events and remote control commands, which need no listener, explain their unroutable
- * messages.
+ * Removes Celery's channels from `channels`, which publish unroutable messages, if the rate of Celery's broadcasts accounts
+ * for what they drop. Those broadcasts (events and remote control commands) are harmless to drop.
  */
 function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], exchanges: ExchangeSnapshot[]) {
   const isCelery = (channel: ChannelSnapshot) => mayBeCelery(cluster.findConnection(channel.connection_details?.name))
@@ -91,9 +91,9 @@ function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], 
 }
 
 /**
- * Suggests a command to investigate unroutable messages. `trace_tail` shows their routing keys, but binds a queue, so it is
- * suggested only for a single topic exchange without auto-delete, a policy or an alternate exchange. Otherwise
- * `list_bindings`.
+ * Suggests a command to investigate unroutable messages, normally `list_bindings`. For a single topic exchange it suggests
+ * `trace_tail`, which shows the routing keys by binding a temporary queue. That binding could trigger auto-deletion or
+ * divert messages from an alternate exchange, so the exchange must have no auto-delete flag, alternate exchange or policy.
  */
 function suggestCommand(vhost: string, [exchange, ...others]: readonly ExchangeSnapshot[]): string[] {
   const canTap =

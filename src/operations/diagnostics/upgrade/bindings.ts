@@ -6,7 +6,7 @@ import {gainsCapability, type UpgradeRule} from './rule.js'
 /** The topic exchanges that RabbitMQ creates itself, which definitions files omit. */
 const builtInTopicExchanges = ['amq.topic', 'amq.rabbitmq.trace', 'amq.rabbitmq.event', 'amq.rabbitmq.log']
 
-/** Whether a topic exchange of 4.3.5 or later would reject a binding. */
+/** Whether a binding key has more than two `#` wildcards, which topic exchanges reject from RabbitMQ 4.3.5 on. */
 export const hasTooManyWildcards = ({routing_key: key}: {routing_key: string}) =>
   key.split('.').filter((word) => word === '#').length > 2
 

@@ -100,7 +100,10 @@ function listPermittedFeatures(environment: Term): Set<string> {
   )
 }
 
-/** Lists the bindings whose keys have too many wildcards, reading one virtual host at a time. */
+/**
+ * Lists the bindings whose keys have more than two `#` wildcards, which RabbitMQ 4.3.5 rejects. Sends one request per
+ * virtual host.
+ */
 async function listWildcardBindings(client: HttpClient, {exchanges, hidden}: Snapshot) {
   const listInVhost = async (vhost: string) => {
     const listed = await listIfVisible('bindings', bindings.list(client, vhost, ['source', 'routing_key']), hidden)

@@ -15,8 +15,8 @@ const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 const bootFailure = 'nodes running 4.0 or later will not start in this cluster'
 
 /**
- * Reports policies with `ha-mode` on a cluster. The old nodes reject a node that is upgraded to 4.0, even for an
- * operator policy or a policy that matches no queue.
+ * Reports policies with `ha-mode` on a cluster of several nodes. While one exists, a node that is upgraded to 4.0 cannot
+ * rejoin the cluster. That holds even for an operator policy, or a policy that matches no queue.
  */
 export const mirroringPoliciesRule: UpgradeRule = {
   name: 'mirroring-policies',
@@ -26,8 +26,8 @@ export const mirroringPoliciesRule: UpgradeRule = {
 }
 
 /**
- * Reports policies with `ha-mode` on a single node. That node does start on 4.0, because no old node remains to reject
- * it.
+ * Reports policies with `ha-mode` on a single-node broker. Unlike in a cluster, they do not prevent the upgrade to 4.0, but
+ * 4.0 ignores `ha-mode` and rejects definitions that contain it.
  */
 export const ignoredMirroringPoliciesRule: UpgradeRule = {
   name: 'ignored-mirroring-policies',
@@ -69,8 +69,9 @@ function groupMirroringPolicies(kind: 'policy' | 'operator policy', policies: re
 }
 
 /**
- * Advises how to remove mirroring from the policies. The removal command affects all virtual hosts, so it is not
- * suggested if any queue could lose messages.
+ * Advises how to remove the `ha-*` keys from policies. `removeCommand` does that in all virtual hosts at once, which can
+ * change the policy that applies to a queue. If any queue could then lose messages, the advice is to adjust the policies
+ * first.
  */
 function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'command'> {
   const loss = findLossWithoutMirroring(cluster)

@@ -30,7 +30,10 @@ export const experimentalKhepriRule: UpgradeRule = {
     })),
 }
 
-/** The series that require the stable feature flags of their predecessor. 3.13 requires none, and 4.3 enables them itself. */
+/**
+ * The release series to which a cluster can be upgraded only after the stable feature flags of the previous series have been
+ * enabled. 3.13 is absent because it requires no new flags, and 4.3 because it enables them itself.
+ */
 const seriesRequiringFlags = ['3.11', '3.12', '4.0']
 
 const requiresFlags = (upgrade: UpgradeContext) => seriesRequiringFlags.some((each) => crossesVersion(upgrade, each))

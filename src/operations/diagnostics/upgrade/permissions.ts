@@ -43,9 +43,15 @@ interface AffectedUser {
   user: string
   vhost: string
   connections: string[]
-  /** An object that the user could no longer declare. `undefined` if the permissions are unknown. */
+  /**
+   * A queue or an exchange that the user could no longer declare passively after the upgrade. `undefined` if rmqctl cannot
+   * tell what the user's permissions allow.
+   */
   example?: FindingSubject | undefined
-  /** Whether the user has an open channel but no permission on any object, so that it can only be declaring passively. */
+  /**
+   * Whether the upgrade is taken to break the user's clients for certain. True if the user has an open channel but no
+   * permission on any queue or exchange, since passive declares are then all that the channel can be used for.
+   */
   isCertain: boolean
 }
 
@@ -86,8 +92,9 @@ function assessGrant(
 }
 
 /**
- * Lists the users whose passive declares the upgrade may deny. The API does not report passive declares, so the result
- * is based on each user's permissions.
+ * Lists the users who may be unable to declare a queue or an exchange passively after the upgrade, because the new version
+ * requires stricter permissions for that. The API does not show who uses passive declares, so the result is based on
+ * permissions.
  */
 function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
   const {cluster, grants, from, to} = upgrade

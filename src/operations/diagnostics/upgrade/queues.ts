@@ -28,13 +28,16 @@ export const toQueueFindings = (
 const transientFeature = 'transient_nonexcl_queues'
 
 /**
- * Whether a queue is an MQTT subscription queue of 3.11 or earlier. It is transient, but later versions make it
- * exclusive.
+ * Whether a queue is an MQTT subscription queue on RabbitMQ 3.11 or earlier. Such a queue need not be reported as transient
+ * and non-exclusive, because later versions declare it as exclusive.
  */
 const isLegacyMqttQueue = ({name}: Queue, version: string) =>
   name.startsWith('mqtt-subscription-') && !supports(version, 'nativeMqtt')
 
-/** Lists the queues that are neither durable nor exclusive, unless `rabbitmq.conf` permits them. */
+/**
+ * Lists the classic queues that are neither durable nor exclusive, which RabbitMQ 4.3 rejects by default. Returns an empty
+ * array if `rabbitmq.conf` explicitly permits this deprecated feature.
+ */
 export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext): Queue[] =>
   permittedFeatures?.has(transientFeature)
     ? []
@@ -43,8 +46,9 @@ export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeC
       )
 
 /**
- * The wording for transient non-exclusive queues. A 4.3 node does not boot while such a queue is stored. Only a single
- * node with Mnesia discards these queues when it stops, so that just its applications fail.
+ * The text with which `check_upgrade` reports transient non-exclusive queues. A 4.3 node does not boot while such a queue is
+ * stored. The text says "may" because a single node with Mnesia discards these queues when it stops: it boots, but
+ * applications can no longer declare them.
  */
 const transientProblem = 'neither durable nor exclusive, but 4.3 rejects such queues, and may fail to start with them'
 
@@ -72,9 +76,9 @@ export const transientQueuesRule: UpgradeRule = {
 }
 
 /**
- * Suggests `delete_queue` for transient queues if all are empty and unused and their virtual host has no connections, since
- * any client might publish to them or poll them; otherwise `list_queues`. The deletion has `--where messages=0` which, unlike
- * `--if-empty`, counts unacknowledged messages.
+ * Returns the command to suggest for transient queues: `delete_queue` if they are abandoned, otherwise `list_queues`. They
+ * count as abandoned if none has messages or consumers, and their virtual host has no connection that might use them. The
+ * deletion uses `--where messages=0`, because `--if-empty` ignores unacknowledged messages.
  */
 function buildCleanupCommand(cluster: ClusterView, queues: readonly [Queue, ...Queue[]]): string[] {
   const [{vhost}] = queues
@@ -110,8 +114,8 @@ export function listMirroredQueues(cluster: ClusterView): Queue[] {
 }
 
 /**
- * Returns the `convert_queues` command for a virtual host, with `--disconnect` if it has clients. A `--dry-run` needs that
- * too.
+ * Returns the `convert_queues` command to suggest for a virtual host. It includes `--disconnect` if the virtual host has
+ * connections, because the command requires that option even with `--dry-run`.
  */
 export function toConversionCommand(cluster: ClusterView, vhost: string): string[] {
   const hasClients = cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
@@ -240,9 +244,9 @@ export const consumerTimeoutRule: UpgradeRule = {
 const undefinedTypeSource = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
 
 /**
- * Reports queues with `x-queue-type: "undefined"`, which clients cannot redeclare after the upgrade. If a client sends no
- * type, the old version fills in the virtual host's default, the string `undefined`, which matches; the new one fills in
- * `classic`. `convert_queues` changes the queue and the default together.
+ * Reports queues whose `x-queue-type` is the string `undefined`, which they got as the default type of their virtual host.
+ * If a client redeclares one without a type, the old version fills in the same string and succeeds. The new version fills in
+ * `classic`, and fails with 406 PRECONDITION_FAILED. `convert_queues` repairs both the queue and the default.
  */
 export const undefinedQueueTypeRule: UpgradeRule = {
   name: 'undefined-queue-type',

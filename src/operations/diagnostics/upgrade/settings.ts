@@ -151,9 +151,9 @@ export const rejectedSettingsRule: UpgradeRule = {
 }
 
 /**
- * Lists the settings that would keep an upgraded node from starting, and that the user must check by hand. The API cannot
- * rule them out: it shows one node, omits disabled plugins, whose settings are validated all the same, and does not tell a
- * default from an explicit value.
+ * Lists the settings that would keep an upgraded node from starting, for the user to look for in `rabbitmq.conf`. The API
+ * cannot prove that they are unset: it shows only one node, and does not tell a default from an explicit value. It also
+ * omits the settings of disabled plugins, which a starting node still validates.
  */
 export const uncheckedSettingsRule: UpgradeRule = {
   name: 'unchecked-settings',

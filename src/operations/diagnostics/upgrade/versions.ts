@@ -58,7 +58,10 @@ export function findNextVersion(from: string): string | undefined {
   return isAtLeast(from, newest) ? undefined : (findUpgradePath(from, newest)?.[0] ?? newest)
 }
 
-/** Whether a version such as `4.2.5` is the target, or belongs to a target that is a series such as `4.2`. */
+/**
+ * Whether a node's `version`, such as `4.2.5`, is the one to upgrade to. `target` is an exact version, or a series such as
+ * `4.2`.
+ */
 export const matchesTarget = (version: string, target: string): boolean =>
   version === target || seriesOf(version) === target
 

@@ -64,7 +64,10 @@ function listTargets({queue, routingKey, state}: Route): string[] {
   return [...targets]
 }
 
-/** The number and size of the messages restored to `queue` whose possible dead-letter queues are `targets`. */
+/**
+ * The number and size (`volume`) of a group of messages that are restored to `queue`, and that may all be dead-lettered from
+ * there to the same queues (`targets`).
+ */
 interface Flow {
   queue: string
   targets: readonly string[]
@@ -82,7 +85,10 @@ function sumIncoming(flows: readonly Flow[], queue: string): Incoming {
 export class ArrivalCheck {
   readonly #flows = new Map<string, Flow>()
   readonly #routes = new Map<string, Promise<Route>>()
-  /** By the name of a dead-letter queue, the restored queues and routing keys (`Route`) whose dead letters could overflow it. */
+  /**
+   * Maps the name of a dead-letter queue to the sources that could overflow it. Each source (`Route`) is a queue that
+   * messages are restored to, and their routing key.
+   */
   readonly #routesByTarget = new Map<string, Set<Route>>()
   readonly #client: HttpClient
   readonly #vhost: string
@@ -117,8 +123,9 @@ export class ArrivalCheck {
   }
 
   /**
-   * Finds how a queue or its dead-letter queues may lose the messages counted so far. All messages count against the queue's
-   * length limit, but expired ones only against the dead-letter queues that they reach.
+   * Finds how `route.queue` or its dead-letter queues may lose the messages passed to `add` so far. Length limits are
+   * checked with all messages for that queue. Loss on expiry (`message-ttl`) is checked only with the messages that can
+   * reach the same dead-letter queues as `route`.
    */
   #findRisksSoFar(route: Route): Risk[] {
     const targets = new Set(listTargets(route))
@@ -132,8 +139,9 @@ export class ArrivalCheck {
   }
 
   /**
-   * Returns the cached `Route` for a queue and a routing key. The key is ignored unless the queue may lose expired messages,
-   * since it then decides whether their dead letters reach a queue.
+   * Returns the `Route` that says where `queue` dead-letters messages with `routingKey`, and loads it on first use. All keys
+   * normally share one `Route`. If the queue may lose expired messages, each key gets its own, because the key may decide
+   * whether they reach a dead-letter queue.
    */
   async #findRoute(queue: string, routingKey: string | undefined): Promise<Route> {
     const general = await getOrCompute(this.#routes, JSON.stringify([queue]), () => this.#load(queue))
@@ -149,7 +157,8 @@ export class ArrivalCheck {
   /**
    * Loads a queue, its dead-letter exchanges and queues, and the counts needed to tell whether they would lose messages.
    *
-   * @param backlog what the queue held before the restore; a new count would include restored messages
+   * @param backlog the number and size of the messages in `queue` before the restore began. If known, it replaces the
+   *   broker's current figures, with which the messages restored so far would be counted twice.
    */
   async #load(queue: string, routingKey?: string, backlog = unknownVolume): Promise<Route> {
     const current = await loadVhost(this.#client, this.#vhost, {queues: routingKey ? [queue, routingKey] : [queue]})

@@ -42,7 +42,10 @@ interface PeekResult {
 
 const chunkLimits = {messages: 100, bytes: 8_000_000}
 
-/** The most messages to read in one request from a queue that requeues at its tail. The broker holds them all in memory. */
+/**
+ * The most messages to peek at in a queue that puts requeued messages at its tail. Such a queue keeps its order only if it
+ * is read whole in one request, for which the broker holds all messages in memory.
+ */
 const maxWholeQueue = 1000
 
 /**
@@ -91,8 +94,8 @@ export class Drain {
   }
 
   /**
-   * Stops removing messages, and waits for the request in flight, so that its outcome is known. For use during shutdown: a
-   * pending `run()` with more to remove then never resolves.
+   * Stops removing messages, and waits for the removal request in flight, so that its outcome is known. Call it only during
+   * shutdown: if `run()` still has messages to remove, its promise never resolves.
    */
   async stop(): Promise<void> {
     this.#isStopped = true
@@ -128,10 +131,11 @@ export class Drain {
   }
 
   /**
-   * Fetches and requeues the next messages.
+   * Fetches and requeues the next messages, so that they can be saved before they are removed.
    *
-   * @returns `'too large'` if fewer must be requested; `undefined` if the queue's reordering makes a peek useless and
-   *   --allow-data-loss permits removing messages before saving them
+   * @returns `'too large'` if the response exceeds the size limit, so that fewer must be requested; `undefined` if the
+   *   caller should remove messages first and save them afterwards, because the queue reorders peeked messages and
+   *   --allow-data-loss is given
    */
   async #peek(count: number): Promise<PeekResult | 'too large' | undefined> {
     const {isChunked, isLossAllowed, plan} = this.#options
@@ -150,8 +154,8 @@ export class Drain {
   }
 
   /**
-   * Selects the peeked messages before the first that `findBlocker` objects to, in their original order. If there is such a
-   * message and the peek has shuffled the queue, selects none.
+   * Selects the peeked messages to save and remove, normally all, in their original order. If `DrainOptions.findBlocker`
+   * says that one must stay in the queue, selects only those before it, or none if the peek has changed the queue's order.
    *
    * @param firstSeen the original position of each reordered message, by fingerprint
    */
@@ -168,11 +172,11 @@ export class Drain {
   }
 
   /**
-   * Fetches and requeues the messages that a removal would take next. If the queue reorders redelivered messages, the
-   * request is doubled in size until it covers them all.
+   * Fetches and requeues the messages that a removal would take next. A quorum queue may reorder its redelivered messages on
+   * each peek, so the peek is then repeated with twice the count until it includes all redelivered messages.
    *
    * @param firstSeen gets the original position of each reordered message, by fingerprint
-   * @returns `undefined` if there are more redelivered messages than may be fetched
+   * @returns `undefined` if the queue has more redelivered messages than are to be removed, or than `plan.maxCount`
    */
   async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
     const {reorders, maxCount} = this.#options.plan
@@ -266,7 +270,8 @@ export class Drain {
   }
 
   /**
-   * Checks that the messages dropped at the delivery limit can be restored from their saved copies.
+   * Checks that the messages in `exceeded` could be restored from their saved copies. The queue has dropped or dead-lettered
+   * them, because peeking at them exceeded its delivery limit.
    *
    * @throws ToolError (3) if `findBlocker` reports that one of them could not be republished intact
    */
@@ -281,8 +286,9 @@ export class Drain {
   }
 
   /**
-   * Returns a sentence to append to an error, with a leading space: that each peek counts toward the delivery limit, or that
-   * this one has put the first message at the tail. Returns '' if neither applies.
+   * Returns a sentence to append to an error, with a leading space, about the side effect of peeking at the queue: either
+   * each peek counts toward the delivery limit, or the first message is now at the tail. Returns '' if there is no such
+   * effect.
    */
   #describeAttempt(): string {
     const {risk, uncounted, limit, reorders} = this.#options.plan

@@ -30,9 +30,7 @@ export class MessageRestorer {
   readonly lastingExchanges = new Set<string>()
   #arrivals: ArrivalCheck
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
-  /**
-   * The messages that have been checked, but that the broker has not confirmed yet, each with the queue to restore it to.
-   */
+  /** The messages that have passed `assertKept` but whose publish is not confirmed yet, each with the queue to restore it to. */
   readonly #unconfirmed = new Map<messages.Message, string | undefined>()
   readonly #checkLock = new Mutex()
   readonly #publisher: HttpClient
@@ -96,8 +94,8 @@ export class MessageRestorer {
   }
 
   /**
-   * Checks again, with new counts, that the queues would keep the unconfirmed messages. Waits for the messages in flight
-   * first, so that each message is either in the counts or unconfirmed.
+   * Repeats the message loss check of `assertKept` for all `#unconfirmed` messages, with fresh queue lengths. It first waits
+   * for the publishes in flight, so that no message is counted both in a queue's length and as unconfirmed.
    */
   async #checkAgain(): Promise<void> {
     await poll(async () => this.#client.changes.inFlight.size === 0, {until: Boolean, intervalMs: 20})

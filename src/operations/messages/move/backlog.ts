@@ -16,9 +16,11 @@ export interface Backlog extends QueueDepth {
 
 /**
  * Counts the messages in the source queue of a move. A quorum queue refreshes its counts only every few seconds, so this
- * normally waits for a refresh. A move that raises the delivery limit waits for one at its end anyway, so it uses the last
- * count if that is at least `wanted`, or is 1 and a peek confirms it. A larger peek would mark all its messages as
- * redelivered.
+ * normally waits for a refresh.
+ *
+ * A move that raises the delivery limit gets fresh counts at its end anyway. It skips the wait here if the last count is at
+ * least `wanted`, or if that count is 1 and a peek confirms it. Larger counts are not confirmed by a peek, which would mark
+ * the messages as redelivered.
  *
  * @param wanted the number of messages to move; `Infinity` for all
  * @throws ToolError as `fetchDepth` does

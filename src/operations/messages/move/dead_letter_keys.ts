@@ -24,15 +24,15 @@ interface KeyedMove {
    * source.
    */
   routingKey?: string | undefined
-  /** The destination exchange, which decides which queue gets a message. */
+  /** The name of the exchange that the messages are moved to. Absent if they are moved straight to a queue. */
   exchange?: string
 }
 
-/** The dead-letter route of a queue, if it depends on the routing key of each message. */
+/** A queue and its dead-letter exchange, where the routing key of each dead letter decides whether it reaches another queue. */
 interface KeyedRoute {
   queue: string
   exchange: string
-  /** The queues that the dead-letter exchange can lead to. */
+  /** The names of the queues to which the dead-letter exchange can route messages. */
   targets: ReadonlySet<string>
   isRouted: (messages: Messages) => Promise<boolean>
   /**
@@ -74,7 +74,10 @@ export async function warnOfUnroutableDeadLetters(
   }
 }
 
-/** Narrows a description of messages by routing key (`Messages`) to the keys that `exchange` may route to `queue`. */
+/**
+ * Returns the routing keys or topic patterns with which `messages` may reach `queue` through `exchange`; none if they
+ * cannot. If `messages` has no fixed key and only some of them arrive, the keys are taken from the queue's bindings.
+ */
 function selectReceived(
   {routing, topology}: VhostState,
   exchange: string,

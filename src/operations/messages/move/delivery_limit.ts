@@ -23,8 +23,8 @@ import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} fr
 // The delivery counts of a quorum queue's messages are unknown, so any requeue may exceed its delivery limit.
 
 /**
- * The delivery limit during a move. It is finite, because a queue without a limit requeues at its tail, and because -1
- * requires 4.0.
+ * The `delivery-limit` that a quorum queue gets while messages are moved out of it, so that requeuing drops none. It is not
+ * -1 (unlimited), which requires RabbitMQ 4.0 and makes the queue put requeued messages at its tail.
  */
 export const raisedLimit = 1_000_000
 
@@ -34,7 +34,10 @@ type SourceQueue = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
   temporaryPolicy?: NamedPolicy
-  /** Set if the queue may drop or dead-letter requeued messages, because no policy can raise its limit. */
+  /**
+   * Set if no policy can raise the source queue's delivery limit, so that it may drop or dead-letter messages that the move
+   * requeues.
+   */
   risk?: Risk
 }
 
@@ -58,8 +61,9 @@ const listPermanentPolicies = (queue: SourceQueue, rules: PolicyRules) =>
   rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
 
 /**
- * Returns the limits and dead-letter settings of a queue under each policy that may apply, ignoring the temporary policies
- * of moves. The queue's `effective_policy_definition` would lag by up to one statistics interval.
+ * Returns the limits and dead-letter settings of a queue, ignoring the temporary policies of moves. There are several
+ * results if it is uncertain which policy applies. They are computed from `rules`, because the queue's
+ * `effective_policy_definition` lags by up to one statistics interval.
  */
 export function listPermanentRetentions(queue: SourceQueue, rules: PolicyRules): Retention[] {
   const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
@@ -69,7 +73,8 @@ export function listPermanentRetentions(queue: SourceQueue, rules: PolicyRules):
 }
 
 /**
- * Returns the queues that keep the messages which exceed the delivery limit of a queue; none if some may be lost.
+ * Returns the names of the queues to which `queue` dead-letters the messages that exceed its delivery limit. Returns an
+ * empty array if any such message may be lost instead.
  *
  * @param mayWait whether to measure the room in a queue with a length limit, which takes seconds; see `measureRisks`
  */
@@ -108,8 +113,8 @@ export const planDeliveryLimit = async (client: HttpClient, queue: SourceQueue):
   queue.type === 'quorum' ? toDeliveryLimitPlan(queue, await fetchPolicyRules(client, queue.vhost)) : {}
 
 /**
- * Determines from the given policies whether a quorum queue's delivery limit must be raised. Returns the temporary policy
- * that raises it, or the risk if none can.
+ * Determines from the given policies whether a quorum queue has a delivery limit, which the requeues of a move could exceed.
+ * Returns `{}` if not, a `temporaryPolicy` that raises the limit, or a `risk` of message loss if no policy can raise it.
  */
 export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
   const {vhost, name, type} = queue

@@ -18,8 +18,9 @@ import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /**
- * How long an earlier move must be seen without a shovel to count as ended, since polls can miss a short-lived shovel.
- * `withCounts` applies if it has a quorum source or is returning staged messages: it may then pause for two count refreshes.
+ * How long another move out of the same queue must be seen without a shovel to count as ended, since polls can miss a
+ * short-lived shovel. `withCounts` is for a move that may pause between shovels until message counts have refreshed twice:
+ * one out of a quorum queue, or one that is returning messages from its staging queues.
  */
 const quietPeriodsMs = {default: 6000, withCounts: 15_000}
 
@@ -184,9 +185,10 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: s
 }
 
 /**
- * Returns the staged messages of a killed move to their source, and deletes the staging queues.
+ * Returns the messages that a killed move has left in its temporary staging queues to the source queue, and deletes the
+ * staging queues.
  *
- * @param action whether the move may have been killed while creating or while deleting a staging queue
+ * @param action the operation on a staging queue that the killed move may have left half done
  * @returns an error if the staging queues could not be emptied or deleted, for example because the source is full
  */
 async function returnStaged(client: HttpClient, staging: Staging, action: 'create' | 'delete') {

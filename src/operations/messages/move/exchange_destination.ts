@@ -25,8 +25,8 @@ import {type BindingPattern, StagedRoute} from './staged_route.js'
 import {type TransferTarget, toExchangeTarget} from './staging_queues.js'
 
 /**
- * Checks that no queue in `names` loses its bindings if a node stops during the move, as an unmirrored classic queue does
- * before 3.13. A user's exchange would then drop the messages: rmqctl adds a protective alternate exchange only to its own.
+ * Checks that no queue in `names` loses its bindings if a node stops during a move to an exchange, as an unmirrored classic
+ * queue does before 3.13. The destination exchange would then drop that queue's messages as unroutable.
  *
  * @throws ToolError (2) if one of the queues may become unroutable
  */
@@ -43,8 +43,8 @@ async function findUnguardedQueue(client: HttpClient, source: MoveSource, vhost:
 }
 
 /**
- * Returns a queue in `names` that may lose its bindings during a move, because its client leaves or, before 3.13, its node
- * stops.
+ * Returns a queue in `names` that may stop receiving messages during a move, or `undefined`. Either the queue may be deleted
+ * automatically, as an exclusive one is, or it loses its bindings while its node is down (before 3.13).
  */
 const findUnreliableQueue = async (
   client: HttpClient,
@@ -89,8 +89,8 @@ const loadRoutes = (client: HttpClient, {vhost, name}: ResourceRef, request: Mov
   loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
 
 /**
- * Whether the `earlier` bindings of an exchange all lead straight to queues and still exist, so that it routes as before.
- * This takes one request, whereas reloading everything behind an exchange with many queues lists the virtual host.
+ * Whether the bindings that an exchange had before a move (`earlier`) all lead straight to queues and still exist. If so,
+ * one request has proved that the exchange still routes the messages, and the caller need not reload the queues behind it.
  */
 async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef, earlier: readonly Binding[]) {
   const isToQueue = (binding: Binding) => binding.destination_type === 'queue'
@@ -100,9 +100,9 @@ async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef
 }
 
 /**
- * Checks the destination exchange of a move, and opens a `TemporaryRoute` to it, which the caller must close. Even with
- * --allow-data-loss, unroutable messages return to the source if the exchange is of a built-in type and in the source's
- * virtual host, all its bindings lead to queues, and --routing-key is not given.
+ * Checks the destination exchange of a move, and opens a `TemporaryRoute` to it, which the caller must close.
+ * --allow-data-loss permits the exchange to drop unroutable messages. They still return to the source queue if the exchange
+ * is of a built-in type and in the source's virtual host, all its bindings lead to queues, and --routing-key is not given.
  *
  * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is unavailable, (2)
  *   if it or a queue behind it may drop messages
@@ -188,8 +188,8 @@ function assertHasRoute({name, bindings, alternate, state}: LoadedExchange, rout
 }
 
 /**
- * What happens to the unroutable messages of a move: there are `none`, they are sorted out and `returned` to the source, or
- * they are `dropped` by the exchange.
+ * What happens to moved messages that the destination exchange cannot route. `none`: it routes all of them. `returned`:
+ * rmqctl separates them beforehand and puts them back into the source queue. `dropped`: the exchange discards them.
  */
 type Unroutable = 'none' | 'returned' | 'dropped'
 
@@ -288,8 +288,8 @@ async function openSortedDestination(
 }
 
 /**
- * Corrects the result of a move to an exchange through staging queues: unroutable messages count as `rejected`, and those
- * that --header did not select as `returned`.
+ * Corrects the result of a move to an exchange, in which the shovel has also counted the messages that went back to the
+ * source queue. Unroutable messages become `rejected`, and those that --header did not select become `returned`.
  */
 function recountRouted({returned}: StagedRoute, result: MoveResult, moved: number): MoveResult {
   const total = result.total - returned.unselected

@@ -36,8 +36,8 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
   })
 
 /**
- * The message count and size for which a destination is checked before a move with --header. The real figures are known only
- * after the messages have been filtered.
+ * The number and size of the messages that --header is assumed to select, for checking before a move that the destination
+ * has room. It is a minimum, because the real figures are known only after filtering.
  */
 export const smallestSelection = {messages: 1, bytes: 0}
 

@@ -151,9 +151,9 @@ class Move {
   }
 
   /**
-   * Whether a concurrent move may have filled the destination since its capacity was checked. True if the source's count has
-   * changed since then. Always true for a quorum source whose delivery limit is not raised: a move out of it ends without
-   * waiting for its count to refresh, so an unchanged count proves nothing.
+   * Whether another move out of the same source queue may have filled the destination since its capacity was checked. A
+   * change in the source's message count is the sign of that. Always true for a quorum queue whose delivery limit is not
+   * raised, because the other move could have ended before the count was refreshed.
    */
   get #mayHaveBeenOvertaken(): boolean {
     const {source, backlog} = this.options
@@ -190,8 +190,9 @@ class Move {
   }
 
   /**
-   * Returns the most messages for one shovel: `defaultChunkSize`, or all of them if further shovels could drop messages at
-   * the source's delivery limit or duplicate them (`mayMissAcknowledgements`).
+   * Returns the most messages for one shovel, normally `defaultChunkSize`. A single shovel moves everything if using several
+   * would do harm: each one requeues its surplus prefetched messages, which matters if the source's delivery limit cannot be
+   * raised, and each may leave duplicates behind (see `mayMissAcknowledgements`).
    */
   async #planLargestChunk(): Promise<Chunk> {
     const {source} = this.options
@@ -261,8 +262,8 @@ class Move {
 }
 
 /**
- * Warns if the source holds more messages than expected. They may be new, or duplicates whose acknowledgements the
- * source has missed.
+ * Warns if a classic source queue in a cluster holds more than `expectedCount` messages after a move. The extra ones are
+ * either newly published, or were moved and also requeued because the queue missed the shovel's acknowledgements.
  */
 async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, expectedCount: number): Promise<void> {
   const surplus = (await fetchDepth(client, source)).messages - expectedCount
@@ -291,11 +292,11 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
 }
 
 /**
- * Checks after a chunk that the destination exchange still routes every message. An exchange that has lost its route
- * confirms messages and drops them.
+ * Checks, after a shovel has moved a chunk of messages, that the destination exchange still routes every message to a queue.
+ * If a binding was deleted meanwhile, the broker would confirm the messages and drop them.
  *
  * @param moved the number of messages moved before the last chunk
- * @throws ToolError (3) if that may have happened to the last chunk
+ * @throws ToolError (3) if messages of the last chunk may have been dropped
  */
 async function assertStillRoutes({source, stillRoutes}: MoveOptions, moved: number, chunkSize: number) {
   if (!stillRoutes || (await stillRoutes())) return

@@ -4,8 +4,10 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import {isRmqctlObject} from '../../temporary.js'
 
 /**
- * The kinds of header that can name the queue in which a message has failed, most reliable first. `earlier-death` comes
- * last, because a message that a framework puts into an error queue keeps the death headers of its delayed retries.
+ * The kinds of header that can name the queue in which a message has failed, most reliable first. `death` is an
+ * `x-last-death-queue` that names a queue in `Origins.deadLettering`, and `earlier-death` one that names any other queue.
+ * The latter ranks below the frameworks' headers, because it may be left over from a delayed retry. `first-death` is
+ * `x-first-death-queue`.
  */
 export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', 'earlier-death', 'first-death'] as const
 
@@ -29,8 +31,9 @@ export interface Origin {
  */
 export class Origins {
   /**
-   * The queues that dead-letter to the source queue, except those with a `message-ttl` and several dead-letter queues: these
-   * are shared delay queues, in which messages wait rather than fail.
+   * The queues that dead-letter to the source queue, and so may be where its messages have failed. A queue with a
+   * `message-ttl` and several dead-letter queues is omitted: it is taken for a shared delay queue, in which messages only
+   * wait.
    */
   readonly deadLettering: readonly string[]
   /**
@@ -109,8 +112,9 @@ export class Origins {
   }
 
   /**
-   * Finds the queue in which a message has failed, by routing Spring's `x-original-exchange` and `x-original-routingKey`.
-   * Prefers queues tied to the source by dead-lettering or by name, and returns `undefined` unless exactly one remains.
+   * Finds the queue in which a message has failed, by predicting where Spring's `x-original-exchange` routes its
+   * `x-original-routingKey`. Among several queues, prefers those that dead-letter to the error queue being emptied, or after
+   * which it is named (`QUEUE_error`, `QUEUE.dlq`). Returns `undefined` unless exactly one remains.
    */
   #findReceiver(exchange: string, routingKey: string): string | undefined {
     const receivers = this.#state.findReceivers(exchange, {routingKey})
@@ -120,8 +124,10 @@ export class Origins {
   }
 
   /**
-   * Follows the chain of dead-letter queues from `firstQueue`, and returns the one that dead-letters directly to the source
-   * queue: `firstQueue` if none does, and `undefined` if several do.
+   * Infers which queue last dead-lettered a message, given the one that first did (`x-first-death-queue`). Follows the chain
+   * of dead-letter queues from `firstQueue` to the one that dead-letters directly to the source queue.
+   *
+   * @returns `firstQueue` if the chain has no such queue, and `undefined` if it has several
    */
   #findLastHop(firstQueue: string): string | undefined {
     return getOrCompute(this.#lastHops, firstQueue, () => {

@@ -12,11 +12,11 @@ import {type HeaderFilter, selectMessages} from './header_filter.js'
 export const maxPeekedMessages = 1000
 
 /**
- * Returns the messages that are about to be moved, without their payloads, or fewer if no more are ready:
+ * Fetches and requeues up to `count` messages that are about to be moved, without their payloads:
  * `POST /api/queues/{vhost}/{name}/get`.
  *
- * @returns `undefined` for many or unreadable messages, in a dry run, and for a quorum queue: a peek would reorder its
- *   messages and count toward their delivery limit
+ * @returns `undefined` if `count` is 0 or above `maxPeekedMessages`, if the API cannot return the messages, or in a dry run.
+ *   Also for a quorum queue, where a peek would reorder the messages and count toward their delivery limit.
  */
 export async function peekAll(
   client: HttpClient,

@@ -21,8 +21,9 @@ interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
   /**
-   * Asks the user whether messages may go to queues that a header names as their origin, but that the topology does not
-   * confirm (`Origins.isTrusted`); `undefined` to allow it without asking.
+   * Asks the user whether messages may be sent to `queues`. Message headers, which can be forged, name these as the queues
+   * where the messages failed, but nothing else links them to the source queue (`Origins.isTrusted`). If `undefined`, the
+   * messages are sent without asking.
    */
   confirm: ((queues: readonly string[]) => Promise<boolean>) | undefined
 }
@@ -32,8 +33,8 @@ export interface RequeueResult {
   /** The number of messages returned to each queue of origin, by queue name. */
   requeued: Map<string, number>
   /**
-   * The number of messages that stay in the source because their queue of origin is unknown, or the user has not confirmed
-   * it. Excludes those that --header does not select.
+   * The number of messages that stay in the source queue, because the queue in which they failed is unknown, or the user has
+   * not agreed to send them there. Excludes those that --header does not select.
    */
   unmatched: number
   /** The queues that message headers name as their origin, but that the user has not confirmed as destinations. */
@@ -57,7 +58,10 @@ export async function requeueMessages(
   return new Requeue(client, context, state, options).run()
 }
 
-/** Whether a risk comes from `max-length`. A requeue avoids that risk by limiting the size of its chunks. */
+/**
+ * Whether a risk of message loss comes from `max-length`. `requeue_messages` ignores such a risk, because it moves only as
+ * many messages at a time as fit.
+ */
 const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
 
 class Requeue {
@@ -104,10 +108,10 @@ class Requeue {
   }
 
   /**
-   * Returns the queues that messages may be sent back to: those that pass `Origins.isTrusted`, and others unless the user
-   * declines when asked. Warns of their consumers that may not republish to the delivering exchange, `QUEUE.rmqctl`.
+   * Selects the `queues` that messages may be sent back to, asking the user about those that fail `Origins.isTrusted`. Also
+   * warns of users who can consume from a selected queue, but lack write permission on its `QUEUE.rmqctl` exchange.
    *
-   * @throws ToolError (65) if every name for the exchange that delivers to a queue is taken
+   * @throws ToolError (65) if other exchanges have taken `QUEUE.rmqctl` and all its fallback names
    */
   async #approve(queues: readonly string[]): Promise<string[]> {
     const {confirm, source} = this.options

@@ -20,8 +20,8 @@ interface RequeueRouteOptions extends StagingOptions {
 }
 
 /**
- * The most message copies that one request reads to find their queues of origin. Requests start small, because one
- * unreadable message fails the whole request.
+ * The most messages that one request reads from `RequeueRoute`'s queue of copies, whose headers show where the originals
+ * have failed. Requests start smaller, because one message that the API cannot return fails the whole request.
  */
 const maxPageSize = 100
 
@@ -34,8 +34,8 @@ const maxPageSize = 100
  *                   └─▶ copies                         └────▶ back to the source
  * ```
  *
- * The copies show which bindings the unsorted messages need. A peek at the messages themselves would count as a delivery
- * in a quorum queue, and shuffle more than 32 of them (seen on 4.2.5).
+ * rmqctl reads the headers of the copies, and adds the bindings that route the unsorted messages to their origins. Peeking at
+ * the originals in a quorum queue would count as a delivery, and a peek at more than 32 would reorder them (seen on 4.2.5).
  */
 export class RequeueRoute extends StagedRoute {
   /**
@@ -112,8 +112,8 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Consumes `count` copies of unsorted messages from `#copies`, and returns an `Origin` for each combination of their
-   * headers that has no binding yet.
+   * Consumes `count` messages from `#copies`, to learn from their headers in which queues the originals have failed. Returns
+   * an `Origin` for each combination of header values that no binding routes yet.
    */
   async #readNewOrigins(count: number): Promise<Origin[]> {
     const found = new Map<string, Origin>()
@@ -139,10 +139,11 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Declares a chain of headers exchanges, one for each kind of header that can name a queue of origin, each with the next
-   * as its alternate exchange. A single exchange would duplicate a message whose headers name two origins.
+   * Declares a chain of headers exchanges, one for each kind of header that can name the queue in which a message has failed
+   * (`evidenceKinds`). Each has the next as its alternate exchange. A single exchange would duplicate a message whose
+   * headers name two queues.
    *
-   * @returns the name of the exchange for the strongest evidence
+   * @returns the name of the first exchange in the chain, which matches the most reliable header
    */
   async #addEvidenceExchanges(): Promise<string> {
     let next = `${this.name}-unmatched`

@@ -31,7 +31,10 @@ export interface ShovelOutcome {
   wasDisrupted: boolean
   /** Whether the shovel was deleted because the move was interrupted; see `ChunkOptions.isCancellable`. */
   wasCancelled?: boolean
-  /** Whether a destination has rejected messages that were sent to it from a temporary staging queue. */
+  /**
+   * Whether the destination has rejected messages, for example because it is full. Only set by moves that collect messages
+   * in a temporary staging queue before delivering them.
+   */
   wasRejected?: boolean
 }
 
@@ -57,9 +60,9 @@ export interface BindingDestination {
 }
 
 /**
- * The exchange that the shovel of a move publishes to, and the temporary exchanges, queues and policies behind it. If the
- * destination queue is deleted, the exchange is auto-deleted, the shovel fails, and the messages stay in the source queue.
- * They also stay there if the destination queue's node goes down; see `#addRejectingExchange`.
+ * The exchange that the shovel of a move publishes to, and the temporary exchanges, queues and policies behind it. They keep
+ * messages in the source queue if the destination queue disappears. If that queue is deleted, the exchange is auto-deleted,
+ * which stops the shovel. If its node goes down, the messages are rejected; see `#addRejectingExchange`.
  */
 export class TemporaryRoute {
   /**
@@ -77,8 +80,8 @@ export class TemporaryRoute {
   readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
   /**
-   * The guard exchanges from `#ensureGuard`, by queue name. Each has messages rejected instead of dropped while its queue's
-   * node is down.
+   * By queue name, the fanout exchange that `#ensureGuard` has put in front of the queue. While the queue's node is down, it
+   * makes the broker reject the queue's messages instead of dropping them.
    */
   readonly #guards = new Map<string, Promise<string>>()
   #rejectingExchange: Promise<string> | undefined
@@ -244,8 +247,9 @@ export class TemporaryRoute {
   }
 
   /**
-   * Returns a fanout exchange bound only to `queue`, and declares it on first use. If the binding vanishes with the queue's
-   * node (before 3.13), its alternate exchange has the messages rejected, so that they stay in the source.
+   * Returns a fanout exchange bound only to `queue`, and declares it on first use. Before 3.13, the binding vanishes while
+   * the queue's node is down. An alternate exchange then routes the messages to queues that reject them, so that the shovel
+   * leaves them in the source queue.
    */
   #ensureGuard(queue: BindingDestination): Promise<string> {
     const addGuard = async (suffix: string) => {
@@ -334,8 +338,8 @@ export class TemporaryRoute {
 // and drops the messages (seen on 3.10.8). Later versions reject them.
 
 /**
- * Returns up to two nodes that host the source queue of a shovel. After any single node failure, either one of them is
- * running or the source is down too.
+ * Returns up to two nodes that host the source queue of a shovel, on which to declare the queues of `defineRejectingQueue`.
+ * Two suffice: after any single node failure, either one of them is running or the source queue is down too.
  *
  * @returns an empty array from 3.13 on, where a node failure makes no queue unroutable
  */
@@ -365,8 +369,9 @@ export async function mayBecomeUnroutable(
 }
 
 /**
- * Defines, on the given node, a queue that rejects every publish. If rmqctl fails to delete it, it expires after a day
- * or disappears when its node stops.
+ * Defines, on the given node, a queue that rejects every publish. A move routes otherwise unroutable messages to it, so that
+ * the shovel requeues them in the source. If rmqctl fails to delete the queue, it expires after a day or disappears when its
+ * node stops.
  */
 function defineRejectingQueue(node: string): queues.QueueDeclaration {
   const queueArguments = {

@@ -21,15 +21,22 @@ export interface ChunkOptions {
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
   /**
-   * The name of the shovel, which no running shovel may have. Reuse it: a shovel that deletes itself leaves its supervisor
-   * behind until its name is used again, and each of those slows down the start of every later shovel (seen on 4.2.5).
+   * The name of the shovel, which must differ from those of running shovels. Use the same name for successive chunks: a
+   * self-deleting shovel leaves an Erlang supervisor behind until its name is reused, and leftover supervisors slow down the
+   * start of every later shovel (seen on 4.2.5).
    */
   shovelName: string
   /** Called after each poll with the number of ready messages in the source. */
   onProgress?: (ready: number) => void
-  /** If aborted, a broker outage fails the move at once, instead of being waited out. See also `isCancellable`. */
+  /**
+   * Signals that the move is cancelled, for example by Ctrl-C. rmqctl then no longer waits for an unavailable broker to
+   * recover. The shovel still finishes its chunk, unless `isCancellable` is set.
+   */
   signal?: AbortSignal | undefined
-  /** Whether the signal also deletes the shovel. The messages in flight may then be in both queues. */
+  /**
+   * Whether aborting `signal` deletes the shovel instead of letting it finish. The messages in flight may then end up in
+   * both the source and the destination.
+   */
   isCancellable?: boolean
 }
 
@@ -41,8 +48,9 @@ const pollDelayMs = (pollCount: number): number => Math.min(50 * 1.25 ** pollCou
 /** The interval at which the source is counted while a shovel runs. */
 const countIntervalMs = 500
 /**
- * Returns the prefetch limit of a shovel. When a shovel ends, a quorum queue discards acknowledgements that are waiting
- * for its disk behind 32 others, so those messages would be moved again (4.3.6).
+ * Returns the prefetch limit of a shovel for the type of its source queue. It stays below 32 for a quorum queue: if more
+ * acknowledgements than that await a disk write when the shovel ends, the excess is discarded, and those messages would be
+ * moved twice (seen on 4.3.6).
  */
 const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 /** How long a shovel may be idle before it is deleted. Only a classic queue reports immediately that it is empty. */
@@ -113,7 +121,10 @@ class ShovelMonitor {
   #countedAt = clock.now()
   /** When the source queue's message counts last changed in a way that only a consumer can cause, or an outage last ended. */
   #consumedAt = clock.now()
-  /** When the shovel last seemed to work. The idle and stall timeouts count from here. */
+  /**
+   * The `clock.now()` time at which the source queue's counts last suggested that the shovel is moving messages.
+   * `idleTimeoutMs` and `stallTimeoutMs` are measured from it.
+   */
   #activeAt = clock.now()
   /** The start and the latest error of the current outage of the broker. */
   #outage: {since: number; summary: string} | undefined
@@ -174,7 +185,10 @@ class ShovelMonitor {
     this.chunk.onProgress?.(depth.messages_ready)
   }
 
-  /** Whether the shovel holds no message. Messages that were unacknowledged before it started belong to other consumers. */
+  /**
+   * Whether the shovel seems to hold no message: the source queue has no more unacknowledged messages than other consumers
+   * held before the shovel started.
+   */
   #isIdle(depth: QueueDepth): boolean {
     return depth.messages_unacknowledged <= this.chunk.initialDepth.messages_unacknowledged
   }
@@ -217,7 +231,10 @@ export async function waitForEarlierShovel(client: HttpClient, name: string, sou
     client.warn(`an earlier move out of '${source.name}' did not finish, and may have duplicated messages.`)
 }
 
-/** Whether the counts have changed in a way that publishers alone cannot cause. */
+/**
+ * Whether two readings of a queue's message counts show a consumer at work: the total has fallen, or the number of
+ * unacknowledged messages has changed.
+ */
 const showsConsumption = (before: QueueDepth, after: QueueDepth): boolean =>
   after.messages < before.messages || after.messages_unacknowledged !== before.messages_unacknowledged
 
@@ -267,8 +284,8 @@ async function pollShovel(
 }
 
 /**
- * Deletes a shovel that takes no messages. Returns `isStarved` if its source queue has no ready messages, and `wasDisrupted`
- * if its connection has crashed.
+ * Deletes a shovel that takes no messages, and says why it took none: `{isStarved: true}` if its source queue has no ready
+ * messages, or `{wasDisrupted: true}` if its connection has crashed.
  *
  * @throws IdleShovelError (69) if the source has ready messages that the shovel cannot consume
  */

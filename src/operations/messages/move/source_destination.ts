@@ -87,12 +87,15 @@ export interface MoveDestination {
   /** The names of all queues that may receive the moved messages, in the destination's virtual host. */
   receivers: readonly string[]
   /**
-   * Returns how many messages the destination can accept.
+   * Returns how many more messages fit within the length limits of the receiving queues.
    *
-   * @param since the earliest `clock.now()` time of the counts to use; by default, now
+   * @param since a `clock.now()` time, by default now. Queue lengths measured before it are too old to use.
    */
   fetchCapacity: (since?: number) => Promise<number>
-  /** Loads the receiving queues again. Returns why they would not keep this number of messages, unless loss is allowed. */
+  /**
+   * Reloads the receiving queues, and returns why they would lose messages if they got this many more. Returns `undefined`
+   * if they would lose none, or with --allow-data-loss.
+   */
   findLoss: (messages: number) => Promise<string | undefined>
   /**
    * Checks whether the destination exchange still routes every message to a queue. Only set if the shovel publishes straight
@@ -120,23 +123,29 @@ export interface MoveRequest {
   total: number
   /** Selects the messages to move. The other messages return to the source. */
   filter?: HeaderFilter | undefined
-  /** The number of messages that the filter selects, if it is known. */
+  /** The number of messages that match `filter` (--header), if it is known before the move. */
   selected?: number | undefined
-  /** A `clock.now()` time. The check whether the messages fit uses only counts of the destination queues from then or later. */
+  /**
+   * A `clock.now()` time. Lengths of the destination queues that were measured before it are too old to prove that the
+   * messages fit.
+   */
   since: number
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
   isLossAllowed: boolean
   /**
-   * Shows a warning before the move changes anything, and throws if the user declines to continue. Prompts at most once.
+   * Shows a warning before the move changes anything, and throws if the user declines to continue. The user is asked at most
+   * once per move, however many warnings there are.
    *
-   * @returns whether it waited for an answer. The destination may have changed meanwhile, and must be checked again.
+   * @returns whether the user was asked. If so, the caller must check the destination again, since it may have changed
+   *   meanwhile.
    */
   acceptWarning: (warning: string) => Promise<boolean>
 }
 
 /**
- * Checks a destination queue and opens a route to it. The caller must close the route.
+ * Checks that a queue can keep the messages of a move, and declares the exchanges through which they reach it. The caller
+ * must close the `TemporaryRoute` in the result.
  *
  * @throws ToolError (65) if the queue does not exist, (69) if it is unavailable, (2) if messages would be lost
  */
@@ -192,8 +201,8 @@ export const describeStaged = (name: string, route: StagedRoute): MoveDestinatio
 })
 
 /**
- * Appends the value of `--routing-key` to the names of the queues to load. A queue of that name would get any moved message
- * that is later dead-lettered to the default exchange.
+ * Returns the names of the queues to load for a move's message loss check: `names`, plus the value of `--routing-key`. If a
+ * moved message is later dead-lettered to the default exchange, it goes to the queue that has this key as its name.
  */
 export const withKeyedQueue = (names: readonly string[], {routingKey}: MoveRequest) =>
   routingKey ? [...names, routingKey] : names
