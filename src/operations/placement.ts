@@ -11,7 +11,8 @@ const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
 
 /**
  * Chooses the `node` of a queue declaration: the one with the fewest leaders in the virtual host, with ties broken by the
- * leaders in the whole cluster. Each choice counts as a leader in later calls. A classic queue stays on its previous node.
+ * leaders in the whole cluster. Later calls count the queues placed by earlier ones. A classic queue that is redeclared
+ * stays on `previousNode`.
  *
  * By default, the broker puts every queue that is declared over HTTP on the node that serves the request. Unlike
  * `x-queue-leader-locator`, `node` is not stored, so clients need not repeat it.
@@ -23,8 +24,8 @@ type NodeChooser = (queue: Pick<Queue, 'name' | 'type' | 'arguments'>, previousN
 
 /**
  * Returns a function that chooses the node for each new queue, so that leaders are spread evenly. It reads the nodes in
- * service (`GET /api/nodes`), and on a cluster their leaders (`GET /api/queues`) and the policies. Without the monitoring
- * tag, the choice is left to the broker.
+ * service (`GET /api/nodes`), the current leaders (`GET /api/queues`) and the policies. On a single node, or if the user
+ * lacks the monitoring tag, the choice is left to the broker.
  *
  * @param isLeaving whether a queue of the virtual host is about to be deleted, so that its leader does not count
  */

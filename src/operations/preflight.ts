@@ -45,23 +45,32 @@ export interface Requirements {
   /** The permissions that the operation will grant to the current user before it needs them. They count as already granted. */
   plannedGrants?: readonly permissions.Grant[]
   plugins?: readonly plugins.RequiredPlugin[]
-  /** Whether the operation has to see consumers or clients. */
+  /** Whether management statistics must be enabled, as they must for the API to list consumers and channels. */
   needsStatistics?: boolean
   /** Whether the operation creates replicated objects, for which a majority of the nodes must be in service. */
   needsMajority?: boolean
-  /** Whether the operation relies on defaults that differ between release series, such as the delivery limit. */
+  /**
+   * Whether all nodes must run the same release series, because the operation relies on defaults that differ between series,
+   * such as the delivery limit.
+   */
   needsOneVersion?: boolean
   /** Whether the operation publishes messages, which a resource alarm would block. */
   publishes?: boolean
   /** How many queues the operation adds at most, by virtual host. */
   additionalQueues?: ReadonlyMap<string, number>
-  /** The limits that the operation raises before it adds queues, by virtual host. They replace the current limits. */
+  /**
+   * The virtual host limits that the operation will set before it adds queues. `additionalQueues` is checked against these
+   * instead of the current limits.
+   */
   raisedLimits?: ReadonlyMap<string, limits.Limits>
   /** The users whose connections the operation closes and blocks. */
   blockedUsers?: readonly string[]
 }
 
-/** Returns why a requirement is not met, as a clause, or `undefined`. `grantAdvice` is a sentence that ends in a command. */
+/**
+ * Tests one of the `Requirements`. Returns why it is not met, as a clause, or `undefined` if it is met. For a missing
+ * permission, `grantAdvice` is a sentence that ends in the command that grants it.
+ */
 type Check = (
   client: HttpClient,
   requirements: Requirements,
@@ -106,8 +115,8 @@ async function findUnmet(client: HttpClient, requirements: Requirements, selecte
 }
 
 /**
- * How long a token must remain valid, in seconds. `long` applies to operations that publish or block users. Many
- * providers issue tokens for only five minutes.
+ * For how many more seconds the OAuth 2 access token must be valid for an operation to start. `long` applies if it publishes
+ * messages or blocks users. The values are low, because many providers issue tokens for only five minutes.
  */
 const minTokenValidity = {default: 30, long: 120}
 
@@ -246,7 +255,10 @@ const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raise
   return undefined
 }
 
-/** Checks that the users to block are in the internal database, since only those can get a connection limit. */
+/**
+ * Checks that all `blockedUsers` are in the broker's internal user database. rmqctl keeps a user from connecting by setting
+ * its connection limit to 0, and only internal users can have limits.
+ */
 const checkBlockedUsers: Check = async (client, {blockedUsers = []}) => {
   for (const name of blockedUsers)
     if (!(await users.exists(client, name)))

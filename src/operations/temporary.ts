@@ -12,8 +12,8 @@ export const maxTemporaryAgeMs = 24 * 3_600_000
 export const isTemporary = (name: string): boolean => /^rmqctl-(move|replacing|restarting|queue|exchange)-/.test(name)
 
 /**
- * Returns whether a name is that of a policy that overrides a queue's own policy during a move or a replacement. Plans
- * ignore such policies, because they hide what will apply once they are deleted.
+ * Returns whether a name is that of a policy that overrides a queue's own policy during a move or a replacement. rmqctl
+ * ignores these temporary policies when it plans changes, since the queue's own policy applies again afterwards.
  */
 export const isPolicyOverride = (name: string): boolean => /^rmqctl-(move|replacing)-/.test(name)
 

@@ -25,7 +25,8 @@ import {withRouteCleanup} from './move/route.js'
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
 /**
- * How many messages of one get are requeued without counting towards the delivery limit, from RabbitMQ 4.3 (seen on 4.3.6).
+ * How many messages one request can fetch and requeue without the requeue counting towards a quorum queue's delivery limit,
+ * from RabbitMQ 4.3 (seen on 4.3.6).
  */
 const smallPeekCount = 30
 
@@ -38,7 +39,10 @@ export interface PeekPlan extends DeliveryLimitPlan {
   limit: number
   /** How many messages at the head of the queue a peek can requeue without raising their delivery count. */
   uncounted: number
-  /** The most messages that one peek may fetch without `--allow-data-loss`. */
+  /**
+   * The most messages that one request may fetch and requeue without `--allow-data-loss`. It is finite only if the queue may
+   * drop messages at its delivery limit.
+   */
   maxCount: number
   /**
    * The dead-letter queues that keep the messages which exceed the delivery limit. Filled only if rmqctl cannot raise the

@@ -34,7 +34,12 @@ export class OldCluster {
     return new OldCluster(client, settings.profile ?? client.url, settings)
   }
 
-  /** Returns the credentials of this command, for the shovels. @throws ToolError (78) if they are a token */
+  /**
+   * Returns the username and password with which rmqctl logs in to the old cluster. With --no-create-user, the migration
+   * shovels use them too.
+   *
+   * @throws ToolError (78) if rmqctl logs in with a token
+   */
   async getCredentials(): Promise<PasswordCredentials> {
     const credentials = (await this.#settings.targets[0]?.login.getCredentials()) as Credentials
     if (!('token' in credentials)) return credentials

@@ -42,12 +42,12 @@ interface MigrationTarget {
   version: string
   /** The password hashes of the users that already exist on the new cluster, by username. */
   users: ReadonlyMap<string, string>
-  /** Default queue types by virtual host. */
+  /** The migrating virtual hosts that already exist on the new cluster, each with its default queue type. */
   vhosts: ReadonlyMap<string, string | undefined>
   /** The default queue type that a new virtual host inherits from the node's configuration. */
   inheritedType: string
   exchangeTypes: ReadonlySet<string>
-  /** Whether the cluster rejects transient non-exclusive queues. */
+  /** Whether the new cluster rejects transient non-exclusive queues. */
   rejectsTransientQueues: boolean
   /**
    * The type for durable queues. By default they keep their type, unless the default queue type of the virtual host is
@@ -183,8 +183,8 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
 }
 
 /**
- * Returns notes about the users who may consume migrated messages, but lack the write permission to republish them to the
- * exchange through which they arrive (`QUEUE.rmqctl`).
+ * Returns notes about users who may consume migrated messages, but may not write to the exchange `QUEUE.rmqctl`, through
+ * which those arrive. A consumer that retries a message by republishing it to its exchange would be refused.
  */
 function listPermissionNotes({items}: TranslatedVhost, deliveries: readonly Delivery[]): string[] {
   const grants = items.filter(({kind}) => kind === permission).map(({item}) => item as Grant)
@@ -213,7 +213,7 @@ function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): s
 }
 
 interface ItemTranslation {
-  /** The definition for the new cluster; `undefined` if the item is omitted. */
+  /** The object's definition as adapted to the new cluster; `undefined` if the object is not migrated. */
   item?: JsonObject
   note?: string
 }

@@ -8,7 +8,10 @@ import {ignoreError, ToolError} from '../../lib/errors.js'
 import {hasNoReplica, noReplicaAdvice} from '../../model/queue_counts.js'
 import {isRmqctlObject, migrationPrefix} from '../temporary.js'
 
-/** Added to the priority of a copied operator policy, so that the copy takes precedence over the original. */
+/**
+ * `disableDefaultDeliveryLimit` overrides operator policies with modified copies. This is added to the priority of each
+ * copy, so that it takes precedence over the original.
+ */
 const priorityOffset = 1_000_000
 
 /**

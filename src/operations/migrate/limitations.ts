@@ -15,10 +15,11 @@ const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {
 }
 
 /**
- * Lists the messages that shovels cannot move, apart from those in streams, as sentences without a full stop.
+ * Returns warnings, without full stops, about messages that the migration's shovels cannot move. Streams are not covered.
  *
  * @param oldItems the definitions of the old cluster
- * @returns the messages that stay on the old cluster unnoticed, and those that would block a shovel
+ * @returns `leftBehind` for messages that stay on the old cluster, such as retained MQTT messages, and `blocking` for those
+ *   that are too large for the new cluster, and so would block a shovel
  */
 export async function listLimitations(
   clusters: ClusterClients,
@@ -46,8 +47,8 @@ export async function listLimitations(
 }
 
 /**
- * Explains, as a clause, the reason for which the broker says that a shovel has terminated. A message that is too large
- * closes the shovel's channel, which 4.2.5 reports alternately by its cause and as `noproc`.
+ * Turns the broker's `reason` for a shovel's termination into a readable clause. For a message above `max_message_size`,
+ * 4.2.5 sometimes reports only `noproc`, so the text for `noproc` names that limit as a possible cause.
  *
  * @param destination the cluster that the shovel publishes to
  */

@@ -40,8 +40,9 @@ interface ShovelAccess {
 }
 
 /**
- * Creates a shovel (a link) for each given queue, which must exist on both clusters. A new link moves messages to the old
- * cluster. An existing link keeps its direction, gets the current credentials, and has any missing parts recreated.
+ * Creates a shovel (a link) for each given queue, which must exist on both clusters. A new link moves messages from the new
+ * cluster to the old one, where the consumers still are. An existing link keeps its direction, gets the credentials in
+ * `access`, and has a missing exchange or binding recreated.
  *
  * @param links the existing links of the virtual host
  * @returns the exchanges through which the queues receive messages on the new cluster
@@ -91,8 +92,9 @@ function chooseLastingNames(topology: ExchangeTopology, queues: readonly Resourc
 }
 
 /**
- * Prepares a virtual host for the shovels: disables the default delivery limit, and declares an exchange in front of each
- * queue, and one that marks the virtual host as migrating.
+ * Prepares a virtual host for the migration's shovels. Disables the default delivery limit, so that their requeues drop no
+ * messages. Declares and binds the exchange through which they publish to each queue, and declares the exchange that marks
+ * the virtual host as migrating.
  */
 async function prepareVhost(
   client: HttpClient,
@@ -170,11 +172,11 @@ async function fetchShovelStatuses(client: HttpClient): Promise<(link: Migration
 }
 
 /**
- * Points the shovels of migrating queues at the cluster `active`. The broker replaces each shovel in one step, so a killed
- * run leaves no queue without one. Messages in flight may be duplicated.
+ * Points the shovels of migrating queues at the cluster `active`. The broker replaces each shovel in one step, so every
+ * queue keeps a shovel even if rmqctl is killed. Messages in flight may be duplicated.
  *
  * @param isGradual whether the shovels consume at a low priority, taking only what the consumers on the old cluster leave
- * @throws ToolError (2) if a queue is not bound to its exchange `QUEUE.rmqctl` on that cluster
+ * @throws ToolError (2) if a queue is not bound to its exchange `QUEUE.rmqctl` on the cluster `active`
  */
 export async function switchLinks(
   clusters: ClusterClients,
@@ -202,14 +204,14 @@ export async function switchLinks(
 /** A migrating queue whose shovel is not running. */
 export interface LinkFailure {
   link: MigrationLink
-  /** The reason or the state that the broker reports, as a clause. */
+  /** Why the shovel is not running, as a clause: the error that the broker reports, or else the shovel's state. */
   reason: string
 }
 
 /**
- * Waits up to 10 seconds for the shovels of the links to run.
+ * Waits up to 10 seconds for the shovels of the given migrating queues to start.
  *
- * @returns the links whose shovels are not running
+ * @returns the queues whose shovels have not started, each with the reason
  */
 export async function waitForLinks(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
   const options = {intervalMs: 500, timeoutMs: startTimeoutMs}
@@ -236,8 +238,8 @@ export async function findFailingLinks(
 
 const forwardingStates = ['running', 'flow']
 /**
- * The states of a shovel that has started. They include `blocked`, because a shovel continues by itself when the alarm is
- * cleared.
+ * The states of a shovel that has started. They include `blocked`, because a shovel that a memory or disk alarm has blocked
+ * continues by itself afterwards.
  */
 const startedStates = [...forwardingStates, 'blocked']
 
@@ -261,8 +263,8 @@ async function listFailures(
 const startTimeoutMs = 10_000
 
 /**
- * Deletes the shovels of a migration, then its users, exchanges and policies, including those left by an interrupted run.
- * Queues and their `QUEUE.rmqctl` exchanges are not deleted.
+ * Deletes the shovels of a migration, then the users, exchanges and policies that `migrate` created for its own use,
+ * including those left by an interrupted command. Queues and their `QUEUE.rmqctl` exchanges are not deleted.
  *
  * @param vhost `undefined` for all virtual hosts
  * @throws NothingChanged (77) if the user may not delete the exchanges

@@ -10,9 +10,9 @@ import {loadWholeVhost} from '../state/load.js'
 import {isRmqctlObject} from '../temporary.js'
 import type {ClusterClients} from './sides.js'
 
-/** A queue on one of the two clusters. */
+/** The state of a queue on either the old or the new cluster of a migration: one half of a `QueuePair`. */
 interface PairedQueue {
-  /** The state of the queue's virtual host. Its consumer counts omit the shovels that run on the same cluster. */
+  /** The state of the queue's virtual host. Its consumer counts omit this cluster's own shovels. */
   state: VhostState
   /** Whether the queue may have messages, or has any consumer. */
   isUsed: boolean
@@ -64,9 +64,9 @@ function toPairedQueues(loaded: VhostState, receivers: Map<string, QueueClient[]
 }
 
 /**
- * Returns whether a queue only delays messages and expires unless its publishers redeclare it. Such a queue is not
- * linked: publishers redeclare it only on their own cluster, so its counterpart would expire with the messages. Without
- * a shovel, each instance forwards its own messages.
+ * Whether a queue only delays messages (by a TTL and dead-lettering), has no consumers, and expires unless publishers
+ * redeclare it. Such a queue gets no migration shovel: publishers redeclare it only on their own cluster, so the queue on
+ * the other cluster would expire with the shovelled messages. Each cluster dead-letters its own messages instead.
  */
 export function isExpiringDelayQueue({name, old: {state}}: QueuePair): boolean {
   const retention = state.retention(name)
@@ -89,9 +89,9 @@ export function findShovelRisks(source: VhostState, target: VhostState, name: st
 }
 
 /**
- * Finds the risks of sending all future messages of a queue to the other cluster.
+ * Finds how a migrating queue may lose messages once its shovel sends them from the cluster of `source` to that of `target`.
  *
- * @param isGradual whether the consumers of the source keep running, so that the target may not get a consumer soon
+ * @param isGradual whether the consumers on `source` keep running, so that the queue on `target` may not get a consumer soon
  */
 export function findSwitchRisks(source: VhostState, target: VhostState, name: string, isGradual: boolean): Risk[] {
   const losesConsumers = source.consumers(name) !== 0 && target.consumers(name) === 0

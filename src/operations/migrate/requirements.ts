@@ -20,7 +20,10 @@ import type {ClusterSide} from './sides.js'
 const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true} as const satisfies Requirements
 
 export interface MigrationStep {
-  /** The clusters to which the shovels publish after the step. Empty for a step that starts no shovel. */
+  /**
+   * The clusters to which the migration's shovels will publish after this `migrate` subcommand. Empty if it starts no
+   * shovel.
+   */
   destinations: readonly ClusterSide[]
   createsQueues?: boolean
   /** Whether `--gradual` was given: the shovels then consume at a low priority, and take only what other consumers leave. */
@@ -83,7 +86,8 @@ export async function listHiddenVhosts(client: HttpClient, vhosts: readonly stri
 }
 
 /**
- * Checks that the user will see whether the shovels of these virtual hosts run.
+ * Checks that the user will have permissions in `vhosts` on the new cluster. Without them, the API hides whether the
+ * migration's shovels run.
  *
  * @param client the client of the new cluster
  * @param changes the planned changes to the new cluster, which may grant the permissions

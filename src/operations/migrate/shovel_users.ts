@@ -35,7 +35,8 @@ export const isUserOf = (username: string, vhost: string): boolean => username.s
  * Returns the credentials with which the migration shovels of a virtual host log in to the old cluster. Reuses a generated
  * user whose password is among `storedPasswords`, and otherwise creates one.
  *
- * @param storedPasswords the untrusted passwords in the existing shovels
+ * @param storedPasswords the passwords in the URIs of the existing shovels. Any policymaker can alter them, so one is reused
+ *   only if its hash is in the name of a generated user.
  */
 export async function ensureShovelUser(
   oldClient: HttpClient,
@@ -54,10 +55,10 @@ export async function ensureShovelUser(
 }
 
 /**
- * Deletes the shovel users of a virtual host.
+ * Deletes the users that `migrate` created on the old cluster for the shovels of a virtual host to log in as.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param currentUser the name of a user to keep
+ * @param currentUser the user that the shovels now log in as, which is kept
  */
 export async function removeShovelUsers(oldClient: HttpClient, vhost?: string, currentUser?: string): Promise<void> {
   for (const user of await listShovelUsers(oldClient)) {

@@ -29,7 +29,7 @@ export interface MigrationLink extends ResourceRef {
 /** The name of the exchange that marks a virtual host as migrating, on both clusters. */
 export const markerName = `${migrationPrefix}marker`
 
-/** The maximum length of a shovel name. */
+/** The maximum length of a migration shovel's name, in bytes. */
 const maxNameBytes = 255
 
 /** Derives the name of a queue's shovel. Uses a hash of the queue name if the result would be too long. */
@@ -109,9 +109,10 @@ export async function fetchStoredLinks(
 }
 
 /**
- * Returns a predicate for whether a migration shovel leads to the cluster of `oldClient`. If the shovel logs in as a
- * generated user, and that cluster has such users for the virtual host, it must be one of them. Otherwise that cluster must
- * have the exchange that marks the virtual host as migrating.
+ * Returns a predicate for whether a migration shovel connects to the cluster of `oldClient`, rather than to a third cluster.
+ * Normally, the shovel must log in as a user that `migrate` generated there for its virtual host. If the shovel's user is
+ * not generated, or there are no such users, it is enough that the cluster marks the virtual host as migrating
+ * (`markerName`).
  */
 async function fetchLinkPredicate(
   oldClient: HttpClient,
@@ -128,7 +129,8 @@ async function fetchLinkPredicate(
 }
 
 /**
- * Lists the marker exchanges of migrations: `GET /api/exchanges[/{vhost}]`.
+ * Lists the exchanges named `rmqctl-migrate-marker`, each of which marks its virtual host as migrating:
+ * `GET /api/exchanges[/{vhost}]`.
  *
  * @param vhost `undefined` for all virtual hosts
  */
@@ -144,9 +146,9 @@ const listPreparedVhosts = async (client: HttpClient, onlyVhost?: string) =>
   new Set((await listMigrationExchanges(client, onlyVhost)).map(({vhost}) => vhost))
 
 /**
- * Lists the virtual hosts that are marked as migrating on the old cluster, but have no migration exchange or shovel on the
- * new one, and so may be migrating to a third cluster. An interrupted `migrate finish` cannot cause this, because it deletes
- * the exchanges of the new cluster last.
+ * Lists the virtual hosts that may be migrating to a third cluster: they have the exchange `rmqctl-migrate-marker` on the
+ * old cluster, but neither it nor a migration shovel on the new one. An interrupted `migrate finish` cannot leave this
+ * state, because it deletes the new cluster's exchanges last.
  */
 export async function listVhostsLinkedElsewhere(
   clusters: ClusterClients,

@@ -30,7 +30,7 @@ export async function blockClients(
   await disconnectClients(client, journal)
 }
 
-/** Closes the connections of the users that a run has blocked. */
+/** Closes the connections of the users that must stay disconnected while queues are replaced (`Journal.blockedUsers`). */
 export async function disconnectClients(client: HttpClient, {blockedUsers}: Journal): Promise<void> {
   if (blockedUsers.length === 0) return
   const reason = await connections.toCloseReason(client, 'rmqctl is replacing queues: reconnect in a few seconds')

@@ -7,7 +7,10 @@ import {type ReplacementItem, temporaryObjectName} from './item.js'
  */
 export class IncompleteReplacementError extends ToolError {}
 
-/** Thrown if the new queue exists but did not accept all messages. The remaining ones are in the temporary queue. */
+/**
+ * Thrown if a queue was replaced, but the new queue did not accept all messages of the old one. The rest stay in the
+ * temporary queue that held them during the replacement.
+ */
 export class LeftoverMessagesError extends ToolError {}
 
 /**
@@ -23,7 +26,10 @@ export class QueueVanishedError extends ToolError {
   }
 }
 
-/** Thrown (exit code 3) if the lease of this run has expired, so that another run may have taken over its work. */
+/**
+ * Thrown (exit code 3) if this command's lock on a replacement (`Lease`) has expired, so that another rmqctl command may
+ * have taken over the replacement.
+ */
 export class LeaseLostError extends ToolError {
   constructor() {
     super(

@@ -47,7 +47,7 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem,
 /**
  * Ends the interrupted replacement of an exchange: declares the old exchange if none exists, and restores its bindings.
  *
- * @returns whether the exchange is the new one
+ * @returns whether the exchange has its new definition (`item.to`), and so was not rolled back
  */
 export async function abortExchange(client: HttpClient, item: ReplacementItem): Promise<boolean> {
   await redeclareWithBindings(client, item, item.from)

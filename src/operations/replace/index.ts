@@ -28,7 +28,7 @@ import {ReplacementRun} from './run.js'
 import {finishPendingMoves, listShovelsToStop, restoreShovels, type ShovelParameter} from './shovels.js'
 
 export interface ReplaceOptions extends ProgressOptions {
-  /** Users whose clients are disconnected and blocked until the run has finished. */
+  /** The users whose clients are disconnected, and cannot reconnect until all queues and exchanges have been replaced. */
   blockedUsers?: readonly string[]
   /**
    * The shovels that may be deleted while their queues are replaced. They are in the definitions files being applied, which
@@ -40,21 +40,20 @@ export interface ReplaceOptions extends ProgressOptions {
    * tested.
    */
   movesNothing?: boolean
-  /** The default queue type to set on the virtual host if all queues are replaced. */
+  /** The default queue type to set on the virtual host at the end, provided that every queue and exchange was replaced. */
   defaultType?: string | undefined
 }
 
 /**
  * Replaces queues and exchanges of one virtual host and preserves their messages, bindings and topic permissions. An
- * interruption loses nothing: progress is stored on the broker, and `resumeRun` finishes the run from any machine. The
- * errors of individual items are passed to `onItemDone`.
+ * interruption loses nothing: progress is stored on the broker, and `resumeRun` finishes the replacement from any machine.
+ * The errors of individual queues and exchanges are passed to `onItemDone`.
  *
- * @returns whether all items were replaced
- * @throws IncompleteReplacementError (3) if an item could not be rolled back, for example because the broker is
- *   unreachable
- * @throws LeaseLostError (3) if another run has taken over
- * @throws ToolError (75) if a run that concerns the same objects is still active after a timeout; (2) if it was
- *   interrupted, or if an unexpected shovel uses a queue
+ * @returns whether all of them were replaced
+ * @throws IncompleteReplacementError (3) if one could not be rolled back, for example because the broker is unreachable
+ * @throws LeaseLostError (3) if another rmqctl command has taken over
+ * @throws ToolError (75) if another replacement of the same objects is still active after a timeout; (2) if it was
+ *   interrupted, or if a shovel that is not in `options.shovels` uses a queue
  */
 export async function replaceAll(
   client: HttpClient,
@@ -91,16 +90,19 @@ export async function replaceAll(
   return isComplete && items.length === requestedItems.length
 }
 
-/** How to finish an interrupted run. These options come from the plan and the command line, not from the journal. */
+/**
+ * The options for finishing an interrupted replacement of queues and exchanges. They come from the command that resumes it,
+ * not from the stored `Journal`.
+ */
 export interface ResumeOptions extends ReplaceOptions {
   /**
-   * The queues and exchanges of the interrupted run, with the definitions and the consent to data loss of the current
-   * command.
+   * The queues and exchanges of the interrupted replacement. Their new definitions and `allowsLoss` come from the command
+   * that resumes it.
    */
   items: ReplacementItem[]
   /**
    * The queues and exchanges that still have to be replaced or declared. The rest of `items` only get their messages and
-   * bindings back from their temporary objects.
+   * bindings back from the temporary queues and exchanges that hold them.
    */
   changedItems: readonly ItemRef[]
 }
@@ -152,8 +154,8 @@ async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<Too
 }
 
 /**
- * Prepares a replacement: tests that the broker can run a shovel, raises delivery limits, and only then deletes `shovels`
- * and blocks the journal's users from connecting.
+ * Stops shovels and clients from using the queues about to be replaced: deletes `shovels`, and keeps `journal.blockedUsers`
+ * from connecting. Before it disrupts them, it tests that the broker can run a shovel and calls `raiseDeliveryLimits`.
  *
  * @returns the ToolError of the step that failed, if any
  */
@@ -179,9 +181,9 @@ async function stopClients(
 }
 
 /**
- * Runs `work`, and then unblocks the journal's users and recreates the deleted `shovels`. If `work` fails, both are skipped
- * when another command has taken over, or when messages would be dropped: a queue or exchange is missing, or an exchange may
- * lack its bindings.
+ * Runs `work`, and then undoes `stopClients`: lets the blocked users connect and recreates `shovels`. It does so even if
+ * `work` fails, with two exceptions. Either another rmqctl command has taken over, or published messages would be dropped,
+ * because a queue or exchange is missing or an exchange may lack its bindings.
  */
 async function restoringClients<T>(
   io: Io,

@@ -184,8 +184,9 @@ async function confirmLeftovers(client: HttpClient, candidates: readonly Leftove
 }
 
 /**
- * Lists the markers that RabbitMQ has left from interrupted exchange deletions. Every deletion has one briefly, so only
- * those that persist for a second count. Omits those of temporary exchanges, which rmqctl clears itself.
+ * Lists the runtime parameters with which RabbitMQ marks an exchange as being deleted, and which an interrupted deletion has
+ * left behind. A normal deletion sets one briefly, so only those that persist for a second count. Omits those of temporary
+ * exchanges, which rmqctl clears itself.
  */
 async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promise<deletionMarks.DeletionMark[]> {
   const marks = await listIfVisible('parameters', deletionMarks.list(client), [])

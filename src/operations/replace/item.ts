@@ -27,13 +27,13 @@ export type ReplacementItem = {
   from: ResourceDefinition
   to: ResourceDefinition
   /**
-   * Whether the user accepts message loss: from a new queue that retains less than the old one, or from replacing an
-   * exchange that has publishers.
+   * Whether the user accepts message loss: from a new queue with stricter limits than the old one, such as a lower
+   * `max-length`, or from replacing an exchange that has publishers.
    */
   allowsLoss?: boolean
   /**
-   * Whether to delete the queue with its messages if it is still unavailable. Set only if the plan showed this and the
-   * user allowed it.
+   * Whether to delete the queue with its messages if it is unavailable (for example, its node is down) when it is to be
+   * replaced. Set only if it was unavailable during planning, and the user accepted the loss.
    */
   discardsIfUnavailable?: boolean
   /** The bindings of an unavailable queue that is deleted with its messages, kept until the new queue has them. */
@@ -48,8 +48,8 @@ export type ReplacementItem = {
 export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
 
 /**
- * Returns the name of the temporary queue or exchange that holds the messages, bindings and permissions of the original
- * during the replacement. The name is deterministic, so that a later run can find it.
+ * Returns the name of the temporary queue or exchange that holds the messages, bindings and permissions of `name` while that
+ * is replaced. The name is deterministic, so that a command that resumes the replacement can find the object.
  */
 export const temporaryObjectName = ({kind, name}: Pick<ReplacementItem, 'kind' | 'name'>): string =>
   `rmqctl-${kind}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`

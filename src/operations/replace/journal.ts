@@ -10,9 +10,9 @@ import type {ReplacementItem} from './item.js'
 import {isJournal, isJournalName, isName} from './journal_schema.js'
 
 /**
- * The record from which another run can finish a replacement. It is stored on the broker as a global parameter before the
- * first change, so the field names are a persistent format. Every policymaker can read and write it: it must hold no
- * secret, and must be verified before it is acted on; see `isVerified`.
+ * The record from which a later rmqctl command can finish an interrupted replacement of queues and exchanges. It is stored
+ * on the broker as a global parameter before the first change, so the field names are a persistent format. Every policymaker
+ * can read and write it: it must hold no secret, and must be verified before it is acted on; see `isVerified`.
  */
 export type Journal = {
   /** The virtual host of the queues and exchanges being replaced. It also contains the replacement's lock queue (`Lease`). */
@@ -25,7 +25,10 @@ export type Journal = {
   blockedUsers: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
   defaultType?: string | undefined
-  /** Whether the run deletes shovels that use its queues, and may not have restored them yet. */
+  /**
+   * Whether shovels may be missing: the replacement deletes those that use the queues being replaced, and recreates them at
+   * the end.
+   */
   hasStoppedShovels?: boolean | undefined
   /**
    * The random ID (`Lease.owner`) of the rmqctl command that last wrote the journal. It reveals a takeover, since a command
@@ -103,14 +106,17 @@ export const listJournals = async (client: HttpClient): Promise<StoredJournal[]>
 export const isEmptyJournal = ({items, blockedUsers}: Journal): boolean =>
   items.length === 0 && blockedUsers.length === 0
 
-/** Computes the checksum of a journal and its name. Omits the owner, which decides nothing in a recovery. */
+/**
+ * Computes the checksum by which a forged journal is detected. It covers the name and all fields but `owner`, which does not
+ * affect what resuming the replacement does.
+ */
 export const checksumOf = ({name, journal}: StoredJournal): string =>
   computeChecksum({...journal, name, owner: undefined})
 
 /**
- * Returns where a journal's checksum is stored, chosen so that writing it needs the same rights as the replacement. That is
- * a RabbitMQ user (administrators only) if the replacement blocks users or sets the default queue type, and otherwise a
- * policy.
+ * Returns the broker object that stores a journal's checksum: a RabbitMQ user if the replacement blocks users or sets the
+ * default queue type, and otherwise a policy. Only administrators can do those things or create a user, so a policymaker
+ * cannot forge a journal that asks for them.
  */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
   journal.blockedUsers.length > 0 || journal.defaultType !== undefined
@@ -127,8 +133,8 @@ export async function isVerified(client: HttpClient, stored: StoredJournal): Pro
 }
 
 /**
- * Returns a journal if it matches its stored checksum. Otherwise reads it again, since an active run may have just rewritten
- * both. Returns `undefined` if no version matches.
+ * Returns a journal if it matches its stored checksum. Otherwise rereads the journal up to `retries` times, since a running
+ * replacement may have just rewritten it and the checksum. Returns `undefined` if they still differ.
  */
 export async function findVerified(
   client: HttpClient,
@@ -144,7 +150,7 @@ export async function findVerified(
 /** Quotes a name from a journal, so that it cannot add a line to the output. */
 export const quoteName = (name: string): string => `'${escapeLineForTerminal(name)}'`
 
-/** Describes a run, such as `the replacement of 'orders' and 'invoices' in vhost '/'`. */
+/** Describes the work that a journal records, such as `the replacement of 'orders' and 'invoices' in vhost '/'`. */
 export function describeJournal({vhost, items}: Journal): string {
   const names = items.map(({name}) => quoteName(name))
   return `the replacement of ${formatList(names, 3) || 'objects'} in vhost ${quoteName(vhost)}`

@@ -61,8 +61,8 @@ function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObjec
 }
 
 /**
- * Whether a value is a `ResourceDefinition`. It is sent to the broker, where an extra field such as `vhost` could
- * select another object.
+ * Whether a value from a journal has exactly the shape of a `ResourceDefinition`. The value becomes the body of a
+ * declaration, in which a forged extra field such as `vhost` could address another queue or exchange.
  */
 function isDefinition(value: Value): boolean {
   if (!isObject(value)) return false

@@ -13,13 +13,16 @@ import {LeaseLostError} from './errors.js'
 const leaseTtlMs = 5000
 
 /**
- * The timeouts, in seconds, of the first and last attempt to renew a `Lease` by redeclaring its queue. They start short,
- * because the broker takes minutes to respond if the queue's node was killed (seen on 4.2.5), and the users that the
- * replacement has blocked cannot connect meanwhile.
+ * The timeouts, in seconds, of the first and last attempt to renew a `Lease` by redeclaring its queue. If the queue's node
+ * was killed, the broker takes minutes to respond (seen on 4.2.5). The first timeout is short, because such a wait would
+ * prolong the outage for the clients that the replacement has disconnected.
  */
 const renewalTimeouts = {first: 2, last: 64}
 
-/** Returns the `Lease.owner` number of the run that last wrote the journal, or `undefined` if the journal is gone. */
+/**
+ * Fetches the ID (`Lease.owner`) of the rmqctl command that last wrote a replacement's journal; `undefined` if the journal
+ * is gone.
+ */
 type FindOwner = () => Promise<number | undefined>
 
 /**
@@ -32,8 +35,8 @@ type FindOwner = () => Promise<number | undefined>
  */
 export class Lease {
   /**
-   * Identifies the run. It is stored as the queue's `x-max-length`, so the broker rejects a declaration by any other
-   * run.
+   * A random ID of the rmqctl command that holds this lock. It is stored as the lock queue's `x-max-length`, so the broker
+   * rejects another command's declaration of that queue as inequivalent.
    */
   readonly owner = randomInt(1, 2 ** 31)
   #queueName: string
@@ -70,9 +73,10 @@ export class Lease {
   }
 
   /**
-   * Renews the lease if it may have expired, because the process was suspended or the broker was slow.
+   * Checks that this command still holds the lock. Renews it first if the last renewal is older than `leaseTtlMs`, as after
+   * rmqctl was suspended or the broker was slow.
    *
-   * @throws LeaseLostError (3) if another run has taken over
+   * @throws LeaseLostError (3) if another rmqctl command has taken over
    */
   assertHeld = async (): Promise<void> => {
     while (!this.#isLost && Date.now() - this.#renewedAt > leaseTtlMs) await this.#renew()
@@ -98,9 +102,9 @@ export class Lease {
   }
 
   /**
-   * Renews the lease by redeclaring its queue or, if that queue's node is down, by declaring one under the next name.
-   * Retries with twice the `timeout` (in seconds) if there was no response. Returns false if another command holds the
-   * lease.
+   * Renews the lease by redeclaring its queue or, if that queue's node is down, by declaring one with the next suffix (`-1`,
+   * `-2` …). Retries with twice the `timeout` (in seconds) if there was no response. Returns false if another command holds
+   * the lease.
    */
   async #declareOrMove(timeout: number): Promise<boolean> {
     try {
@@ -131,7 +135,11 @@ export class Lease {
   #hasOtherHolder = async (): Promise<boolean> =>
     (await listQueues(this.#client, this.#ref)).some((queue) => queue.name !== this.#queueName && isAvailable(queue))
 
-  /** Declares the lease queue. @returns false if the queue belongs to another run */
+  /**
+   * Declares the queue that serves as the lock, which restarts its expiry.
+   *
+   * @returns false if another rmqctl command owns the queue
+   */
   async #declare(client = this.#client): Promise<boolean> {
     const queueArguments = {'x-queue-type': 'classic', 'x-expires': leaseTtlMs, 'x-max-length': this.owner}
     const declaration = {durable: true, auto_delete: false, arguments: queueArguments}
@@ -146,7 +154,10 @@ export class Lease {
 
   #removeQueue = () => ignoreNotFound(queues.remove(this.#client, this.#ref.vhost, this.#queueName, []))
 
-  /** Deletes the lease queue. A second call does nothing, because it could delete another run's lease. */
+  /**
+   * Releases the lock by deleting its queue. A second call does nothing, because another rmqctl command may have declared
+   * the queue by then.
+   */
   async release(): Promise<void> {
     if (!this.#timer) return
     clearInterval(this.#timer)
@@ -172,10 +183,10 @@ export const isLeaseHeld = async (client: HttpClient, ref: ResourceRef): Promise
   (await listQueues(client, ref)).some(isAvailable)
 
 /**
- * Waits until a lease is released or has expired. If its node is down, waits for the whole TTL, during which a holder
- * that is alive moves the lease or stops writing.
+ * Waits until the lock of a replacement (`Lease`) is released or has expired. If the node of the lock queue is down, waits
+ * for `leaseTtlMs`. By then, a command that holds the lock has either moved it to another node or stopped writing.
  *
- * @throws ToolError (75) if it is still held after 1.5 times the lease TTL
+ * @throws ToolError (75) if the lock is still held after 1.5 times `leaseTtlMs`
  */
 export async function waitForLeaseRelease(client: HttpClient, ref: ResourceRef): Promise<void> {
   let lastHeldAt = clock.now()

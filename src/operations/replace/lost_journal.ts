@@ -37,10 +37,11 @@ export const describeOrphans = (
   )
 
 /**
- * Builds a journal for the queues of a virtual host whose temporary queues no journal accounts for. Does not store it.
+ * Rebuilds the deleted journal of an interrupted replacement from the temporary queues that belong to none of `journals`, so
+ * that their messages can be moved back. Does not store the journal.
  *
- * @returns `undefined` if there are no such queues
- * @throws ToolError (75) if a run is active in the virtual host, since the temporary queues may belong to it
+ * @returns `undefined` if no queue in the virtual host has such a temporary queue
+ * @throws ToolError (75) if a replacement is running in the virtual host, since the temporary queues may belong to it
  */
 export async function reconstructJournal(
   client: HttpClient,

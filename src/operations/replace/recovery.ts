@@ -51,13 +51,16 @@ interface InspectedObject {
 /** A replacement that has not finished: its journal, checked against the broker and the command line. */
 export interface UnfinishedRun extends StoredJournal {
   checksum: string
-  /** Why a recovery requires `--trust-journal`, as a clause. `undefined` if it can run unattended. */
+  /**
+   * Why resuming or aborting the replacement requires `--trust-journal`, as a clause; for example, the journal does not
+   * match its checksum. `undefined` if the option is not needed.
+   */
   distrustReason: string | undefined
   /** The queues and exchanges being replaced, with their live state. Empty if the virtual host has been deleted. */
   objects: InspectedObject[]
   /**
-   * The virtual host for the queue that serves as the run's lock (its lease): that of the journal or, if it has been
-   * deleted, any other.
+   * The virtual host in which to declare the replacement's lock queue (`Lease`): `journal.vhost`, or any other if that
+   * virtual host has been deleted.
    */
   leaseVhost: string
   /** The users that the interrupted replacement has blocked from connecting, and whose connection limit is still 0. */

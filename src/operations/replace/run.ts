@@ -26,7 +26,10 @@ import {Lease, waitForLeaseRelease} from './lease.js'
 import type {UnfinishedRun} from './recovery.js'
 import {runTestShovel} from './shovels.js'
 
-/** A journaled run that replaces queues and exchanges. Another run can finish it once its lease has expired. */
+/**
+ * One command's replacement of queues and exchanges in a virtual host. It stores its progress on the broker (`Journal`) and
+ * holds a lock (`Lease`). If it is interrupted, another rmqctl command can finish it once the lock has expired.
+ */
 export class ReplacementRun {
   /**
    * The client for all requests of the replacement. Its writes fail with LeaseLostError once another rmqctl command has
@@ -139,7 +142,10 @@ export class ReplacementRun {
     return this.#shovelProof
   }
 
-  /** Writes the journal. Writes are serialized, and all calls made during one request share the next request. */
+  /**
+   * Stores the journal and its checksum on the broker. Only one write runs at a time; all calls made meanwhile are combined
+   * into one further write.
+   */
   saveJournal = async (): Promise<void> => {
     const write = () => {
       this.#isWriteQueued = false
@@ -159,9 +165,9 @@ export class ReplacementRun {
     })
 
   /**
-   * Writes a journal without queues or exchanges, which is valid without a checksum. It covers the moments when the user or
-   * policy that stores the checksums is created or deleted: if rmqctl is killed then, a later command finds that object by
-   * the journal's name.
+   * Writes a journal without queues or exchanges, which is valid without a checksum. Call it before creating or deleting the
+   * user or policy that stores the checksum. That object has the journal's name, so a later command can find it if rmqctl is
+   * killed.
    */
   #writeEmptyJournal = () => this.#write({vhost: this.journal.vhost, items: [], blockedUsers: []})
 
@@ -242,8 +248,9 @@ async function listConflicts(client: HttpClient, {name, journal}: StoredJournal)
 }
 
 /**
- * Whether a journal matches its stored checksum, and so is not forged. For a journal of unknown format, it is enough that a
- * RabbitMQ user with the journal's name stores any checksum, since only an administrator can create a user.
+ * Whether a journal matches its stored checksum, and so is not forged. A journal of unknown format cannot be compared. It
+ * counts as genuine if any checksum is stored in a RabbitMQ user of the same name (see `checksumStoreOf`), which only an
+ * administrator can create.
  */
 async function isGenuine(client: HttpClient, stored: StoredJournal): Promise<boolean> {
   if (stored.hasUnknownFormat) return (await createUserStore(client, stored.name).read()).length > 0

@@ -19,7 +19,8 @@ export type ShovelParameter = parameters.Parameter
 /**
  * Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters/shovel`.
  *
- * @throws ToolError (69) if a shovel in the virtual host of an object is too large to read. Elsewhere, it is omitted.
+ * @throws ToolError (69) if a shovel's definition is too large to read, and it shares a virtual host with one of `objects`.
+ *   In other virtual hosts, such a shovel is omitted.
  */
 export async function listShovels(client: HttpClient, objects: readonly ResourceRef[]): Promise<ShovelParameter[]> {
   const requiredVhosts = objects.map(({vhost}) => vhost)
@@ -100,7 +101,8 @@ const probeTimeoutMs = 30_000
  * Proves that the broker can run a shovel: the plugin may be enabled although its supervisor is dead (seen on 4.2.5). The
  * test shovel has `src-delete-after: 0`, so it deletes itself as soon as it has connected.
  *
- * @param queue gives the shovel its virtual host, and a name by which `finishPendingMoves` finds it after an interruption
+ * @param queue a queue being replaced. The shovel runs in its virtual host and is named after it, so that
+ *   `finishPendingMoves` finds the shovel after an interruption
  * @throws ToolError (69) if the shovel has not ended after 30 seconds
  */
 export async function runTestShovel(client: HttpClient, queue: ResourceRef): Promise<void> {

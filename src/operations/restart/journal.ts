@@ -45,7 +45,10 @@ export interface StoredRestartJournal {
 
 const purpose = 'restarting'
 const heartbeatIntervalMs = 2000
-/** How long the heartbeat of a rolling restart may stay unchanged before another run can take over. */
+/**
+ * How long the `heartbeat` counter in a restart journal may stay unchanged before another `rolling_restart` command can take
+ * over.
+ */
 const leaseTtlMs = 10_000
 
 /** Thrown if another rolling restart is running, or has taken over (exit code 75). */

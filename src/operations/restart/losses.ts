@@ -61,8 +61,9 @@ function countTransient(queue: ObservedQueue): Count {
 }
 
 /**
- * Whether the statistics of a queue prove that it has transient messages. Compares only fields that are collected
- * together. Messages with an empty body show only in `messages_ram`.
+ * Whether the statistics of a queue prove that it has transient messages. It avoids `messages`, which the broker collects at
+ * other times than `messages_persistent`. It compares byte totals instead, and `messages_ram` to detect messages with an
+ * empty body.
  */
 const reportsTransient = ({statistics}: ObservedQueue): boolean =>
   statistics.message_bytes !== statistics.message_bytes_persistent ||

@@ -6,7 +6,10 @@ import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {formatList} from '../../lib/text.js'
 
-/** One run of a node's Erlang runtime, as its statistics describe it. */
+/**
+ * The operating system process of a node, as the management statistics describe it. Comparing two readings reveals a
+ * restart.
+ */
 export type NodeProcess = {
   /** The RabbitMQ version, such as `4.2.5`. */
   version: string
@@ -66,9 +69,9 @@ export const listVersions = (states: readonly NodeState[]): string[] =>
   states.flatMap(({process}) => process?.version ?? [])
 
 /**
- * Whether a node has restarted: its process ID has changed (it does not in a container), or its uptime has changed to less
- * than `before.uptimeMs` or `elapsedMs`. The latter detects a node whose previous uptime was so short that it has been
- * exceeded again.
+ * Whether a node has restarted between two readings. A new process ID proves it, but in a container the ID stays the same.
+ * So a changed uptime also counts if it is below `before.uptimeMs`, or below `elapsedMs`, which means that the node started
+ * after the first reading.
  *
  * @param elapsedMs a lower bound for the time since `before` was observed
  */

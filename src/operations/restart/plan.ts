@@ -50,7 +50,10 @@ export interface RestartOptions {
   targetVersion: string | undefined
   allowsLoss: boolean
   enablesFeatureFlags: boolean
-  /** The values of --trust-journal. */
+  /**
+   * The values of --trust-journal: the checksums of restart journals that the user accepts, although rmqctl cannot verify
+   * that an administrator wrote them.
+   */
   trustedChecksums: readonly string[]
   /**
    * The time limit for each of two waits per node: until `canStop` allows stopping it, and until it is back after the
@@ -80,7 +83,10 @@ export interface RestartPlan {
    * down.
    */
   apiNode: string | undefined
-  /** The queues that are unavailable while their node is down, or do not survive that if they are not durable. */
+  /**
+   * The queues that have no replica on another node. They are unavailable while their node restarts, and are lost if they
+   * are not durable.
+   */
   singleCopyQueues: ObservedQueue[]
   /** Whether the broker confirms and drops messages for `singleCopyQueues` while they are unavailable. */
   dropsPublishes: boolean

@@ -63,7 +63,8 @@ export async function fetchObservedQueues(client: HttpClient): Promise<ObservedQ
 export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'
 
 /**
- * Returns how many mirrors the policy of a classic queue asks for, or `undefined` until its statistics tell.
+ * Returns how many mirrors the policy of a classic queue asks for, or `undefined` if the queue's statistics do not include
+ * that policy yet.
  *
  * @param nodeNames all cluster members
  * @see https://www.rabbitmq.com/docs/3.13/ha#mirroring-arguments

@@ -98,8 +98,8 @@ export function isComplete({targetVersion}: RestartOptions): Check {
 
 /**
  * Creates the `Check` that a node has been restarted by the --exec command, serves clients and has caught up. It updates
- * `node.version`. It throws StepFailed if the version is not that of --upgrade-to (by default, the previous one), or if the
- * node keeps running for `stopGraceMs`.
+ * `node.version`. It throws StepFailed if the version is not that of --upgrade-to (without that option, the version before
+ * the restart), or if the node has still not stopped after `stopGraceMs`.
  *
  * @param startedAt when the command was started, as returned by `clock.now()`
  */

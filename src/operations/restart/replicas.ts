@@ -91,8 +91,8 @@ export class ReplicaMonitor {
     all.filter((node) => this.#isRelevant(node) && !synchronised.includes(node))
 
   /**
-   * Starts to synchronise mirrors. A queue is blocked while it synchronises, and holds a batch of messages in memory,
-   * so only a few do so at once.
+   * Starts to synchronise the classic queues that have unsynchronised mirrors. At most `concurrency` queues do so at once,
+   * because each is blocked meanwhile and holds a batch of messages in memory.
    */
   async #synchronise(client: HttpClient, queues: readonly ObservedQueue[]): Promise<void> {
     const isDue = (queue: ObservedQueue) =>

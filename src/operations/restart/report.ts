@@ -10,7 +10,7 @@ import type {ObservedQueue} from './queues.js'
 import type {RestartResult} from './restart.js'
 import {settlingTimeMs} from './wait.js'
 
-/** How many entries of a section the text shows. JSON has all. */
+/** The most entries that each section of the text output of `rolling_restart` lists. The JSON output is not truncated. */
 const maxListed = 20
 
 /**
@@ -121,7 +121,7 @@ export function formatCompletion(
 const formatFeatureFlagCommand = (connectionArgs: readonly string[]) =>
   formatCommand([...connectionArgs, 'enable_feature_flag', 'all'])
 
-/** Says why a run that has begun has stopped, in what state it leaves the cluster, and what to do. */
+/** Formats the error for a rolling restart that has stopped midway: the cause, the state of the nodes, and how to resume. */
 export function formatFailure({nodes}: RestartPlan, {failure, abandoned}: RestartResult): string {
   const listNames = (...statuses: string[]) =>
     nodes.filter(({status}) => statuses.includes(status)).map(({name}) => name)

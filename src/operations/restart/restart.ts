@@ -24,7 +24,9 @@ export interface RestartResult {
   failure?: string
   /** Whether this rolling restart, or the interrupted one that it resumes, has begun to drain or restart any node. */
   hasBegun: boolean
-  /** The node that was being drained or restarted when the run stopped, and the state in which the run has left it. */
+  /**
+   * The node that was being drained or restarted when the rolling restart stopped early, and the state in which it was left.
+   */
   abandoned?: {node: PlannedNode; state: 'running' | 'revived' | 'drained' | 'down' | 'unknown'}
   enabledFeatureFlags: string[]
   /** The stable feature flags that are still disabled after an upgrade. */
@@ -167,8 +169,8 @@ export class RestartRun {
   }
 
   /**
-   * Marks the node at which the restart has stopped as failed, and revives it if it was drained. Does nothing if another
-   * `rolling_restart` command has taken over.
+   * After a failure or a signal, marks the node that was being restarted as failed, and takes it out of maintenance mode if
+   * it was drained. Does nothing if another `rolling_restart` command has taken over.
    */
   async #abandon(node: PlannedNode, reason: string): Promise<void> {
     const {current} = this.#journal.progress
@@ -195,8 +197,9 @@ export class RestartRun {
       .catch(ignoreError(ToolError))
 
   /**
-   * Stops the heartbeat and deletes the journal, unless the rolling restart has failed midway and can be resumed. If the
-   * journal cannot be deleted, an otherwise successful restart is reported as failed.
+   * Stops the periodic writes of the `RestartJournal`. Keeps the journal if the rolling restart has failed midway, so that
+   * it can be resumed, and otherwise deletes it. If the journal cannot be deleted, an otherwise successful restart is
+   * reported as failed.
    */
   async #closeJournal(): Promise<void> {
     const {failure, hasBegun} = this.#result

@@ -42,8 +42,8 @@ export class Waiter {
   /** The prefix of the progress line, such as `rabbit@mq2 (2 of 3)`. */
   label = ''
   /**
-   * The `clock.now()` time until which the next pause in `untilSettled` lasts at least. It is set after a restart command,
-   * which may have scheduled a reboot that is still to come.
+   * The earliest `clock.now()` time at which the pause in `untilSettled` may end. It is set after the --exec command, which
+   * may have scheduled a reboot that is still to come.
    */
   notSettledBefore = Number.NEGATIVE_INFINITY
   readonly #client: HttpClient
@@ -59,9 +59,9 @@ export class Waiter {
   }
 
   /**
-   * Repeats a check until it passes.
+   * Polls `check` until it returns no reason to keep waiting.
    *
-   * @param goal completes "waiting until …"
+   * @param goal the text after "waiting until" in the progress line and the timeout error
    * @param startedAt when the timeout began, as returned by `clock.now()`
    * @throws StepFailed on a timeout or a signal, or from the check
    * @throws ToolError (77) if the broker keeps refusing the credentials
@@ -93,10 +93,10 @@ export class Waiter {
   }
 
   /**
-   * Waits until a check passes, pauses for the cluster to settle, and waits until it passes again. The pause does not count
-   * towards the timeout.
+   * Waits until a `Check` from `createCheck` passes, pauses for at least `settlingTimeMs` so that clients can reconnect, and
+   * waits until a second one passes. The pause does not count towards the timeout.
    *
-   * @param commit a final step that runs as soon as the second check passes. If it returns reasons to wait, both are
+   * @param commit runs as soon as the second check passes. If it returns reasons to wait, that check and `commit` are
    *   repeated.
    */
   async untilSettled(goal: string, createCheck: () => Check, commit: Check): Promise<void> {

@@ -6,7 +6,10 @@ import type {Queue} from '../../model/queue.js'
 import {bindingFields, Routing, type Topology} from '../../model/routing.js'
 import type {Binding} from '../../model/topology.js'
 
-/** The objects of one virtual host. `policies` includes the operator policies. */
+/**
+ * The exchanges, queues and policies of one virtual host, from which `listDeadLetterBindings` finds its dead-letter
+ * exchanges. `policies` includes the operator policies.
+ */
 interface VhostObjects extends Pick<Topology, 'exchanges'> {
   queues: readonly Pick<Queue, 'arguments'>[]
   policies: readonly NamedPolicy[]

@@ -68,9 +68,9 @@ const merge = <T extends {message_stats?: object}>(item: T, history: Partial<T> 
   history ? {...item, ...history, message_stats: {...item.message_stats, ...history.message_stats}} : item
 
 /**
- * Adds ten minutes of samples to the 50 channels that hold most messages without acknowledging any:
- * `GET /api/channels/{name}` for each. `idle_since` cannot be used, because the broker wakes every channel once a
- * minute (3.10.8 to 4.3.6).
+ * Adds ten minutes of delivery and acknowledgement samples to the 50 channels that hold most messages without acknowledging
+ * any: `GET /api/channels/{name}` for each. The samples show how long a channel has been stalled. `idle_since` does not,
+ * because the broker wakes every channel once a minute (3.10.8 to 4.3.6).
  */
 export function addChannelHistories(
   client: HttpClient,
@@ -157,8 +157,9 @@ export async function addQueueHistories(
 }
 
 /**
- * Adds ten minutes of samples to the 50 longest queues whose consumers hold messages, but had no delivery or
- * acknowledgement in the last minute: `GET /api/queues/{vhost}/{name}` for each.
+ * Adds ten minutes of delivery and acknowledgement samples to the 50 longest queues that seem stalled:
+ * `GET /api/queues/{vhost}/{name}` for each. A queue seems stalled if its consumers hold messages, but none was delivered or
+ * acknowledged in the last minute.
  *
  * @returns all queues, in the same order
  */

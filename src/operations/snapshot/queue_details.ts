@@ -88,12 +88,12 @@ async function addDetails(
 }
 
 /**
- * Fetches a quorum queue or a stream from the management statistics, which is acceptable because the message counts of these
- * types lag in a queue listing too. On a large broker, this avoids a listing for which the broker queries every queue. It
- * needs all nodes in service, or the statistics may be outdated, and an administrator, since other users may not see all
- * policies, and so depend on the `policy` field of the listing.
+ * On a broker with many queues, fetches a quorum queue or a stream from the management statistics, to avoid a slow listing
+ * of all queues. The message counts of these types lag in either source.
  *
- * @returns `undefined` if the caller should use the listing instead
+ * @returns `undefined` if the caller must use the listing. That includes when a node is out of service, since the statistics
+ *   may then be outdated. It also includes non-administrators, who may not see all policies, and so need the listing's
+ *   `policy` field.
  */
 async function findInStatistics(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
   if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined

@@ -285,8 +285,8 @@ export async function assertNotDeleted(client: HttpClient, vhost: string, hidden
 }
 
 /**
- * Lists the dead-letter bindings of a snapshot by virtual host, which takes the broker less time than one list of all
- * bindings.
+ * Lists the bindings that route the dead letters of a snapshot's queues. It reads each virtual host separately, which takes
+ * the broker less time than listing all bindings of the cluster.
  */
 async function listBindings(client: HttpClient, {queues, exchanges, policies, operatorPolicies, hidden}: Snapshot) {
   const groupByVhost = <T extends {vhost: string}>(items: T[]) => groupBy(items, ({vhost}) => vhost)

@@ -188,8 +188,9 @@ export interface VolumeRequest extends Pick<Queue, 'name' | 'type'> {
 }
 
 /**
- * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than `since`, a time
- * from `clock.now()`. What a queue does not report is unknown. An empty queue has no size to wait for.
+ * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than `since`, a time from
+ * `clock.now()`. A count or size that a queue does not report is `'unknown'`. The longer wait for sizes is skipped if all
+ * queues with `needsBytes` are empty.
  */
 export async function fetchVolumes(
   client: HttpClient,
@@ -230,7 +231,7 @@ async function fetchCounts(client: HttpClient, vhost: string, names: string[], s
   return new Map(names.map((name, index) => [name, toVolume(name, records[index])]))
 }
 
-/** Returns whether the total and ready counts are both equal. */
+/** Whether two readings of a queue agree in `messages` and in `messages_ready`. */
 const isSameDepth = (a: QueueDepth, b: QueueDepth) => a.messages === b.messages && a.messages_ready === b.messages_ready
 
 /** Returns the number of ready messages in a queue. */
@@ -246,9 +247,9 @@ export interface InitialDepths {
 }
 
 /**
- * Counts the messages that did not reach the destination and were requeued in the source. Clients may change the count
- * of either queue during the move, so the result is the smaller of the source's surplus and the destination's
- * shortfall.
+ * Counts the messages that did not reach the destination and were requeued in the source. Clients may change the count of
+ * either queue during the move, so the result is the smaller of two estimates: how many more messages than expected the
+ * source has, and how many fewer the destination has.
  *
  * @param size the number of messages that the shovels counted as moved
  */

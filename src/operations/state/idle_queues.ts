@@ -24,8 +24,8 @@ export interface IdlePeriod {
 }
 
 /**
- * The latest period without Raft log changes for each quorum queue, by command. The key is `client.changes`, which all HTTP
- * clients of one command share.
+ * Caches the latest `IdlePeriod` of each quorum queue, separately for each rmqctl command. The outer key is the object
+ * `client.changes`, which identifies a command because all its HTTP clients share it.
  */
 const periodsByCommand = new WeakMap<object, Map<string, IdlePeriod | undefined>>()
 
@@ -46,8 +46,8 @@ async function observeQueue(client: HttpClient, queue: ResourceRef): Promise<Idl
 
 /**
  * Reads the Raft log positions of quorum queues, and returns for each the period in which its log has been unchanged. If a
- * log has not moved since an earlier call, its period keeps the earlier start, so that the wait for an exact message count
- * is not repeated. Queues whose log cannot be read are omitted.
+ * log has not moved since an earlier call, its period keeps the earlier start, so that `awaitExactCounts` need not wait
+ * again for the queue to refresh its message count. Queues whose log cannot be read are omitted.
  */
 export const observeQueues = async (client: HttpClient, refs: readonly ResourceRef[]): Promise<IdlePeriod[]> =>
   (await mapConcurrently(refs, (queue) => observeQueue(client, queue))).flatMap((period) => period ?? [])

@@ -47,9 +47,9 @@ export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: str
 }
 
 /**
- * Returns why a URI of a shovel or an upstream is refused as ambiguous, as a clause, or else `undefined`. Redaction
- * takes everything before the last `@` for credentials, so a plan would show `amqp:///a?@host/b` as
- * `amqp://****@host/b`.
+ * Returns an error clause if a URI of a shovel or a federation upstream has an `@` after its host part, or else `undefined`.
+ * rmqctl redacts everything before the last `@` as credentials, so it would misleadingly show the local URI
+ * `amqp:///a?@host/b` as `amqp://****@host/b`.
  */
 export function describeMisleadingUri(parameter: JsonObject): string | undefined {
   const misleading =

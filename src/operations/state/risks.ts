@@ -122,7 +122,10 @@ async function withProvenEmpty(client: HttpClient, state: VhostState): Promise<V
   return state.withFacts({volumes, activity: new Map(names.map((name) => [name, 'idle']))})
 }
 
-/** Lists the queues whose unknown message count or size decides whether a length limit is reached. */
+/**
+ * Lists the queues to measure: those whose message count or size is unknown, and is needed to confirm or rule out one of the
+ * `risks` of reaching a length limit.
+ */
 function listOpenVolumes(state: VhostState, risks: readonly Risk[]): VolumeRequest[] {
   const open = risks.flatMap((risk) => {
     const {cause, name, displaced = []} = risk
@@ -157,8 +160,9 @@ async function withCurrentConsumers(client: HttpClient, state: VhostState, names
 }
 
 /**
- * Marks each quorum queue as `active` if its Raft log changed while it was counted, or as `idle` if the log has been
- * unchanged since `since`, so that its count is exact.
+ * Returns `state` with the `activity` of the quorum queues in `periods`. A queue is `active` if its Raft log has changed
+ * since its period began. It is `idle`, and its message count exact, if the log has been unchanged since the time `since`.
+ * Also updates `isEmpty` of each period.
  */
 async function withActivity(client: HttpClient, state: VhostState, periods: readonly IdlePeriod[], since: number) {
   const activity = new Map(state.facts.activity)

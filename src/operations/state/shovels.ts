@@ -10,7 +10,10 @@ import type {Needs} from './load.js'
 /** The runtime parameter of a dynamic shovel. */
 type Shovel = {vhost?: Json; value?: Json}
 
-/** Loads the state that a virtual host will have when the shovel starts. */
+/**
+ * Loads the queues and exchanges in `needs` as they will be when the shovel being checked starts, that is, after any planned
+ * changes.
+ */
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /** The source or the destination of a shovel. */
@@ -56,8 +59,8 @@ export async function findForwardedMessages(load: Loader, shovel: Shovel): Promi
 /**
  * Finds how a shovel's destination may lose messages (`risks`, which need `--allow-data-loss`), and the queues that may get
  * them (`receivers`). Confirms do not prevent this: the broker also confirms a message that is unroutable, that expires, or
- * that pushes another out of a full queue. A destination whose URI has a host may be on another cluster, so both lists are
- * empty.
+ * that pushes another out of a full queue. If the destination URI has a host, it may lead to another cluster, so nothing is
+ * checked and both lists are empty.
  *
  * @param findDefaultType returns the default queue type at the destination; needed only if its queue may be missing
  */
@@ -85,7 +88,7 @@ export async function findDestinationRisks(
   return {risks: routed === 'certainly' ? risks : [unroutable, ...risks], receivers}
 }
 
-/** Returns the queue that a shovel declares if its destination is missing. */
+/** Predicts the definition with which a shovel declares its destination queue if that queue does not exist. */
 function toDeclaredQueue({value}: Shovel, name: string, defaultType: unknown) {
   const args = isObject(value) && isObject(value['dest-queue-args']) ? value['dest-queue-args'] : {}
   const requestedType = args['x-queue-type'] ?? defaultType

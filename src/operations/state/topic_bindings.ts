@@ -107,8 +107,9 @@ export const createWithoutImport = (client: HttpClient, binding: BindingIdentity
   warnIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))
 
 /**
- * Whether the bindings of an exchange are known to be stored in one transaction. Only administrators can see whether the
- * metadata store is Khepri.
+ * Whether the broker is known to store a binding of this exchange in one transaction, so that an interrupted request cannot
+ * leave it broken. That holds for all but topic exchanges on Mnesia. Non-administrators cannot see the metadata store, and
+ * so get false for every topic exchange.
  */
 async function isStoredAtomically(client: HttpClient, vhost: string, exchange: string): Promise<boolean> {
   const reader = client.withResponseTimeout(lookupTimeoutMs)

@@ -40,8 +40,8 @@ import {
 } from './staging_queues.js'
 
 /**
- * Why messages return to the source queue: --header has not selected them (`unselected`), or they match no binding of the
- * destination exchange or no queue of origin (`unmatched`).
+ * Why a move returns messages to the source queue. `unselected`: they do not match --header. `unmatched`: the destination
+ * exchange has no binding for them, or `requeue_messages` has no original queue to send them to.
  */
 type ReturnReason = 'unselected' | 'unmatched'
 
@@ -80,14 +80,17 @@ export type BindingPattern = Pick<Binding, 'routing_key' | 'arguments'>
 type TransferResult = Awaited<ReturnType<typeof transferStaged>>
 
 /**
- * A `TemporaryRoute` that sorts messages into a temporary staging queue for each destination. A second shovel delivers each
- * queue, so that consumers do not see the name of the temporary sorting exchange. Messages without a destination return to
- * the source only after the last chunk: a priority queue would otherwise deliver them again, ahead of the unsorted ones.
+ * A `TemporaryRoute` that moves messages in two hops. One shovel publishes them to a temporary exchange, which sorts them
+ * into a staging queue for each destination. Another shovel delivers them from there, so that consumers do not see that
+ * exchange's name.
+ *
+ * Messages without a destination return to the source queue only at the end of the move. A priority queue would otherwise
+ * deliver them again, ahead of the unsorted ones.
  */
 export class StagedRoute extends TemporaryRoute {
   /** The number of messages delivered to each queue or exchange, by name. Those that got none are absent. */
   readonly delivered = new Map<string, number>()
-  /** The number of messages that have returned to the source. */
+  /** How many messages were sent back to the source queue instead of being moved, for each `ReturnReason`. */
   readonly returned: Record<ReturnReason, number> = {unselected: 0, unmatched: 0}
   /** The temporary exchange that routes messages to the staging queues. With --header, it gets only the matching messages. */
   readonly sortingExchange: string
@@ -104,7 +107,10 @@ export class StagedRoute extends TemporaryRoute {
    * its messages if the broker is killed.
    */
   #durableAt = 0
-  /** Whether a failure may have left messages in a staging queue, or a staging queue undeclared. */
+  /**
+   * Whether a failure may have left the staging queues incomplete or with messages in them. It is set before they are
+   * declared or filled, and cleared on success.
+   */
   #hasFailed = true
   #holdsMessagesBack = false
 
@@ -236,9 +242,10 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Declares a queue for copies of the messages in a staging queue, with the same type, so that it survives the same node
-   * failures. It has no length limit or dead-letter exchange: rejecting or dead-lettering a copy would duplicate the
-   * original.
+   * Declares a queue for copies of staged messages. The copies serve to recover messages that an exchange drops as
+   * unroutable, or to read their headers without requeueing the originals. The queue has the type of the staging queues, so
+   * that it survives the same node failures. It has no length limit or dead-letter exchange: rejecting or dead-lettering a
+   * copy would duplicate the original.
    */
   protected async addQueueForCopies(): Promise<StagingQueue> {
     const name = `${toStagingPrefix(this.name)}-copies`
@@ -315,7 +322,10 @@ export class StagedRoute extends TemporaryRoute {
     return undefined
   }
 
-  /** Returns the unselected and unmatched messages to the source. If that fails, `close` tries again and reports it. */
+  /**
+   * Returns the staged messages that have no destination (see `ReturnReason`) to the source queue. If that fails, `close`
+   * tries again and reports any error.
+   */
   override async flush(signal: AbortSignal) {
     let wasDisrupted = false
     for (const [reason, lane] of this.#returnLanes) {
@@ -357,7 +367,8 @@ export class StagedRoute extends TemporaryRoute {
 
   /**
    * Recovers messages that the destination exchange may have confirmed and dropped, because it lost a binding during their
-   * delivery. Moves their copies into the staging queue, from where `close` returns them to the source.
+   * delivery. Moves their backup copies from the queue `copies` into the staging queue, from where `close` returns them to
+   * the source.
    *
    * @throws ToolError (3) if the exchange may have dropped messages
    */
@@ -394,8 +405,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Whether a later move out of the same queue has taken this one for killed, and is returning its staged messages. The sign
-   * is that all temporary exchanges of this move are gone.
+   * Whether a later move out of the same queue has assumed that this move was killed, and is returning the staged messages
+   * to that queue. This is detected by the absence of all of this move's temporary exchanges.
    */
   async #wasTakenOver(): Promise<boolean> {
     return (await exchanges.listNamesByPrefix(this.#client, this.vhost, this.name)).length === 0

@@ -17,12 +17,15 @@ export interface StagingOptions {
   total: number
   /** The --header filter, which selects the messages to move. The other messages return to the source. */
   filter?: HeaderFilter | undefined
-  /** How many messages the filter is known to select. */
+  /** How many of the `total` messages are known to match `filter`. The source queue needs room to take back the rest. */
   selected?: number | undefined
   isLossAllowed: boolean
 }
 
-/** Returns the policy that keeps the limits of other policies away from the staging queues of a move. */
+/**
+ * Returns a top-priority policy for the staging queues of a move. It keeps other policies, whose length limits or TTLs could
+ * drop messages, from applying to them.
+ */
 export function toStagingPolicy(moveName: string) {
   const pattern = `^${toStagingPrefix(moveName)}-\\w+$`
   return {pattern, 'apply-to': 'queues', priority: overridePriority, definition: {overflow: 'reject-publish'}}
@@ -30,8 +33,8 @@ export function toStagingPolicy(moveName: string) {
 
 /**
  * Returns the declaration for the temporary queues in which a move sorts messages, after checking that they would lose none.
- * They survive the node failures that the source does, and inherit its dead-lettering for messages that have a TTL of their
- * own.
+ * They are quorum queues if the source queue is replicated. They get its dead-letter settings, in case a message with a
+ * per-message TTL expires in them.
  *
  * @param count the number of queues that the move needs
  * @throws ToolError as `StagedRoute.openStaged` does

@@ -17,12 +17,15 @@ import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {StagedMessagesError, TemporaryRoute, withRouteCleanup} from './route.js'
 import {moveChunk} from './shovel.js'
 
-/** A queue in which messages wait between their source and their destination. It has their only copy. */
+/**
+ * A temporary queue in which messages wait during a move. They have already left the source queue, so deleting this queue
+ * would lose them.
+ */
 export interface StagingQueue extends ResourceRef {
   type: string
 }
 
-/** The staging queues of one move. */
+/** The temporary queues in which the messages of one move wait between the source queue and their destinations. */
 export interface Staging {
   source: ResourceRef
   /** The prefix of the move's temporary objects: `rmqctl-move-TIME-RANDOM-HASH`. */
@@ -56,11 +59,12 @@ export async function countStaged(client: HttpClient, queue: StagingQueue): Prom
 export interface TransferTarget extends ResourceRef {
   /** The queues that may receive the messages. */
   receivers: readonly string[]
-  /** Replaces the routing keys of the messages. */
+  /** The routing key with which to publish all messages to the destination, instead of their own keys. */
   routingKey?: string | undefined
   /**
-   * Selects the risks of message loss that are tolerated; see `findRefusal`. Default: `move`. For `return`, which sends
-   * messages back to the source queue, only immediate loss counts: its TTL and expiry applied before the move too.
+   * The operation to pass to `findRefusal`, which decides from it which risks of message loss to tolerate. Default: `move`.
+   * `return` sends messages back to the source queue, and tolerates that queue's TTL and expiry, which applied before the
+   * move too.
    */
   operation?: 'move' | 'requeue' | 'return'
   /** Checks whether the target exchange still routes every staged message to a queue. Not set for rmqctl's own exchanges. */
@@ -80,7 +84,10 @@ export const toQueueTarget = (
   openRoute: (client, from) => TemporaryRoute.toQueue(client, from, {vhost, name}, from.name),
 })
 
-/** Describes one of the move's own temporary exchanges as the target of staged messages. */
+/**
+ * Creates the `TransferTarget` that sends staged messages to one of the move's own temporary exchanges, which routes them to
+ * the queues in `receivers`.
+ */
 export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly string[]): TransferTarget => ({
   vhost,
   name,
@@ -114,9 +121,9 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
 }
 
 /**
- * Returns how many staged messages can be sent before a full queue in `receivers` causes a duplicate. A message that it
- * rejects stays in the staging queue, although another receiving queue, or the dead-letter queue of `reject-publish-dlx`, has
- * it too.
+ * Returns how many staged messages can be sent without causing a duplicate. If a full queue in `receivers` rejects a
+ * message, the message stays in the staging queue. It then exists twice if another queue has accepted it, or if
+ * `reject-publish-dlx` has dead-lettered it.
  */
 async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: TransferTarget): Promise<number> {
   if (receivers.length === 0) return Number.POSITIVE_INFINITY
@@ -203,7 +210,8 @@ function assertEmpty({name}: StagingQueue, count: number): void {
 }
 
 /**
- * Deletes the staging queues of a move. Their policy goes first: its absence tells a later move that they were empty.
+ * Deletes the staging queues of a move. Their policy is deleted first: if rmqctl is killed midway, the missing policy tells
+ * a later move that the remaining queues were found empty.
  *
  * @throws ToolError (3) if a staging queue has messages; nothing is deleted then
  */
@@ -214,7 +222,7 @@ export async function deleteStaging(client: HttpClient, staging: Staging): Promi
   await mapConcurrently(staging.queues, ({name}) => ignoreNotFound(queues.remove(client, vhost, name, [])))
 }
 
-/** Omits the staging queues that do not exist. */
+/** Returns a copy of `staging` with only the queues that exist on the broker. */
 export async function selectExisting(client: HttpClient, staging: Staging): Promise<Staging> {
   const found = await mapConcurrently(staging.queues, async (queue) =>
     (await queues.exists(client, queue.vhost, queue.name)) ? [queue] : [],

@@ -55,12 +55,12 @@ const exchangeNotFoundError = (vhost: string, name: string) =>
 const tappableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 
 /**
- * Resolves the value of `--exchange` to the bindings of a tap queue. Without a routing key, a direct exchange is tapped
- * with the keys of its existing bindings.
+ * Resolves `trace_tail --exchange` to the bindings of the temporary queue that receives copies of messages (`TapQueue`). For
+ * a direct exchange, the routing keys default to those of its existing bindings.
  *
  * @param spec `exchange` or `exchange:key`; both parts may contain colons
- * @throws ToolError (65) if the exchange does not exist, (69) if it cannot be tapped, as when a tap would change its
- *   routing or delete it
+ * @throws ToolError (65) if the exchange does not exist, (69) if the queue cannot be bound to it, as when that would divert
+ *   messages or cause an auto-delete exchange to be deleted
  */
 export async function resolveExchangeSource(client: HttpClient, vhost: string, spec: string): Promise<TraceSource> {
   const {exchange, key} = await resolveExchangeSpec(client, vhost, spec)

@@ -10,7 +10,10 @@ import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from
 /** The planned replacement of a queue, and the queue of that name that is on the broker now, if any. */
 type ItemWithQueue = {item: ReplacementItem; queue?: Queue | undefined}
 
-/** The delivery limit of a temporary queue. */
+/**
+ * The delivery limit of the quorum queue that holds messages during a replacement. It is high, so that a shovel's requeues
+ * do not make the queue drop them.
+ */
 export const temporaryDeliveryLimit = 1_000_000
 
 /** The fields of a queue that `matchesDefinition` compares, and its name. */
@@ -61,7 +64,8 @@ export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKe
 }
 
 /**
- * Checks that a queue still has its old definition. The plan does not cover a queue that another client has declared since.
+ * Checks that a queue still has the definition that it had when its replacement was planned (`item.from`). If a client has
+ * recreated it differently, the plan's checks for message loss no longer hold.
  *
  * @throws ToolError (2) if the queue differs from the one in the plan, or QueueUnavailable (69) if it is also down
  */

@@ -14,7 +14,7 @@ import {moveMemberMessages} from './moves.js'
 /** How long to wait for clients to return their unacknowledged messages. */
 const drainTimeoutMs = 10_000
 
-/** Thrown for a queue if the run is interrupted before anything was moved out of that queue. */
+/** Thrown to skip the replacement of a queue if SIGINT or SIGTERM arrives before anything was moved out of that queue. */
 export class CancelledError extends ToolError {}
 
 /**
@@ -60,7 +60,7 @@ function moveOut(group: QueueGroup, member: QueueReplacement): Promise<boolean> 
 }
 
 /**
- * Moves what still reaches an old queue to its temporary queue, until `isDone` holds.
+ * Repeatedly moves any new bindings and messages of a queue being replaced to its temporary queue, until `isDone` holds.
  *
  * @throws ToolError (69) after a timeout, because clients still use the queue
  */

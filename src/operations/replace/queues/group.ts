@@ -16,12 +16,18 @@ import {minGroupSize} from '../requirements.js'
 import type {ReplacementRun} from '../run.js'
 import type {ShovelScheduler} from './shovel_scheduler.js'
 
-/** The in-memory state of one queue's replacement. It is not stored: a resumed run reads it from the broker again. */
+/**
+ * The in-memory state of one queue's replacement. It is not stored: a command that resumes the replacement derives it from
+ * the queues on the broker.
+ */
 export interface QueueReplacement {
   readonly item: ReplacementItem
   /** The queue that holds the messages and bindings during the replacement. */
   readonly tempQueue: ResourceRef
-  /** The queue being replaced, or already its successor, as last listed; `undefined` if neither exists. */
+  /**
+   * The queue named `item.name` in the latest listing: the old queue, or the new one once it is declared. `undefined` if
+   * neither exists.
+   */
   queue?: Queue | undefined
   hasTempQueue?: boolean
   /**
@@ -55,21 +61,27 @@ export const toReplacement = (item: ReplacementItem): QueueReplacement => ({
   movedAt: 0,
 })
 
-/** The state that all groups of queues in one replacement run share. */
+/** The state that is shared by every `QueueGroup` (a batch of queues replaced together) of one `ReplacementRun`. */
 export interface GroupContext {
   run: ReplacementRun
   shovels: ShovelScheduler
-  /** Ends the wait for a broker that does not respond. */
+  /**
+   * Aborted on SIGINT or SIGTERM. Untouched queues are then skipped, and message moves stop waiting for an unresponsive
+   * broker.
+   */
   signal: AbortSignal | undefined
-  /** Called after messages have returned to a quorum queue, whose count shows them only at its next tick. */
+  /**
+   * Called after messages were moved from a temporary queue back to a quorum queue, so that the caller can wait for its
+   * message count, which lags by seconds.
+   */
   onQuorumQueueFilled?: ((item: ReplacementItem) => void) | undefined
 }
 
 type Step = (replacement: QueueReplacement) => Promise<unknown>
 
 /**
- * Queues that pass through each phase together, so that they share its listings, journal writes and waits. A queue
- * whose step fails leaves the group, and the others go on.
+ * A batch of queues that are replaced together. All finish one phase, such as draining, before the next begins, so that they
+ * share queue listings, journal writes and waits. If one queue fails, later phases skip it and the others go on.
  */
 export class QueueGroup {
   /** The queue replacements that have failed, each with its error. Later phases skip them. */
@@ -95,10 +107,10 @@ export class QueueGroup {
   }
 
   /**
-   * Runs one phase of the replacement, such as draining the old queues. If a request for the whole group fails, all members
-   * fail.
+   * Runs one phase of the replacement, such as draining the old queues. If `phase` itself throws, the replacement of every
+   * queue in the group fails.
    *
-   * @throws LeaseLostError (3) if another run has taken over
+   * @throws LeaseLostError (3) if another rmqctl command has taken over
    */
   async runPhase(phase: (group: QueueGroup) => Promise<unknown>): Promise<void> {
     if (this.members.length === 0) return
@@ -125,7 +137,8 @@ export class QueueGroup {
 
   /**
    * Runs a step that declares or deletes a queue, for each of the given queues that has not failed. The requests are
-   * recorded in the journal while any may be in flight, so that another run can clean up after a crash.
+   * recorded in the journal while any may be in flight, so that a later command can find a queue that a crash left half
+   * declared or half deleted.
    */
   async forEachJournaled(
     replacements: readonly QueueReplacement[],
@@ -188,8 +201,9 @@ export async function declareQueue(
 const maxGroupSize = 100
 
 /**
- * Splits queues into groups of at most `size` that are replaced together. Queues with `discardsIfUnavailable` are deleted in
- * an early phase, so they get separate groups, in order not to stay missing while the messages of other queues are moved.
+ * Splits queues into groups of at most `size` that are replaced together. Queues with `discardsIfUnavailable` get groups of
+ * their own. They are deleted early, and would otherwise be missing for as long as it takes to move the messages of the
+ * other queues.
  */
 export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGroupSize): ReplacementItem[][] {
   return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) =>

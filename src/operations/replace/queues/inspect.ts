@@ -43,9 +43,9 @@ export async function inspectQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Deletes the quorum queues that an interrupted request left half declared or half deleted, and removes the requests from
- * the journal. Must run before any message is moved, because a queue with a `pending` request in the journal is assumed to
- * be empty, and may be deleted after a crash.
+ * Deletes the quorum queues that an interrupted request left half declared or half deleted, and removes the `pending`
+ * records of those requests from the journal. Must run before any message is moved: after another crash, a queue with such a
+ * record would be taken for empty, and might be deleted.
  */
 async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<string, Queue>): Promise<void> {
   const pendingMembers = group.members.filter(({item}) => item.pending)
@@ -60,8 +60,9 @@ async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<strin
 }
 
 /**
- * Returns the last declaration or deletion that an interrupted replacement may have sent. If the new queue exists, that is
- * its declaration, although the journal still shows the deletion before it.
+ * Returns the last request that an interrupted replacement may have sent for a queue, normally `item.pending`. The journal
+ * is not updated between deleting the old queue and declaring the new one, so if the new queue exists, the action is
+ * `create`.
  */
 function toLastRequest(member: QueueReplacement): PendingRequest {
   const request = member.item.pending as PendingRequest

@@ -12,7 +12,7 @@ const defaultReplicaCount = 3
 
 /**
  * Lists the names of the nodes that are down. The list is empty for users without the monitoring tag, who cannot see nodes.
- * This is tolerated, because they need --allow-data-loss to replace a queue in any case.
+ * A down node then goes unnoticed, but such users can replace a queue only with --allow-data-loss anyway.
  */
 export const listDownNodes = async (client: HttpClient): Promise<string[]> =>
   ((await nodes.listStates(client)) ?? []).filter(({running}) => !running).map(({name}) => name)

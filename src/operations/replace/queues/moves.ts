@@ -9,7 +9,7 @@ import type {QueueGroup, QueueReplacement} from './group.js'
 /**
  * Moves the messages that are currently in a queue being replaced to its temporary queue (`out`), or the reverse (`back`).
  *
- * @param guard a check that runs before the request that starts the shovel
+ * @param guard runs before the request that starts the shovel, and throws to prevent the move
  * @returns whether the broker was unreachable or stalled during the move
  */
 export async function moveMemberMessages(

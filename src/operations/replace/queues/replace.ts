@@ -27,11 +27,11 @@ import {clearTemporaryPolicies} from './temporary_policy.js'
 import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.js'
 
 export interface ProgressOptions extends Pick<GroupContext, 'onQuorumQueueFilled'> {
-  /** Interrupts the run: no further replacement is begun, but the replacements in flight are finished. */
+  /** Once aborted, no further queue or exchange is replaced. Those already in progress are finished. */
   signal?: AbortSignal | undefined
   /** Called while a queue is replaced, with the estimated share of its work that is done, from 0 to 1. */
   onItemProgress?: ((item: ReplacementItem, share: number) => void) | undefined
-  /** Called as part of the last check before an exchange is deleted. If it throws, the exchange stays. */
+  /** Called just before an exchange is deleted for its replacement. It can throw to keep the old exchange. */
   checkExchange?: ((item: ReplacementItem) => Promise<void>) | undefined
   /** Called after each queue or exchange, with the error if its replacement failed. */
   onItemDone?: ((item: ReplacementItem, error?: ToolError) => void) | undefined
@@ -57,14 +57,15 @@ const phases = [
 ] as const
 
 /**
- * Replaces queues and preserves their messages and bindings, which temporary queues hold in the meantime. Every phase
- * is idempotent: if the process or the broker stops midway, another call resumes from there.
+ * Replaces queues and preserves their messages and bindings, which temporary queues hold in the meantime. Every phase is
+ * idempotent: if the process or the broker stops midway, another call resumes from there.
  *
- * A queue that fails is rolled back, and `onItemDone` gets its error. The error has exit code 3 if the old queue was a stream
- * or unavailable and has been deleted, or if the new queue does not accept all messages (LeftoverMessagesError).
+ * A queue that fails is rolled back, and `onItemDone` gets its error. The error has exit code 3 if the old queue was deleted
+ * with its messages (as a stream or an unavailable queue is), or if the new queue does not accept all messages
+ * (LeftoverMessagesError).
  *
  * @throws IncompleteReplacementError (3) if a rollback fails too, for example because the broker is unreachable
- * @throws LeaseLostError (3) if another run has taken over
+ * @throws LeaseLostError (3) if another rmqctl command has taken over
  */
 export async function replaceQueues(run: ReplacementRun, options: ProgressOptions): Promise<void> {
   const items = run.journal.items.filter(({kind}) => kind === 'queue')
@@ -82,7 +83,8 @@ export async function replaceQueues(run: ReplacementRun, options: ProgressOption
 /**
  * Replaces one group of queues, phase by phase, and rolls back the queues that fail.
  *
- * @returns the queues to replace again, this time with a temporary queue
+ * @returns the queues to retry. They looked empty and unbound, and so got no temporary queue for their messages, but turned
+ *   out to be in use.
  */
 async function replaceGroup(
   context: GroupContext,

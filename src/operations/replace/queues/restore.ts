@@ -23,7 +23,10 @@ import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
 import {refreshQueues} from './inspect.js'
 import {moveMemberMessages} from './moves.js'
 
-/** Moves the messages of a temporary queue back to the replaced queue. `guard` is checked before the shovel starts. */
+/**
+ * Moves the messages of a temporary queue back to the replaced queue. `guard` runs before the shovel starts, and throws if
+ * that queue would lose messages.
+ */
 type BacklogMover = (member: QueueReplacement, guard: Guard) => Promise<unknown>
 
 /**
@@ -74,9 +77,10 @@ export async function restoreQueues(
 }
 
 /**
- * Moves the messages of a temporary queue back, unless the receiving queue would lose some.
+ * Moves the messages of a temporary queue back to the queue being replaced, unless `findLoss` predicts that it would lose
+ * some.
  *
- * @returns why the messages were not moved, as a clause
+ * @returns why the messages were not moved, as a clause; `undefined` on success
  */
 async function restoreBacklog(
   group: QueueGroup,
@@ -104,8 +108,8 @@ async function restoreBacklog(
 }
 
 /**
- * Restores, from the journal, the bindings of a queue that was deleted while it was unavailable. An auto-delete exchange may
- * have been deleted with it.
+ * Restores, from the journal, the bindings of a queue that was deleted while it was unavailable. If a source exchange is
+ * gone, as an auto-delete one may be, its bindings are skipped with a warning. Only `QUEUE.rmqctl` is redeclared.
  */
 async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueReplacement): Promise<void> {
   for (const [source, saved] of groupBy(item.bindings ?? [], (binding) => binding.source)) {
@@ -152,8 +156,8 @@ function createLeftoverError(
 
 /**
  * Loads the queues that are to receive the messages of the temporary queues, and returns a function that tells whether one
- * would lose messages. The same check during planning may be outdated: messages may have arrived since, and arguments or
- * policies may have changed.
+ * would lose messages. This was checked when the replacement was planned, but messages may have arrived since, and arguments
+ * or policies may have changed.
  *
  * @param destination whether to check the queues' new definitions (`planned`), or the queues as last listed on the broker
  *   (`live`)
@@ -183,7 +187,10 @@ interface Destinations {
   oldState: VhostState
 }
 
-/** Says, as a clause, why a redeclared queue would lose messages of its temporary queue. Counts them only if it has to. */
+/**
+ * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue; `undefined` if
+ * it would not. The messages are counted only if the queue's limits could cause a loss.
+ */
 async function findRestoreLoss(
   group: QueueGroup,
   member: QueueReplacement,

@@ -49,11 +49,11 @@ const restoreService: Phase = (group) => {
 }
 
 /**
- * Ends failed or interrupted replacements, and moves the messages and bindings back to the queues. A missing queue is
- * declared as it was. If the new queue exists already, it stays.
+ * Ends failed or interrupted replacements, and moves the messages and bindings back from the temporary queues. A missing
+ * queue is declared with its old definition. If the new queue exists already, it stays.
  *
  * @returns the errors of the queues that could not be rolled back; their messages stay where they are
- * @throws LeaseLostError (3) if another run has taken over
+ * @throws LeaseLostError (3) if another rmqctl command has taken over
  */
 export async function rollBackQueues(
   context: GroupContext,

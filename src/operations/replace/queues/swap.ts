@@ -109,7 +109,7 @@ async function declareNewQueue(group: QueueGroup, member: QueueReplacement, node
   }
 }
 
-/** For a rollback: declares the queues that are missing as they were. */
+/** The rollback phase that redeclares deleted queues with their old definitions (`item.from`). */
 export const redeclareMissingQueues = (group: QueueGroup): Promise<void> =>
   group.forEachJournaled(
     group.members.filter(({queue}) => !queue),

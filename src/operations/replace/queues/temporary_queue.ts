@@ -72,9 +72,9 @@ async function proveLastingExchanges(group: QueueGroup, members: readonly QueueR
 }
 
 /**
- * Finds the old queues that need a temporary queue, each with its message count. A classic queue without
- * messages and bindings needs none: its counts are current, and the broker refuses its deletion if a message arrives.
- * An empty queue with bindings needs one, since an exchange can route a message to it at any moment.
+ * Returns the queues being replaced that need a temporary queue to hold their messages and bindings, each with its message
+ * count. Only a classic queue with neither needs none: its counts are current, and its deletion with `if-empty` fails if a
+ * message arrives. An empty queue with bindings needs one, since an exchange can route a message to it at any moment.
  */
 async function countOldQueues(group: QueueGroup): Promise<Map<QueueReplacement, number>> {
   const {client} = group
@@ -90,7 +90,10 @@ async function countOldQueues(group: QueueGroup): Promise<Map<QueueReplacement, 
   return counts
 }
 
-/** The last phase: deletes the temporary queues, which were found empty after they lost their bindings. */
+/**
+ * The last phase of a replacement: deletes the temporary queues, whose messages and bindings have been moved back. If one
+ * has received a message since, it is kept, and that queue's replacement fails (69).
+ */
 export const deleteTemporaryQueues = (group: QueueGroup): Promise<void> =>
   group.forEachJournaled(
     group.members.filter(({hasTempQueue}) => hasTempQueue),
