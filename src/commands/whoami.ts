@@ -55,9 +55,21 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
       object: fromJson(result),
       rows: [Object.entries(result).map(([key, value]) => [key, [value].flat().join(', ')])],
     })
-    const permitted = await findPermittedVhosts(client, names).catch(ignoreError(ToolError))
-    const limitation = describeLimitedAccess(names, permitted)
+    const limitation = await this.#findLimitation(names)
     if (limitation) this.io.warn(`Note: user '${user.name}' can see all virtual hosts, but ${limitation}.`)
+  }
+
+  /** Says, as a clause, in which of the listed virtual hosts the user lacks permissions; `undefined` if in none. */
+  async #findLimitation(names: string[]): Promise<string | undefined> {
+    const permitted = await findPermittedVhosts(this.client, names).catch(ignoreError(ToolError))
+    if (!permitted) return 'its permissions in them are unknown'
+    if (names.every((name) => permitted.has(name))) return undefined
+    // A virtual host that has been deleted meanwhile has no permissions either.
+    const remaining = new Set((await vhosts.listNames(this.client).catch(ignoreError(ToolError))) ?? names)
+    return describeLimitedAccess(
+      names.filter((name) => remaining.has(name)),
+      permitted,
+    )
   }
 }
 
@@ -65,8 +77,7 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
  * Returns a clause such as `has permissions only in 'a'` or `has no permissions in 'b'`, whichever names fewer virtual
  * hosts. Returns `undefined` if the user has permissions in all of `names`.
  */
-function describeLimitedAccess(names: string[], permitted: Set<string> | undefined): string | undefined {
-  if (!permitted) return 'its permissions in them are unknown'
+function describeLimitedAccess(names: string[], permitted: Set<string>): string | undefined {
   const quote = (name: string) => `'${name}'`
   const granted = names.filter((name) => permitted.has(name)).map(quote)
   const denied = names.filter((name) => !permitted.has(name)).map(quote)

@@ -74,10 +74,25 @@ Credentials:   RMQCTL_PASSWORD
       [['a', 'b'], toNote("has no permissions in 'c'")],
       [['a'], toNote("has permissions only in 'a'")],
       [[], toNote('has no permissions in any of them')],
-    ])('tells permissions in %j from visibility with one request', async (permitted, stderr) => {
+    ])('tells permissions in %j from visibility', async (permitted, stderr) => {
       mockUser(['a', 'b', 'c'], tag)
       mockPermitted(path, permitted)
+      if (stderr)
+        management()
+          .get('/api/vhosts')
+          .query(true)
+          .reply(200, [{name: 'a'}, {name: 'b'}, {name: 'c'}])
       expect(await run('whoami')).toEqual({exitCode: 0, stdout: expect.stringContaining('hosts: a, b, c\n'), stderr})
+    })
+
+    it('does not take a deleted virtual host for one without permissions', async () => {
+      mockUser(['a', 'b'], tag)
+      mockPermitted(path, ['a'])
+      management()
+        .get('/api/vhosts')
+        .query(true)
+        .reply(200, [{name: 'a'}])
+      expect(await run('whoami')).toMatchObject({exitCode: 0, stderr: ''})
     })
 
     it('reports permissions that cannot be read as unknown', async () => {
