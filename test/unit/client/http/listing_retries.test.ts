@@ -17,9 +17,12 @@ async function openFailing(failureCount: number, retries = 2, body = '') {
 }
 
 describe('a listing', () => {
-  it.each(['/queues', '/queues/orders', '/channels', '/users'])('is retried after an empty 500: %s', async (path) => {
-    expect(await (await openFailing(1)).list(path)).toEqual([{name: 'a'}])
-  })
+  it.each(['/queues', '/queues/orders', '/bindings/orders', '/channels', '/users'])(
+    'is retried after an empty 500: %s',
+    async (path) => {
+      expect(await (await openFailing(1)).list(path)).toEqual([{name: 'a'}])
+    },
+  )
 
   it('is retried if it is paginated, as often as --retries allows', async () => {
     expect(await (await openFailing(2)).get('/queues/orders', {page: '1'})).toEqual({items: [{name: 'a'}]})
