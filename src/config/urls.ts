@@ -45,8 +45,8 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
 }
 
 /**
- * Creates the error for an AMQP URI in place of a URL, which suggests the matching profile. Hosted brokers hand out an
- * AMQP URI, and serve the management API on port 443 of the same host.
+ * Creates the error for an AMQP URI given as the management URL. It suggests a `config add` command for the same host:
+ * HTTPS on port 443 for `amqps`, as on hosted brokers, and otherwise HTTP on 15672.
  */
 export function amqpUriError(uri: string, source: string, createError: SettingsLayer['createError']): Error {
   const [, userinfo = '', address = ''] = /^[^/]*\/\/(?:(.*)@)?(.*)$/s.exec(uri) ?? []

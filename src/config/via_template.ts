@@ -56,7 +56,8 @@ export function parseTemplate({value, source, layer}: SourcedValue<string>): Via
  * Splits a command line into arguments.
  *
  * @param placeholders the names of the placeholders that the text may contain
- * @param createError gets the rest of a sentence about the setting, if it uses shell syntax or another placeholder
+ * @param createError builds the error for shell syntax, a missing program or an unknown placeholder. Its argument is worded
+ *   to follow the name of the setting, such as `must begin with a program.`
  */
 export function splitTemplate(
   text: string,

@@ -33,7 +33,7 @@ export class RetryDelays {
   }
 
   /**
-   * Returns for how many milliseconds at least one request has waited for a retry.
+   * Returns the total milliseconds that requests have waited for retries since `sinceMs`. Overlapping waits count once.
    *
    * @param sinceMs the start of the period to measure, as returned by `clock.now()`
    */

@@ -5,7 +5,10 @@ import {getHeapStatistics, setFlagsFromString} from 'node:v8'
  * separately, because each costs more memory than a value.
  */
 const maxCounts = {values: 8_000_000, names: 2000}
-/** The estimated memory in bytes that one value of a response takes, including its JSON source and its line of output. */
+/**
+ * The estimated heap bytes for each JSON value of a response (scalar, object or array), including its source text and its
+ * output.
+ */
 const bytesPerValue = 150
 const sampleCount = 100
 const sampleLength = 2000

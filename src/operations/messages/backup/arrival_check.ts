@@ -7,7 +7,10 @@ import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} fr
 import {loadVhost} from '../../state/load.js'
 import {measureRisks} from '../../state/risks.js'
 
-/** A queue that messages are restored to, with the data needed to follow where it dead-letters those with one routing key. */
+/**
+ * The starting point for tracing where restored messages may be dead-lettered: the queue that they are restored to, their
+ * routing key, and the state of the virtual host.
+ */
 interface Route {
   queue: string
   /** The routing key of the messages; `undefined` for any key. */
