@@ -126,3 +126,6 @@ export class QueueUnavailable extends ToolError {
     super(`${describeOutage(queue)}: try again when it is running.`, 'unavailable')
   }
 }
+
+/** How long to wait for the replicas of a new quorum queue, which is listed before they have started. */
+export const replicaStartMs = 2000

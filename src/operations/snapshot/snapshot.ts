@@ -34,6 +34,7 @@ import {
   type RateStats,
   recentRatesQuery,
 } from './history.js'
+import {listSettledQueues} from './starting_queues.js'
 
 /**
  * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
@@ -255,9 +256,11 @@ export async function addObjects(
   const list = createSnapshotLists(client, vhost, hidden)
   // First, so that the consumers and connections are not older than the counts of their channels.
   const channels = listedChannels ?? (await listCountedChannels(client, base, vhost))
+  const listQueues = () => fetchQueues(client, vhost, !lacksStatistics && !isAdministrator)
+  const areNodesRunning = base.nodes.every(({running}) => running)
   const [consumers, queues, connections, exchanges, policies, operatorPolicies] = await Promise.all([
     list.consumers(),
-    listIfVisible('queues', fetchQueues(client, vhost, !lacksStatistics && !isAdministrator), hidden),
+    listIfVisible('queues', areNodesRunning ? listSettledQueues(listQueues) : listQueues(), hidden),
     list.connections(),
     list.exchanges(recentRatesQuery),
     list.policies(),

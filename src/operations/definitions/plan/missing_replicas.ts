@@ -9,13 +9,10 @@ import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import type {Queue} from '../../../model/queue.js'
-import {availabilityFields, hasNoReplica, noReplicaAdvice} from '../../../model/queue_counts.js'
+import {availabilityFields, hasNoReplica, noReplicaAdvice, replicaStartMs} from '../../../model/queue_counts.js'
 import type {DefinitionItem} from '../kinds/kind.js'
 import {describeItemWithVhost} from '../load/naming.js'
 import {toResourceRef} from './live_state.js'
-
-/** How long to wait for the replicas of a new quorum queue, which is listed before they have started. */
-const startTimeoutMs = 2000
 
 /** How long to wait for the state of a queue. It is short, because the broker reports a queue without replicas at once. */
 const responseTimeoutMs = 2000
@@ -47,7 +44,7 @@ export async function findMissingReplicas<T extends DefinitionItem>(
     suspects = await selectWithoutReplica(client, suspects)
     return suspects
   }
-  const timeoutMs = Math.min(startTimeoutMs, client.remainingMs / 4)
+  const timeoutMs = Math.min(replicaStartMs, client.remainingMs / 4)
   await poll(recheck, {initial: suspects, until: ({length}) => length === 0, intervalMs: 500, timeoutMs})
   const isBroken = (await areAllInService(client).catch(ignoreError(ToolError))) === true
   // A queue on a stopped node may have messages, so its deletion must not be suggested.
