@@ -31,7 +31,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static verifyWith?: string
   /** Whether the command acts on one node. `flags.node` then names that node for the banner, also without -n. */
   static actsOnNode = false
-  /** Whether the command acts on all virtual hosts, so that --vhost would be misleading. */
+  /** Whether the command always acts on all virtual hosts. If so, --vhost is rejected with a usage error. */
   static isForAllVhosts = false
   /** The default of --timeout in seconds, for commands that time out by default in rabbitmqctl. */
   static defaultTimeout?: number
@@ -41,7 +41,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The parsed flags. `prepare` fills in the virtual host, node and timeout from the environment and the profile. */
   declare protected flags: ApiFlags<T>
-  /** The connection to the broker. `route` creates it, and `prepare` opens it. */
+  /** The connection to the broker. The method `route()` creates it, and `prepare()` opens it. */
   connection!: Connection
   readonly node: CommandNode = new CommandNode(this, () => this.flags.node)
   /** The value of --vhost on the command line. Unlike `flags.vhost`, it does not fall back to RMQCTL_VHOST or the profile. */
@@ -70,13 +70,19 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return false
   }
 
-  /** The name of an option on the command line that the node's CLI tool would reject or ignore. */
+  /**
+   * The name of a given flag, such as `match`, that the node's CLI tool would reject or ignore. It keeps the command on the
+   * API.
+   */
   get #ownFlag(): string | undefined {
     if (this.explicitVhost !== undefined && this.extendsVhostFlag) return 'vhost'
     return findOwnFlag(this.ctor, this.invocation.options.keys())
   }
 
-  /** Whether the node's CLI tool has nothing like this command, so that even --via-always does not apply. */
+  /**
+   * Whether the command must use the API even with --via-always: it exists only in rmqctl, or is run with
+   * `--formatter nagios`.
+   */
   get #isApiOnly(): boolean {
     return this.invocation.command.entry.isExtension || isNagiosMode(this.invocation.tokens)
   }
@@ -89,7 +95,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return false
   }
 
-  /** Whether the command waits for the API, so that an unreachable API is no reason to use the node's CLI tool. */
+  /**
+   * Whether the command waits for the API to come up, as `await_startup` does. If so, `prepare` skips the test request that
+   * would hand the command to the node's CLI tool while the API is unreachable.
+   */
   protected get waitsForApi(): boolean {
     return false
   }
@@ -140,7 +149,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return resolveSettings(this.flags, this.context)
   }
 
-  /** Chooses what serves the command: the management API, the node's CLI tool, or rmqctl alone. */
+  /**
+   * Chooses how the command runs: over the management API (`http`), with the node's CLI tool (`via`), or without a broker
+   * (`local`).
+   */
   protected async route(): Promise<'http' | 'via' | 'local'> {
     this.connection ??= new Connection(await this.resolveSettings())
     const {settings, isShared} = this.connection
@@ -188,7 +200,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.connection.confirmNode(name, node.source)
   }
 
-  /** What an operation of several steps needs from the broker. It is checked before the work, and in a dry run. */
+  /**
+   * What a command with several steps needs from the broker. `preflight` checks it before `work` or a dry run, so that the
+   * command does not fail halfway.
+   */
   protected get requirements(): Requirements | undefined {
     return undefined
   }
@@ -234,9 +249,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Prints the banner. On a terminal, a command that writes names the broker: `Deleting vhost "orders" on prod
-   * (https://mq.example:15671) ...`. Other commands name only a chosen profile: `Listing vhosts on prod ...`. The banner
-   * is deferred while the node's CLI tool may take over, since that prints its own.
+   * Prints the banner. On a terminal, a write command adds the broker:
+   * `Deleting vhost "orders" on prod (https://mq.example:15671) ...`. Other commands add only the profile, unless it is
+   * `default`: `Listing vhosts on prod ...`. The banner is held back while the command may still fall back to the node's CLI
+   * tool, which prints a banner of its own.
    */
   protected override announce(banner: string): void {
     const profile = this.connection.settings.profile === 'default' ? undefined : this.connection.settings.profile
@@ -275,7 +291,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     throw await explainError(error, {command: this, errorTexts, verifyWith, timeoutError, sizeAdvice: this.sizeAdvice})
   }
 
-  /** The ways to avoid a response that is too large, as imperative clauses. */
+  /** The remedies to suggest if an API response exceeds rmqctl's size limit, such as `request fewer columns`. */
   protected get sizeAdvice(): string[] {
     return this.#isApiOnly || this.#ownFlag ? [] : ["use the node's CLI tool with --via and --via-always"]
   }

@@ -46,9 +46,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static section = 'Other'
   /** The pages of RabbitMQ's documentation that the help links to, as paths below rabbitmq.com/docs. */
   static guides: string[] = []
-  /** What is missing compared to rabbitmqctl, because the API lacks it: a sentence without its full stop. */
+  /** How the command falls short of rabbitmqctl's. The help prints it after "HTTP API limitations:", and adds a full stop. */
   static limitation?: string
-  /** The user tag or the permission that the API requires. */
+  /** The user tag or permission that the command needs, such as `the administrator tag`. The help prints it after "Requires". */
   static access?: string
   /** The meanings of exit codes that are particular to this command, for its help. */
   static exits: Partial<Record<ExitName, string>> = {}
@@ -86,12 +86,15 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return this.context.io
   }
 
-  /** The static members of the command's class. */
+  /** The command's own class, typed so that static members such as `effect` can be read with the subclass's overrides. */
   protected get statics() {
     return this.ctor as typeof BaseCommand
   }
 
-  /** The flags that a suggested command needs to reach the same broker. */
+  /**
+   * The connection flags in use, such as `--profile prod`. Commands suggested to the user include them, to reach the same
+   * broker.
+   */
   protected get connectionArgs(): string[] {
     return this.scope.inherited?.args ?? toConnectionArgs(this.invocation.options)
   }
@@ -194,10 +197,10 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return 'Nothing to list.'
   }
 
-  /** Checks that the work can be completed, before it or a dry run begins. */
+  /** Checks the command's preconditions on the broker before `work` or `preview` is called. By default, it does nothing. */
   protected async preflight(): Promise<void> {}
 
-  /** What --dry-run does in place of the work. It must fail wherever the work would before its first change. */
+  /** Runs in place of `work` under --dry-run. It must throw any error that `work` would throw before making its first change. */
   protected async preview(): Promise<void> {}
 
   protected abstract work(): Promise<void>
@@ -213,8 +216,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /**
-   * Rethrows the error for `main` to report. oclif's method would set `process.exitCode`, also for a command that is
-   * retried.
+   * Rethrows the error for `main` to report. oclif's own `catch` would set `process.exitCode`, which would be wrong if the
+   * command is then repeated successfully, as by `rmqctl await`.
    */
   protected override async catch(error: Error): Promise<void> {
     throw error

@@ -14,7 +14,7 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
   static override actsOnNode = true
   static override exits: typeof ApiCommand.exits = {unavailable: 'The check failed, or the broker did not respond'}
 
-  /** How long the check must keep passing before `await` accepts it, since some statistics of the broker lag. */
+  /** How long the health check must keep passing before `rmqctl await` succeeds, since one pass may rest on stale statistics. */
   get stableSeconds(): number {
     return 0
   }

@@ -42,7 +42,7 @@ export const cipherArgs = (description: string) => ({
   passphrase: secret(Args.string({description: 'Passphrase (default: read from standard input, or prompt)'})),
 })
 
-/** rabbitmqctl's messages for invalid arguments. */
+/** rabbitmqctl's error messages for a command that encrypts or decrypts, keyed by the argument or flag that is at fault. */
 interface CipherMessages {
   missingValue?: string
   cipher: string
@@ -52,7 +52,7 @@ interface CipherMessages {
   value: string
 }
 
-/** Encryption or decryption of one value of a configuration file. */
+/** Either the encryption or the decryption of a secret for RabbitMQ's configuration, with its error messages. */
 interface CipherOperation {
   messages: CipherMessages
   convert(value: string, passphrase: string, method: EncryptionMethod): Promise<Term>

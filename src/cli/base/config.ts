@@ -21,8 +21,8 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   #assertEditable: ProfileCheck = () => {}
 
   /**
-   * The flags taken from a batch. A command that edits a profile takes only --config, because it would save the other
-   * flags as settings.
+   * The connection flags inherited from an enclosing `batch` command. A command that edits the configuration file inherits
+   * only --config, because it would save flags such as --url in the profile.
    */
   protected override get inheritedFlags() {
     const flags = super.inheritedFlags

@@ -18,7 +18,7 @@ import type {Effect} from '../parser/command_class.js'
 import {listFlags, timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
-/** The -V flag of the lists that plugins add: connections, publishers and consumers of other protocols. */
+/** The -V flag, which prints all columns in the list commands of RabbitMQ's plugins, such as `list_mqtt_connections`. */
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 
 /** The columns of a plugin's list command on one RabbitMQ version: `all` are printed with -V, and `defaults` without it. */
@@ -56,7 +56,7 @@ const maxHeldItems = 10_000
  */
 const maxDrainMs = 200
 
-/** A command that prints a table. Its class names the columns and fetches the items. */
+/** A command that prints a table. A subclass defines `columns`, and implements `items` to fetch one object for each row. */
 export abstract class ListCommand<T extends typeof Command, R extends object> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
@@ -69,9 +69,9 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   static columns: Columns<never> = {}
   /** The columns to print if the command line names none. By default, all are printed. */
   static defaultColumns?: string[]
-  /** The field or fields to sort the rows by. */
+  /** The response field or fields that give the rows their default order, without --sort. */
   static key: string | string[] = 'name'
-  /** Converts the value of `key` to the text that is compared. */
+  /** Converts the value of a `key` field to the text by which rows are sorted. Lists of connections use `toNaturalSortKey`. */
   static toSortKey = (text: string) => text
   /** The column that --match applies to. */
   static nameColumn = 'name'
@@ -81,7 +81,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
    */
   static printsRowByRow = false
 
-  /** Whether the list is long if there are many queues or exchanges, so that --all-vhosts may have to split it. */
+  /**
+   * Whether the list grows with the number of queues or exchanges. If so, --all-vhosts reads a large cluster one virtual
+   * host at a time.
+   */
   static growsWithTopology = false
 
   /** The default columns on a terminal, if `defaultColumns` include some that the API lacks or that never vary. */
@@ -101,7 +104,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
 
   declare protected flags: ApiFlags<T> & ListFlags
   protected query!: ListQuery
-  /** The default columns of a list with `verboseFlag`, which depend on the broker's version. */
+  /** For a list that has the -V flag: the columns to print with and without -V, on current and on older RabbitMQ versions. */
   protected readonly columnSets?: PluginColumnSets
   #printedColumns: string[] = []
 
@@ -122,7 +125,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     this.query.parseColumns((this.args as {column?: string[]}).column)
   }
 
-  /** Describes the list for the banner, and for the sentence that replaces an empty table. */
+  /**
+   * The noun and the virtual host for the banner (`Listing queues for vhost / ...`) and for the text that replaces an empty
+   * table (`No queues in vhost /.`). If it is `undefined`, there is no banner.
+   */
   protected abstract readonly listing: Listing | undefined
 
   protected override banner(): Promise<string> | string | undefined {
@@ -157,7 +163,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /**
    * Returns the names of the columns to print.
    *
-   * @param requested the columns on the command line. A list with `columnSets` ignores them under -V, which prints all
+   * @param requested the columns named on the command line. The -V flag, where a list has it, overrides them with all
    *   columns.
    */
   protected async chooseColumns(requested?: string[]): Promise<string[]> {
@@ -265,7 +271,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return this.printer.printGroups(groups.map((group) => group.map(toItemRow).map(rowToTerm)))
   }
 
-  /** Prints the items of several clusters as one list, in the caller's context. Each item has a `profile` field. */
+  /** Prints the objects fetched from several clusters as one list, to the streams of `context`. Each has a `profile` field. */
   async printMerged(context: Context, items: readonly R[]): Promise<void> {
     this.context = context
     const names = [...new Set(['profile', ...this.#printedColumns])]

@@ -54,8 +54,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   declare protected flags: ApiFlags<T> & InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   protected old!: OldCluster
   /**
-   * The shovels that connect the queues of the old and the new cluster, as they were when the command started. It covers
-   * `selectedVhost`, or else all virtual hosts.
+   * The migration's shovels between the queues of the old and the new cluster, as read when the command started. Only those
+   * of `selectedVhost` are included, if that is set.
    */
   protected stored!: StoredLinks
   protected readonly planRunner = new PlanRunner(this, {
@@ -67,7 +67,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     return {old: this.old.client, new: this.client}
   }
 
-  /** The flags that allow destructive changes of definitions. */
+  /** The flags to pass to the `PlanRunner` that copies the definitions, such as --allow-data-loss. By default, there are none. */
   protected get planFlags(): PlanFlags {
     return {}
   }
@@ -91,7 +91,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     return {destinations: []}
   }
 
-  /** The virtual host that the command selects; `undefined` for all. */
+  /** The virtual host to which this `migrate` command is limited, by default that of --vhost; `undefined` for all. */
   protected get selectedVhost(): string | undefined {
     return this.explicitVhost
   }
@@ -121,8 +121,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   /**
-   * Runs `check`, which tests the precondition of a later write on both clusters, and returns a guard for that write. The
-   * guard runs `check` again if a retry or a rate limiter has since delayed a request to either cluster.
+   * Runs `check`, which tests the precondition of a later write, and may read both the old and the new cluster.
+   *
+   * @returns a function to call just before the write. It runs `check` again if a retry or a rate limiter has meanwhile
+   *   delayed a request to either cluster.
    */
   protected runCheck(check: () => Promise<unknown>) {
     const sumSince = (ms: number) => this.client.delays.sumSince(ms) + this.old.client.delays.sumSince(ms)
@@ -136,9 +138,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   /**
-   * Plans the copying of the old cluster's definitions to the new cluster, in all virtual hosts, unless --vhost names one.
-   * Objects that already exist there are left unchanged, since other applications may use them. The exceptions: a
-   * half-copied user gets its missing limits, and with --queue-type, virtual hosts are updated.
+   * Plans the copying of the old cluster's definitions to the new cluster, for the virtual host of --vhost or else for all.
+   * Objects that the new cluster already has are left unchanged, since other applications may use them. There are two
+   * exceptions: a user whose copying was interrupted gets the missing limits, and --queue-type updates existing virtual
+   * hosts.
    *
    * @returns the `Comparison`, and `closingNotes`, which name what is not copied or differs between the clusters
    */

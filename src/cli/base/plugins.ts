@@ -28,7 +28,7 @@ export abstract class PluginsCommand<T extends typeof Command> extends ApiComman
     return (this.args as {plugin?: string[]}).plugin ?? []
   }
 
-  /** Whether the command would change nothing on a node with these enabled or running plugins. */
+  /** Whether the plugins are already as the command asks. @param active the plugins that are enabled or running on the node */
   protected abstract isSatisfiedBy(active: readonly plugins.Plugin[]): boolean
 
   protected override async route() {

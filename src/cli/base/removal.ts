@@ -27,7 +27,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   }
   /** The columns that --where can test, such as `messages` in `--where messages=0`. */
   static columns: Columns<never> = {}
-  /** The columns that the table of objects selected by --match and --where always has. --match tests the first column. */
+  /** The columns that are always shown when the objects selected by --match and --where are listed. --match tests the first. */
   static defaultColumns = ['name']
   static wording: RemovalWording
 
@@ -35,7 +35,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   /** The conditions of --match and --where; `undefined` if the command line names one object. */
   protected selection: Selection | undefined
 
-  /** Lists and removes the objects of a selection. */
+  /** The functions that list and remove this command's objects, such as queues, when --match or --where is given. */
   protected abstract readonly targets: RemovalTargets<R>
 
   /** Removes the object that the command line names. Returns the result to print, if there is one. */

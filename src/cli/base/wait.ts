@@ -26,7 +26,7 @@ export async function waitFor(io: Io, findBlocker: () => Promise<string | undefi
 
 const singleNodePrefix = 'Target node seems to be the only one in a single node cluster, the'
 
-/** A command that waits until a node reports a condition. */
+/** A command that polls the broker until `findBlocker` finds no more reason to wait, or --timeout expires. */
 export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override access = 'the monitoring tag'

@@ -12,7 +12,7 @@ import {parseGlobalFlags} from '../parser/values.js'
 import {type CompletionScope, type Completions, completeValue} from './values.js'
 
 /**
- * Finds the completions for the last token.
+ * Finds the tab completions for the last of `tokens`, the words of the command line up to the cursor.
  *
  * @throws ToolError for invalid settings
  */

@@ -4,7 +4,10 @@ import {resolveSettings, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
 import {failureBackoffMs, type NameSource, refreshCache, withNameCache} from './name_cache.js'
 
-/** The total time that a user waits after pressing Tab. `RMQCTL_TAB_MS` overrides it. */
+/**
+ * The time limit for a tab completion that asks the broker for names, including rmqctl's startup. `RMQCTL_TAB_MS` overrides
+ * it.
+ */
 const defaultTimeoutMs = 500
 /**
  * The least time that tab completion gives the broker to return names, even if rmqctl's startup has used up the time limit.
@@ -51,7 +54,12 @@ async function startRefresh(kind: NameKind, {prefix, flags, context}: NameQuery)
   child.on('error', () => {}).unref()
 }
 
-/** Fetches and caches names, in the background process. @param job the value of `RMQCTL_TAB_REFRESH` @throws ToolError */
+/**
+ * Fetches and caches object names for tab completion. It runs in the background process that `startRefresh` starts.
+ *
+ * @param job the value of `RMQCTL_TAB_REFRESH`: the object type, the typed prefix and the connection flags, as JSON
+ * @throws ToolError
+ */
 export async function refreshNames(context: Context, job: string): Promise<void> {
   const {kind, ...query} = JSON.parse(job) as NameQuery & {kind: NameKind}
   const source = await createSource(kind, {...query, context}, () => backgroundTimeoutMs)

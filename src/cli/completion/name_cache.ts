@@ -100,7 +100,10 @@ async function openCache(env: NodeJS.ProcessEnv, cacheKey: string) {
   return {entry, write}
 }
 
-/** Returns the cached names that begin with a prefix, if necessary from the responses for shorter or longer prefixes. */
+/**
+ * Returns the cached object names that begin with `prefix`. If nothing is cached for exactly that prefix, such as `ord`,
+ * they are gathered from the names cached for shorter and longer ones, such as `or` and `orders`.
+ */
 function findNames({responses}: CacheEntry, prefix: string): readonly string[] {
   const names = Object.entries(responses)
     .filter(([cachedPrefix]) => prefix.startsWith(cachedPrefix) || cachedPrefix.startsWith(prefix))

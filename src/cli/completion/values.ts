@@ -76,7 +76,7 @@ const pathNames = new Set([
   'publish_message from',
 ])
 
-/** The arguments and flags that take a column, an operator and a value. */
+/** The names of the arguments and flags whose value is a condition on a column, such as `messages=0`. */
 const conditionNames = new Set(['condition', 'max', 'min', 'warn-max', 'warn-min', 'where'])
 
 /** The kind of broker object that the argument `name` refers to, by command. */

@@ -13,7 +13,7 @@ export class CommandNode {
     this.#getSelectedName = getSelectedName
   }
 
-  /** Returns the full name, such as `rabbit@mq1`. */
+  /** Returns the node's full name, such as `rabbit@mq1`. Without -n, it asks the broker. */
   async getName(): Promise<string> {
     return this.#getSelectedName() ?? this.#getServingName()
   }
@@ -43,8 +43,8 @@ export class CommandNode {
   }
 
   /**
-   * Fetches the node name for a JSON or YAML result, ahead of a change that may lock the caller out, such as a new
-   * password.
+   * Fetches the node's name in advance, if the JSON or YAML result will include it. Call it before a change after which
+   * rmqctl may be unable to log in, such as changing its own user's password.
    */
   async prefetch(): Promise<void> {
     if (this.#command.printer.isObjectFormat) await this.getName()

@@ -5,8 +5,8 @@ import type {Printer} from '../../output/printer.js'
 import type {Connection} from './connection.js'
 
 /**
- * The members of an `ApiCommand` that its helpers use. Do not store them: --watch replaces some, such as `client`, for each
- * refresh.
+ * The members of an `ApiCommand` that helpers such as `PlanRunner` use. Read them on each use instead of keeping a copy,
+ * because --watch replaces some, such as `client`, for each refresh.
  */
 export interface ConnectedCommand {
   readonly id: string | undefined

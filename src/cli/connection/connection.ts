@@ -26,7 +26,10 @@ export class Connection {
     this.#sharedClient = sharedClient
   }
 
-  /** A connection for a nested command, whose flags may name another virtual host, node or timeout. */
+  /**
+   * Creates the connection for a command that runs within this one, such as a line of a batch. It reuses the sockets and the
+   * settings, except that --vhost, --node and --timeout in `flags` take precedence.
+   */
   share(flags: Options): Connection {
     const {node: inheritedNode, ...settings} = this.settings
     const [vhost, nodeName, timeout] = ['vhost', 'node', 'timeout'].map((name) => lastValue(flags, name))
@@ -81,7 +84,10 @@ export class Connection {
     if (this.client.hasSeveralUrls) this.client = (await this.client.forNode(name)) ?? this.client
   }
 
-  /** Records that a node belongs to the cluster, so that nested commands need not check it again. */
+  /**
+   * Sets the command's node, and marks it as a verified member of the cluster. Commands that share this connection, such as
+   * the lines of a batch, then skip that verification.
+   */
   confirmNode(name: string, source = '--node'): void {
     this.settings = {...this.settings, node: {name, source, isVerified: true}}
   }

@@ -26,7 +26,7 @@ async function withConnection<T>(
 }
 
 /**
- * Tests the settings on the broker.
+ * Logs in to the broker that `flags` select (`GET /api/whoami`), and describes the broker, the user and the user's tags.
  *
  * @returns a phrase such as `prod (https://mq.example:15671) as "alice" (administrator)`
  * @throws ToolError if the broker is unreachable, or refuses the credentials
@@ -72,7 +72,10 @@ const listRouteSettings = (layers: readonly SettingsLayer[]): string[] =>
     },
   )
 
-/** The arguments of `config edit` that remove the credentials that single sign-on replaces. */
+/**
+ * Returns the arguments for a suggested `config edit` that switches a profile to single sign-on, such as `--unset username`.
+ * They remove the profile's other credentials, including those in its URLs.
+ */
 function listCredentialRemovals({values}: SettingsLayer): string[] {
   const urls = values.url?.some((url) => url.includes('@')) ? values.url : []
   const keys = (['username', ...loginKeys] as const).filter((key) => values[key] !== undefined)

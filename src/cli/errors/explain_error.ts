@@ -25,7 +25,7 @@ interface ErrorContext {
   errorTexts: ErrorTexts
   verifyWith: string | undefined
   timeoutError: () => ToolError
-  /** The ways to make the responses of this command line smaller, as imperative clauses. */
+  /** The remedies to suggest if an API response exceeds rmqctl's size limit, such as `request fewer columns`. */
   sizeAdvice: string[]
 }
 

@@ -41,7 +41,7 @@ export const accessFlags = {
 /**
  * Converts --allow-env and --allow-dir to the limits on what `${env:NAME}` and `${file:PATH}` in definitions files may read.
  *
- * @param settings identify rmqctl's own credentials; absent for a command that uses no broker
+ * @param settings used to find rmqctl's own credentials, to protect them from such references; absent if no broker is used
  */
 export const toAccessOptions = (
   flags: Pick<InferredFlags<typeof accessFlags>, keyof typeof accessFlags> & ConnectionFlags,

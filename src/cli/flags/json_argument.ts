@@ -52,7 +52,10 @@ export async function parseObjectArgument(
   throw rejectionError(`${subject} must be a JSON object`)
 }
 
-/** An error that gives the position of the syntax error and advice on quoting. */
+/**
+ * Creates the error (69) for an argument that is not valid JSON, with the position of the mistake and advice on shell
+ * quoting.
+ */
 async function createDetailedError(text: string): Promise<ToolError> {
   const hasLostQuotes = !text.includes('"') && /^\s*[[{]/.test(text)
   const advice = hasLostQuotes

@@ -116,7 +116,12 @@ export function validateShovel(flags: ShovelFlags): void {
   }
 }
 
-/** Builds the value of a runtime parameter from the flags that are set. @throws ToolError (65) for an invalid URI */
+/**
+ * Builds the value of a shovel's or a federation upstream's runtime parameter from the flags that are set.
+ *
+ * @param settings the definitions of the flags to include: `shovelSettings` or `upstreamSettings`
+ * @throws ToolError (65) for an invalid URI
+ */
 export function toLinkValue(env: NodeJS.ProcessEnv, settings: object, flags: Record<string, unknown>): JsonObject {
   const keys = Object.keys(settings).filter((key) => flags[key] !== undefined && flags[key] !== false)
   const read = (key: string) => (key.endsWith('uri') ? resolveUris(env, key, flags[key] as string[]) : flags[key])
@@ -137,11 +142,12 @@ export const toShovelValue = (env: NodeJS.ProcessEnv, flags: ShovelFlags): JsonO
   })
 
 /**
- * Resolves `${env:NAME}` and `${file:PATH}` in the values of a flag, as in definitions files. A file or a variable may
- * have one URI per line.
+ * Resolves `${env:NAME}` and `${file:PATH}` in the values of a flag that takes AMQP URIs, such as --src-uri. A file or a
+ * variable may have one URI per line.
  *
  * @returns a single URI as a string, and several as a list
- * @throws ToolError (65) for an unresolved reference or a malformed URI, which is not quoted
+ * @throws ToolError (65) for an unresolved reference or a malformed URI. The message omits the URI, which may hold a
+ *   password.
  */
 function resolveUris(env: NodeJS.ProcessEnv, flag: string, values: readonly string[]): string | string[] {
   const {value, unresolved} = interpolate(env, values, '.', () => true, undefined)

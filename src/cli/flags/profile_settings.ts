@@ -70,8 +70,8 @@ export function parseSettings(
 }
 
 /**
- * Adds the secrets that `--prompt` names to the changes, and validates the profile with them applied. It prints warnings,
- * for example about a file that does not exist on this machine.
+ * Returns the final changes to a profile: `parsed`, the settings from `pinKubernetesCluster`, and the secrets that --prompt
+ * asks the user for. It validates the resulting profile and prints warnings, for example about a file that does not exist.
  *
  * @throws UsageError for a changed value that is malformed, or a profile that would contradict itself
  */
@@ -104,9 +104,9 @@ async function promptForSettings(context: Context, keys: readonly string[], prof
 }
 
 /**
- * Returns the `kube_context` and `kube_cluster` settings that tie a profile to its current Kubernetes cluster, whatever
- * `kubectl config use-context` or `KUBECONFIG` selects later. A saved `kube_cluster` is replaced only if `kube_context`
- * changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`.
+ * Returns the `kube_context` and `kube_cluster` settings that tie a profile to the current Kubernetes cluster, so that a
+ * later `kubectl config use-context` or `KUBECONFIG` cannot redirect the profile. A saved `kube_cluster` is replaced only if
+ * `kube_context` changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`.
  */
 async function pinKubernetesCluster(
   context: Context,

@@ -119,7 +119,7 @@ async function* readBackup(io: Io, file: string, flags: PublishFlags): AsyncGene
   }
 }
 
-/** A message of a backup, with the names of the headers from which values were omitted. */
+/** A message from a backup file. `omittedHeaders` names the headers that lose values because the API cannot publish those. */
 type BackupRecord = InputMessage & {omittedHeaders: readonly string[]}
 
 async function summarizeRecords(records: AsyncIterable<BackupRecord>) {
@@ -163,7 +163,11 @@ async function parseSavedMessage(text: string, line: number): Promise<ReceivedMe
   return {...message, payload_encoding: encoding}
 }
 
-/** Converts a line of a backup to the message to publish, with the flags applied. @throws ToolError (65) with the line number */
+/**
+ * Converts a line of a backup file to the message to publish. Flags such as --exchange override the saved values.
+ *
+ * @throws ToolError (65) with the line number
+ */
 async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<BackupRecord> {
   const message = await parseSavedMessage(text, line)
   const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties

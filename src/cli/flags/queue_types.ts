@@ -12,8 +12,8 @@ export const defaultQueueTypeFlag = {
 }
 
 /**
- * Checks the value of --default-queue-type. RabbitMQ 3.10.8 would store an unknown type and then refuse to declare any
- * queue.
+ * Checks the value of --default-queue-type. RabbitMQ 3.10.8 accepts an unknown type, but then fails to declare queues in
+ * that virtual host.
  *
  * @throws UsageError (65)
  */

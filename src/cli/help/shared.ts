@@ -12,7 +12,7 @@ import {flagsWithoutVariable} from '../parser/variables.js'
 /** The tool and the topic whose commands a help page lists. */
 export type HelpTopic = Pick<Invocation, 'manifest' | 'tool' | 'topic'>
 
-/** Formats help pages for the stream that will display them, without a trailing newline. */
+/** A layout of the help: rmqctl's own, or that of RabbitMQ's CLI tools. Each method returns text without a trailing newline. */
 export interface HelpPages {
   /** The page for an invocation without a command, formatted for stderr. */
   formatOverview(context: Context, invocation: Invocation): Promise<string> | string
@@ -53,7 +53,7 @@ export function formatExamples(tool: Tool, {entry, topic, name}: Command): strin
 
 export const guideUrl = (guide: string): string => `https://www.rabbitmq.com/docs/${guide}`
 
-/** Explains how environment variables and profiles replace the connection flags. */
+/** The help paragraph on how to set global options with environment variables and profiles, and which source takes precedence. */
 export const settingsNote = `Each option --some-name can also be set with the environment variable RMQCTL_SOME_NAME (for --node: RABBITMQ_NODENAME; for --aliases-file: RABBITMQ_CLI_ALIASES_FILE) or the profile key some_name (except for --config, --profile, --trace-http, --dry-run and --aliases-file). RMQCTL_DRY_RUN does not affect read-only commands. Command line only: ${flagsWithoutVariable.map((name) => `--${name}`).join(', ')}, and command-specific options such as --allow-data-loss. Settings without an option: the private key passphrase (RMQCTL_KEY_PASSPHRASE, key_passphrase), the pinned Kubernetes cluster (RMQCTL_KUBE_CLUSTER, kube_cluster), waiting for the statistics to refresh (RMQCTL_WAIT_FOR_STATISTICS, wait_for_statistics), locking out the last administrator (RMQCTL_ALLOW_LOCKOUT, allow_lockout), keeping the permissions in a new virtual host (RMQCTL_KEEP_CREATOR_PERMISSIONS, keep_creator_permissions), single sign-on (RMQCTL_OAUTH_ISSUER, oauth_issuer; RMQCTL_OAUTH_CLIENT_ID, oauth_client_id; RMQCTL_OAUTH_CLIENT_SECRET, oauth_client_secret; RMQCTL_OAUTH_SCOPE, oauth_scope; RMQCTL_OAUTH_PARAMETERS, oauth_parameters), password_command and token_command. Precedence, highest first: options, the --profile profile, environment variables, the RMQCTL_PROFILE profile, the current profile ('config use'), the profile named default. Credentials, headers, TLS settings, tunnels, via and node that are set together with a URL apply to that URL only.`
 
 /** Lists the commands of a topic, sorted by name. */

@@ -16,7 +16,7 @@ interface VhostList<R> {
    * Lists the objects of one virtual host. For `undefined`, it lists those of all virtual hosts, each with a `vhost` field.
    */
   list(vhost: string | undefined): Promise<R[]>
-  /** Whether the list is long if there are many queues or exchanges. */
+  /** Whether the list grows with the number of queues or exchanges. If so, a large cluster is read one virtual host at a time. */
   growsWithTopology: boolean
 }
 

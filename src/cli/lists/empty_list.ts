@@ -12,7 +12,7 @@ interface EmptyList {
   vhost: string | undefined
   /** The value of --vhost on the command line; `undefined` without that flag, even if RMQCTL_VHOST or the profile has one. */
   explicitVhost: string | undefined
-  /** Lists the matching items of another virtual host. */
+  /** Fetches the same list with the same filters in another virtual host, to decide whether to suggest --all-vhosts. */
   listIn(vhost: string): Promise<unknown[]>
 }
 
@@ -38,7 +38,10 @@ export async function explainEmptyList({client, io, printer}: ConnectedCommand, 
   return true
 }
 
-/** Returns a hint for an empty list if the user lacks access, or if another virtual host has matching items. */
+/**
+ * Returns a hint on why a list is empty. It describes the access that the user lacks, if any. Otherwise it suggests
+ * --all-vhosts if --vhost was not given and the list would have rows in another virtual host.
+ */
 async function findHint(client: HttpClient, {vhost, explicitVhost, listIn}: EmptyList): Promise<string | undefined> {
   const missingAccess = await describeMissingAccess(client, vhost)
   if (missingAccess !== undefined || vhost === undefined || explicitVhost !== undefined) return missingAccess

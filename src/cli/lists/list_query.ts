@@ -23,7 +23,7 @@ export class ListQuery {
   readonly columns: Columns<never>
   /** Whether --all-vhosts applies, which extends a list of one virtual host to all. */
   readonly isAllVhosts: boolean
-  /** The value of --vhost, if it filters a list that spans all virtual hosts. */
+  /** For a cluster-wide list, such as `list_connections`: the value of --vhost, by which rmqctl filters the rows. */
   readonly vhostFilter: string | undefined
   /** The conditions of --match and --where. */
   readonly selection: Selection | undefined
@@ -62,7 +62,11 @@ export class ListQuery {
       throw new UsageError('--sort accepts one column')
   }
 
-  /** The response fields that the list reads. @param names the columns to print */
+  /**
+   * Returns the fields to request from the API: those needed to print, filter and sort the list.
+   *
+   * @param names the columns to print
+   */
   getRequiredFields(names: readonly string[]): string[] {
     const {columns, selection} = this
     const vhostColumn = this.vhostFilter === undefined ? undefined : columns.vhost

@@ -19,9 +19,15 @@ import {removeOclifVariables, withOclifVariables} from './config.js'
 export interface Scope {
   invocation: CommandInvocation
   context: Context
-  /** The connection of the command that runs this one, such as `batch`. Its settings and sockets are shared. */
+  /**
+   * The connection of the enclosing command, such as `batch`. The inner command reuses that connection's settings and
+   * sockets.
+   */
   parent?: Connection | undefined
-  /** For a line of a batch: the connection options of the `batch` command, both parsed and as typed. */
+  /**
+   * For a line of a batch: the connection flags given to `batch` itself, as parsed values (`flags`) and as words of argv
+   * (`args`).
+   */
   inherited?: {flags: ConnectionFlags; args: string[]}
   /**
    * A connection that the caller has prepared for this command, which then does not resolve the URL and credentials itself.
@@ -29,7 +35,7 @@ export interface Scope {
   connection?: Connection
 }
 
-/** The scope of each command, keyed by its argv array, because oclif passes only argv and `Config` to a command. */
+/** The `Scope` of each command, keyed by the identity of its argv array, because oclif gives a command only argv and `Config`. */
 const scopes = new WeakMap<string[], Scope>()
 
 function createArgv(scope: Scope): string[] {

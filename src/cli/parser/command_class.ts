@@ -14,7 +14,7 @@ export interface Runnable extends Command {
 /** Whether a command may change a broker or the configuration file. */
 export type Effect = 'read' | 'write'
 
-/** The static members of a command class that the parser and the runners read. `BaseCommand` documents them. */
+/** The static members of a command class that are read before the command is instantiated. `BaseCommand` documents them. */
 export interface CommandClass extends Omit<Command.Class, 'prototype'> {
   defaultFormatter: FormatterName
   supportsNagios?: boolean

@@ -181,7 +181,7 @@ const watchInterval = Flags.custom<number>({
   },
 })
 
-/** The --watch flag, which repeats a list or a report. */
+/** The --watch flag, which runs a command again every few seconds and refreshes its output, until interrupted. */
 export const watchFlag = {
   watch: withOptionalValue(
     watchInterval({
@@ -239,7 +239,7 @@ const flagsWithoutTable = new WeakMap<object, FlagInput>()
 /**
  * Returns all flags of a command, including the global ones. The result is cached.
  *
- * @param isTable adds the flags of the table formatter, which other formatters reject
+ * @param isTable whether to include `tableFlags`, which are valid only with the table formatter
  */
 export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
   const cache = isTable ? flagsWithTable : flagsWithoutTable
@@ -262,8 +262,8 @@ export function getCompatibleFlagDefinitions(Class: Omit<CommandDefinition, 'arg
 }
 
 /**
- * Returns the arguments that a command line takes. Where a command has --match and --where, they replace the first one,
- * a name.
+ * Returns the definitions of a command's positional arguments. If --match or --where selects the objects, as in
+ * `delete_queue --match ^tmp`, the first argument (the object's name) is left out.
  */
 export const getArgDefinitions = (Class: CommandDefinition, options: GivenFlags): ArgInput =>
   selectsObjects(Class, options) ? Object.fromEntries(Object.entries(Class.args).slice(1)) : Class.args

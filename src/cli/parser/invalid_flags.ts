@@ -78,7 +78,7 @@ const commandAdvice: Record<string, string> = {
   'add_user --tags': 'use set_user_tags afterwards',
 }
 
-/** Says what to write instead of an unknown flag, as a clause. */
+/** Returns advice for the error about an unknown flag, such as `did you mean --url?` or `<source> is an argument`. */
 function findFlagAdvice(spelling: string, {command}: Invocation, definitions: FlagDefinitions): string | undefined {
   const advice = commandAdvice[`${command?.entry.id} ${spelling}`]
   if (advice) return advice

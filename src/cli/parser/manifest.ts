@@ -24,7 +24,7 @@ export interface LoadedCommand extends Command {
   Class: CommandClass
 }
 
-/** Selects the commands of a tool. RabbitMQ's CLI tools lack those that only rmqctl has. */
+/** Collects the built-in commands from oclif's manifest. In compatibility mode, it omits those that exist only in rmqctl. */
 export function readManifest(config: Config, tool: Tool): Manifest {
   const commands = new Map<string, OclifCommand.Loadable>()
   for (const command of config.plugins.get(config.name)?.commands ?? []) {
@@ -66,7 +66,7 @@ export interface Lookup {
   /** The name of the command, also if there is no such command; '' if there are no more arguments. */
   name: string
   command?: Command
-  /** The arguments after the name. */
+  /** The positional arguments that follow the command's name. */
   rest: string[]
 }
 

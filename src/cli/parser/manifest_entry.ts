@@ -27,9 +27,12 @@ interface CommandStatics {
 export interface ManifestEntry extends CommandStatics {
   usage: string
   args: Record<string, {name: string; description: string; required?: boolean; multiple?: boolean}>
-  /** The flags that the command declares. A global flag is included only if the command lists it. */
+  /**
+   * The flags that the command's class declares. A global flag, such as --vhost, is included only if the class declares it
+   * too.
+   */
   flags: Record<string, ManifestFlag>
-  /** The columns that the command prints, or that its conditions refer to. */
+  /** The sorted names of the columns that the command can print, or can test with a flag such as --where. */
   columns: string[] | undefined
 }
 
@@ -45,7 +48,7 @@ export interface ManifestFlag {
   isExtension: boolean
 }
 
-/** Completes a command of `oclif.manifest.json` with its usage line and its defaults. */
+/** Converts a command of `oclif.manifest.json` for the help: adds a usage line, and appends default values to descriptions. */
 export function describeCommand(cached: Command.Cached): ManifestEntry {
   const statics = cached as Command.Cached & CommandStatics
   const columns = Object.keys(cached.columns ?? {}).sort()
@@ -88,7 +91,7 @@ function deriveUsage({id, args, flags}: Command.Cached): string {
   return [id.split(':').at(-1), ...flagUsages, ...argUsages].join(' ')
 }
 
-/** Appends a default to a description. */
+/** Appends `(default: VALUE)` to the help text of a flag or an argument, unless the text already names a default. */
 function withDefault(text = '', value: unknown): string {
   const isShown = ['string', 'number'].includes(typeof value) && value !== '' && !text.includes('(default')
   return isShown ? `${text} (default: ${value})` : text

@@ -54,7 +54,10 @@ export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArg
   })
 }
 
-/** Redacts a token such as `--password=…`. If the command takes a secret, an unknown flag is hidden entirely. */
+/**
+ * Redacts the value in a token such as `--password=…`. If the command takes a secret argument, an unknown flag is hidden
+ * entirely, since it may be a password that begins with a dash.
+ */
 function redactFlag(arg: string, knownFlags: ReadonlyMap<string, {name: string}>, takesSecret: boolean): string {
   const [flag = ''] = arg.split('=', 1)
   if (takesSecret && !knownFlags.has(flag) && arg.length > 2) return '****'
@@ -62,7 +65,7 @@ function redactFlag(arg: string, knownFlags: ReadonlyMap<string, {name: string}>
   return `${flag}=${redactSecrets(arg.slice(flag.length + 1), knownFlags.get(flag)?.name ?? flag)}`
 }
 
-/** Whether a redacted command line still shows a flag. */
+/** Whether the name of `flag` survives in the redacted command line, so that an error message may quote it. */
 export const isFlagVisible = (flag: string, redactedArgv: readonly string[]): boolean =>
   redactedArgv.some((arg) =>
     flag.startsWith('--') ? arg.split('=', 1)[0] === flag : /^-[^-]/.test(arg) && arg.includes(flag.slice(1)),

@@ -75,7 +75,10 @@ function printAccessAdvice(io: Io, error: ToolError, invocation: Invocation | un
     io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
 }
 
-/** Points out a misused global option, or the options that would select another broker after a failed connection. */
+/**
+ * Prints advice after an error: how to correct a misused global option, such as an unquoted --via, or, after a failed
+ * connection, how to select another broker.
+ */
 async function printOptionAdvice(
   context: Context,
   error: ToolError,

@@ -65,7 +65,10 @@ export function describeUsageError(stream: Output, error: UsageError, invocation
   ].join('\n')
 }
 
-/** Suggests a correction for unknown columns, or for a pattern in place of an argument. */
+/**
+ * Returns advice for a usage error, such as the column that a misspelt name may stand for, or to use --match if a positional
+ * argument looks like a pattern.
+ */
 function findAdvice(error: UsageError, {command, args}: Invocation): string | undefined {
   if (!command) return undefined
   const {flags, columns = []} = command.entry
@@ -128,11 +131,11 @@ function suggestQuotedVia({options, argv}: Invocation): string | undefined {
   return example ? `Put the whole template in quotes, as in --via ${shellQuote(example)}.` : undefined
 }
 
-/** Advice for any usage error, including an unknown command, whose cause may be a misused global option. */
+/** Returns advice if a usage error may come from one of two mistakes: an option after `help`, or --via without quotes. */
 export const findOptionAdvice = (invocation: Invocation): string | undefined =>
   suggestOptionsPage(invocation) ?? suggestQuotedVia(invocation)
 
-/** Advice for a failed connection, as lines. On first use, the URL of the broker may not be configured yet. */
+/** Returns lines of advice after a failed connection: to try a saved profile, to run `doctor`, or to set a URL if none is set. */
 export async function findConnectionAdvice(
   error: ToolError,
   context: Context,

@@ -54,7 +54,10 @@ function toFlagInput(options: Options, definitions: FlagInput): {argv: string[];
   return {argv, flags}
 }
 
-/** Undoes the escaping of a value. If oclif has split the value at a `delimiter`, only the first part has the prefix. */
+/**
+ * Removes the `escapePrefix` that has kept oclif from taking a value for a flag. The prefix may be absent: if oclif splits a
+ * value at a `delimiter`, only the first part has it.
+ */
 const removeEscapePrefix = (text: string) => (text.startsWith(escapePrefix) ? text.slice(escapePrefix.length) : text)
 
 function toArgInput(values: readonly string[], definitions: ArgInput): {argv: readonly string[]; args: ArgInput} {

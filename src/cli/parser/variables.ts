@@ -36,8 +36,8 @@ export const isDryRunByVariable = (Class: CommandClass, options: Options, env: N
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 
 /**
- * Prints `Dry run: nothing was changed.` after a write command or an extension, whose banner alone would suggest a real
- * change. In compatibility mode it prints nothing, like rabbitmqctl.
+ * Prints `Dry run: nothing was changed.`, because the banner alone would suggest a real change. This applies to commands
+ * that write or that exist only in rmqctl. In compatibility mode it prints nothing, like rabbitmqctl.
  */
 export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInvocation): void {
   const isReported = Class.effect === 'write' || Class.writesFile || entry.isExtension

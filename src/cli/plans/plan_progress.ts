@@ -6,7 +6,7 @@ import {describeItem} from '../../operations/definitions/load/naming.js'
 import type {Outcomes} from '../../operations/definitions/plan/outcomes.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 
-/** How long to measure before estimating the time left. An earlier estimate would be mostly noise. */
+/** How long to observe a plan's replacements of queues and exchanges before estimating the time left from their rate. */
 const minSampleMs = 3000
 
 /** Describes how far a plan has been applied, for the progress line. */

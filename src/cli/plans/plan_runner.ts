@@ -39,7 +39,7 @@ import {assertWritableFile, readDefinitionsText, writeDefinitionsText} from '../
 import {trustJournalFlag} from '../flags/trust_journal.js'
 import {PlanProgress} from './plan_progress.js'
 
-/** The flags of all commands that apply a plan. */
+/** The flags of the commands that compute and apply a set of changes to definitions (a plan), such as `apply`. */
 export const planFlags = {
   'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
   disconnect: Flags.boolean({
@@ -72,7 +72,10 @@ export const planExits = {
   partial: 'Only some changes were applied',
 }
 
-/** The flags that allow destructive changes, the file to save the old state to, and the file with the reviewed plan. */
+/**
+ * The flags that `PlanRunner` reads: those that allow destructive changes, such as --allow-data-loss; --undo-file, where the
+ * old definitions are saved; and --expect, a saved plan that the new plan must equal.
+ */
 export type PlanFlags = DataLossFlags &
   Partial<Record<RequiredFlag, boolean>> &
   Partial<Record<'undo-file' | 'expect', string | undefined>>
@@ -100,7 +103,8 @@ function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
 }
 
 /**
- * Checks that the undo file is new and writable. An existing file may be the only rollback for an earlier run.
+ * Checks that the path of --undo-file is writable and does not exist yet. An existing file may be the only way to roll back
+ * an earlier command.
  *
  * @throws ToolError (65)
  */
@@ -135,7 +139,11 @@ export class PlanRunner {
     return this.#progress.describe(this.#comparison?.plan.changes ?? [], this.#outcomes)
   }
 
-  /** Prints the plan and changes nothing. @throws whatever `apply` would before its first change */
+  /**
+   * Prints the plan for --dry-run, and changes nothing.
+   *
+   * @throws the errors that `apply` would throw before making its first change
+   */
   async preview(): Promise<void> {
     const reviewed = await this.#readReviewedPlan()
     const comparison = await this.show()
@@ -162,7 +170,8 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan without applying it. Prints the comparison's `notes`, except those that the previous call has printed.
+   * Computes the plan without applying it. Prints `Comparison.notes` to stderr, except those that the previous `plan` call
+   * had too.
    */
   async plan(options: AnalysisOptions = {}): Promise<Comparison> {
     const printedNotes = new Set(this.#comparison?.notes)
@@ -176,8 +185,9 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan for `apply`. With --allow-data-loss, it does not wait for the message counts that might rule out a
-   * risk of message loss, unless --expect is given, which compares the exact risks with those of a saved plan.
+   * Computes the plan that `apply` will carry out. Planning normally waits for current message counts, which may show that a
+   * change loses no messages. --allow-data-loss skips that wait, unless --expect needs the exact risks to compare them with
+   * a saved plan.
    */
   #planToApply(): Promise<Comparison> {
     const flags = this.#steps.getFlags()
@@ -271,8 +281,8 @@ export class PlanRunner {
   }
 
   /**
-   * Finishes the replacements that an interrupted command has left half done (`plan.recoveries`). It then computes a new
-   * plan, because the first one was made while messages and bindings were still in temporary queues.
+   * Finishes the replacements of queues and exchanges that an interrupted command has left half done (`plan.recoveries`). It
+   * then computes a new plan, because `initial` was computed while messages and bindings were still in temporary queues.
    *
    * @throws ToolError (3) if a replacement cannot be finished, or if the new plan needs a missing flag such as
    *   --allow-data-loss
@@ -302,7 +312,11 @@ export class PlanRunner {
     if (problem) throw new NothingChanged(problem)
   }
 
-  /** Reads the reviewed plan from the file that --expect names, if any. @throws ToolError (65) */
+  /**
+   * Reads the file of --expect, if given: a plan that the user has saved and reviewed, and that the new plan must equal.
+   *
+   * @throws ToolError (65)
+   */
   async #readReviewedPlan(): Promise<JsonObject | undefined> {
     const {expect} = this.#steps.getFlags()
     return expect === undefined ? undefined : parseReviewedPlan(await readDefinitionsText(this.#command.io, expect))
@@ -347,7 +361,10 @@ export class PlanRunner {
     throw refusal
   }
 
-  /** Returns the error for a plan that has an impossible change, or needs an option that the command line lacks. */
+  /**
+   * Returns the error that refuses a plan if rmqctl cannot make one of its changes (`Change.blocker`), or if a required flag
+   * such as --allow-data-loss is missing.
+   */
   #findRefusal(comparison: Comparison): NothingChanged | undefined {
     const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
     const blocker = comparison.plan.changes.find((change) => change.blocker !== undefined)?.blocker

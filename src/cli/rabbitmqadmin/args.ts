@@ -6,7 +6,7 @@ import {AdminUsageError} from './errors.js'
 import type {CommandSyntax} from './resources.js'
 import type {CommandSettings} from './session.js'
 
-/** The arguments of a command with their defaults, as sent to the broker. */
+/** The JSON body of a rabbitmqadmin request: the command's `name=value` arguments, plus the defaults of the omitted ones. */
 export type AdminRequestBody = Record<string, Json>
 
 /**

@@ -10,7 +10,7 @@ export interface AdminConfiguration {
   file: string | undefined
   /** The section of rabbitmqadmin's configuration file that --node selects. It is not the name of a RabbitMQ node. */
   node: string
-  /** The values in the section that `node` names. */
+  /** The settings in the section of rabbitmqadmin's configuration file that --node selects, before flags override them. */
   fileValues: AdminSettingValues
   /** The effective values: flags take precedence over the file. */
   values: AdminSettingValues

@@ -12,7 +12,10 @@ import type {AdminSettingValues} from './flags.js'
 
 export interface AdminConnection {
   client: HttpClient
-  /** The virtual host from rmqctl's settings, if they are in use and specify one. */
+  /**
+   * The virtual host from RMQCTL_VHOST or an rmqctl profile. It is set only if the broker's URL also comes from rmqctl's
+   * settings.
+   */
   vhost: string | undefined
   /** The value of --request-timeout, in seconds. */
   requestTimeout: number
@@ -57,7 +60,7 @@ function parseTimeout({request_timeout: text = '120'}: AdminSettingValues): numb
   throw new AdminCommandError(`The request timeout must be an integer number of seconds above 0, not ${text}.`)
 }
 
-/** Converts the flags and the configuration file to rmqctl's connection options. */
+/** Converts rabbitmqadmin's settings, from its flags and its configuration file, to rmqctl's connection options. */
 function toConnectionOptions(io: Io, {file = '', node, values}: AdminConfiguration) {
   if (!/\d/.test(values.port ?? '0')) throw new AdminCommandError(`The port must be a number, not '${values.port}'.`)
   const section = new Map(Object.entries({username: 'guest', password: 'guest', ...values}))
@@ -79,8 +82,8 @@ function stripUriPath(io: Io, uri: string): string {
 }
 
 /**
- * Resolves rmqctl's settings, with the credentials and TLS flags of rabbitmqadmin. Returns `undefined` if they have no
- * URL.
+ * Resolves the connection from rmqctl's variables and profiles, overridden by the credentials and TLS flags given to
+ * rabbitmqadmin. Returns `undefined` if neither RMQCTL_URL nor a profile supplies a URL.
  */
 async function resolveRmqctlSettings(
   {url: _, username: __, password: ___, ...tls}: ConnectionFlags,

@@ -9,7 +9,7 @@ import {
   UnknownOutcome,
 } from '../../lib/errors.js'
 
-/** A command that failed. */
+/** The failure of a rabbitmqadmin command. It is printed as `*** MESSAGE`, as in rabbitmqadmin v1. */
 export class AdminCommandError extends Error {
   override name = this.constructor.name
   readonly exitCode: number = exitCodes.failure

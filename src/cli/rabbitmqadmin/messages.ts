@@ -82,8 +82,8 @@ export async function getMessages(session: AdminSession, args: readonly string[]
 }
 
 /**
- * Gets and requeues messages. A requeue counts towards a quorum queue's delivery limit, so a temporary policy raises that
- * limit meanwhile. If that is refused, for example for lack of permission, the messages are still fetched, as in
+ * Gets and requeues messages. A requeue counts towards a quorum queue's delivery limit, so a temporary policy raises the
+ * limit meanwhile. If the policy cannot be set, for example for lack of permission, the messages are fetched anyway, as in
  * rabbitmqadmin v1.
  */
 async function peekRegardless(client: HttpClient, context: Context, queueRef: ResourceRef, request: FetchMessages) {
@@ -112,8 +112,9 @@ const withQueue = (messages: readonly JsonObject[], queue: string) =>
 type FetchMessages = () => Promise<JsonObject[]>
 
 /**
- * Saves removed messages to a file if printing them fails or is interrupted. Unlike `get_messages`, this does not read
- * them before removing them: scripts that share a queue rely on the single request to get each message once.
+ * Removes messages from a queue and prints them. If printing fails or is interrupted, they are saved to a recovery file. One
+ * request both reads and removes them, unlike in `get_messages`, because scripts that share a queue must never get the same
+ * message.
  */
 async function withRecoveryFile(
   context: Context,
@@ -153,8 +154,8 @@ async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promi
 }
 
 /**
- * Fetches a message and writes its payload to a file. Opens the file first, so that no message is removed from its queue
- * and then cannot be written. After a failure, the file is deleted only if it is new and empty.
+ * Fetches a message and writes its payload to a file. The file is opened first, so that an unwritable path fails before the
+ * message leaves its queue. After a failure, the file is deleted if this call has created it and it is still empty.
  */
 async function writePayload(path: string, fetchMessages: FetchMessages): Promise<JsonObject[]> {
   const throwWriteError = throwFileError(path, 'written')

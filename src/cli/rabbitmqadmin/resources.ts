@@ -93,7 +93,7 @@ export const getSyntax: CommandSyntax = {
 
 /** A resource that can be listed or shown. */
 export interface ListingSpec {
-  /** Whether `--vhost` selects the virtual host. */
+  /** Whether --vhost limits the list to one virtual host, as for queues. Otherwise the flag is ignored, as for users. */
   isVhostScoped?: boolean
   /** The default columns. If omitted, all columns are printed. */
   columns?: readonly string[]

@@ -5,10 +5,10 @@ import {type AdminConfiguration, isEnabled} from './configuration.js'
 import {openConnection} from './connection.js'
 import {AdminCommandError, translateError} from './errors.js'
 
-/** The settings that affect commands, as opposed to the connection. */
+/** The rabbitmqadmin settings that control what a command does and prints, such as --vhost and --format, not how it connects. */
 export interface CommandSettings {
   format: string
-  /** The virtual host, if one was specified. */
+  /** The virtual host that a flag or a setting specifies. If it is `undefined`, lists cover all virtual hosts. */
   vhost: string | undefined
   /**
    * The virtual host in which commands such as `declare` and `delete` act without --vhost: the setting `declare_vhost`, or
@@ -55,7 +55,7 @@ export class AdminSession {
     return new AdminSession(context, client, settings)
   }
 
-  /** The host in use, for messages. */
+  /** The host name in the URL of the management API, for the texts that rabbitmqadmin prints. */
   get host(): string {
     return new URL(this.client.url).hostname
   }

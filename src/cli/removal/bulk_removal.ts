@@ -170,7 +170,10 @@ export class BulkRemoval<R> {
 const formatExclusionNote = (count: number) =>
   count > 0 ? [`Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).`] : []
 
-/** Creates the error for failed removals. Its exit code is 3, unless all objects have failed with the same code. */
+/**
+ * Creates the error for a bulk removal with failures. If every removal has failed with the same exit code, the error has
+ * that code. Otherwise it has 3 (partial failure).
+ */
 function createFailureError(failed: readonly RemovalOutcome[], total: number, {one, many, done}: RemovalWording) {
   const [exit, ...others] = new Set(failed.map(({error}) => error?.exit))
   const [reason, ...otherReasons] = new Set(failed.map((outcome) => outcome.reason))

@@ -26,7 +26,10 @@ type Queue = queues.Queue
 
 const countColumns = /^(?:message(?:s|_bytes)|consumers)/
 
-/** Tells a user at a terminal which queue they may have meant, since the error of rabbitmqctl names none. */
+/**
+ * After a queue was not found, tells a user at a terminal which queue they may have meant. rabbitmqctl's error has no such
+ * hint.
+ */
 export async function suggestQueue(client: HttpClient, io: Io, vhost: string, name: string): Promise<void> {
   const error =
     io.stderr.isTTY && (await queues.notFoundErrorWithHint(client, vhost, name).catch(ignoreError(ToolError)))
@@ -55,8 +58,10 @@ function createLister(client: HttpClient, vhost: string, selection: Selection | 
 }
 
 /**
- * Waits until the lagging counts that the API reports in `columns` have caught up for the idle quorum queues in `periods`.
- * If a column comes from the management statistics, the wait is longer by `collectionDelayMs`.
+ * Waits until the API, whose counts lag, reports current values for the quorum queues that `periods` observes.
+ *
+ * @param columns the columns that --where tests. If one comes from the management statistics, the wait is longer by
+ *   `collectionDelayMs`.
  */
 async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: readonly string[]): Promise<void> {
   const current: string[] = [...totalFields, ...(session.canMonitor(await session.whoami(client)) ? ['consumers'] : [])]

@@ -20,8 +20,8 @@ export interface RemovalTargets<R> {
    */
   listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
   /**
-   * Returns a key, such as the queue type, by which the removals are sorted. `listNamed` gets only objects with the same key
-   * in one call, so that those that it cannot read do not force a full `list` for the others.
+   * Returns the group of an object, such as its queue type. Objects are removed group by group, and each call of `listNamed`
+   * covers one group. If `listNamed` cannot read a group, only that group needs the slower `list`.
    */
   groupOf?(item: R): string
   /**
@@ -33,7 +33,7 @@ export interface RemovalTargets<R> {
   remove(item: R, client: HttpClient): Promise<unknown>
   /** Whether a bulk removal skips the object even if --match and --where select it, as it does an exclusive queue. */
   isProtected?(item: R): boolean
-  /** Describes what would be lost with these objects, as a sentence. */
+  /** Describes the data that removing these objects would destroy, such as `2 of them hold 30 messages.` */
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
   /**
    * Fetches further state of the selected objects, such as the Raft state of quorum queues, before `findBlocker` is called.
@@ -45,7 +45,10 @@ export interface RemovalTargets<R> {
    * @returns whether the objects must be listed again before any is removed
    */
   settle?(): Promise<boolean>
-  /** Explains why the flags do not allow removing these objects, as a sentence. */
+  /**
+   * Returns a sentence that says why removing these objects needs a further flag, such as --allow-data-loss for queues with
+   * stale message counts; `undefined` if they may be removed.
+   */
   findBlocker?(items: readonly R[]): string | undefined
 }
 
@@ -53,9 +56,9 @@ export interface RemovalTargets<R> {
 export interface SelectionSnapshot<R> {
   /** When the listing began, as returned by `clock.now()`. */
   takenAt: number
-  /** Whether only the objects with the requested names were read. */
+  /** Whether the snapshot covers only the names passed to `SnapshotSource.take`, instead of a full listing. */
   isPartial: boolean
-  /** The names of the objects that were found. */
+  /** The names of all objects that were read, whether or not --match and --where select them. */
   names: ReadonlySet<string>
   /** The objects to remove, by name. */
   selected: ReadonlyMap<string, R>
@@ -80,9 +83,13 @@ export class RemovalSkipped extends Error {}
 
 /** Lists the objects again during a bulk removal, to check that they still match. */
 interface SnapshotSource<R> {
-  /** Reads the objects again, and applies --match and --where. @param names the objects that must be read; by default, all */
+  /**
+   * Reads the current state of the objects, such as the queues of a virtual host, and applies --match and --where.
+   *
+   * @param names the objects that the snapshot must cover; by default, all
+   */
   take(names?: readonly string[]): Promise<SelectionSnapshot<R>>
-  /** Whether the conditions test only the name, so that an object cannot stop matching. */
+  /** Whether --match and --where test only the name, so that a selected object cannot stop matching before it is removed. */
   isByName: boolean
 }
 
@@ -107,7 +114,7 @@ export async function removeWithRevalidation<R>(
   const outcomes: RemovalOutcome[] = []
   let snapshot = (await targets.settle?.()) ? await source.take() : initial
   let hasBeenSlow = false
-  /** The names that the current round re-reads one by one and then removes; `undefined` if the round uses a full listing. */
+  /** The names of the next objects to remove, if only they are read again; `undefined` if all objects are listed again. */
   let scope: string[] | undefined
   const refresh = async () => {
     snapshot = await source.take(scope)
@@ -140,7 +147,10 @@ export async function removeWithRevalidation<R>(
   return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/** Whether a listing that began `ageMs` ago would exceed `maxSnapshotAgeMs` before `minRoundMs` of removals have passed. */
+/**
+ * Whether a listing of objects that began `ageMs` ago is too old for a round of removals. A round lasts at least
+ * `minRoundMs`, and must end before the listing is `maxSnapshotAgeMs` old.
+ */
 const isSlow = (ageMs: number) => ageMs + minRoundMs > maxSnapshotAgeMs
 
 /**
@@ -177,7 +187,7 @@ async function toOutcome(removal: Promise<void>): Promise<Omit<RemovalOutcome, '
   }
 }
 
-/** Converts a ToolError to a failed outcome. Any other error is a bug, and is rethrown. */
+/** Converts a ToolError from removing an object to a failed `RemovalOutcome`. Any other error is a bug, and is rethrown. */
 function toFailure(error: unknown): Omit<RemovalOutcome, 'name'> {
   if (!(error instanceof ToolError)) throw error
   return {result: 'failed', reason: describeFailure(error), error}

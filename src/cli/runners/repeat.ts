@@ -21,7 +21,8 @@ export function isRepeatable({id, Class}: LoadedCommand): boolean {
 }
 
 /**
- * Repeats a command until it passes. All attempts use the cluster and the credentials of `parent`.
+ * Repeats a command until it succeeds, for `rmqctl await`. All attempts share `scope.parent`, the connection of `await`
+ * itself.
  *
  * @param seconds the timeout
  * @param onRetry receives the reason for each retry
@@ -59,7 +60,12 @@ export async function repeatUntilPassed(
   }
 }
 
-/** Runs the command once, with its output captured. @throws the command's error, unless a later attempt may succeed */
+/**
+ * Runs the command that `rmqctl await` repeats once, and captures its output. A transient error or a missing object is
+ * returned as `failure`, since a later attempt may succeed.
+ *
+ * @throws any other error of the command
+ */
 async function attempt({invocation, context, parent}: Scope & {parent: Connection}, deadline: number) {
   const remainingSeconds = Math.max(1, Math.ceil((deadline - clock.now()) / 1000))
   const options = new Map([...invocation.options, ['timeout', [`${remainingSeconds}`]]])

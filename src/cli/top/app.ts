@@ -19,7 +19,7 @@ export class TopApp implements ScreenListener {
   #refreshStatus: Omit<RefreshStatus, 'seconds'> = {}
   #timer: NodeJS.Timeout | undefined
   #isFetching = false
-  /** Whether the view state has changed since the request in flight was sent. */
+  /** Whether the user has changed the view, such as its sort order, during the current refresh, so that another is needed. */
   #isStale = false
   #quit = () => {}
   #fail = (_error: Error) => {}

@@ -49,8 +49,9 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
 }
 
 /**
- * Corrects the cluster's message totals with the more recent counts of `queues`. If these are all queues of the cluster,
- * their sum replaces each total. Otherwise a total is only raised to that sum.
+ * Corrects the cluster's totals of ready and unacknowledged messages, which lag, with the more recent counts of `queues`. If
+ * `queues` has every queue of the cluster, each total becomes the sum of their counts. Otherwise it becomes at least that
+ * sum.
  */
 function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[]): ClusterTotals {
   const queueTotals = {...totals.queue_totals}
@@ -94,8 +95,8 @@ function includeSelectedQueue(queues: MonitoredQueue[], viewState: TopViewState)
 }
 
 /**
- * Returns the seconds between refreshes: the configured interval or, to limit the load on the broker, ten times the
- * time that it has spent on the last refresh (up to 30 seconds), whichever is longer.
+ * Returns the seconds between refreshes of `top`, normally `seconds`. To limit the load on a slow broker, the interval is
+ * raised to ten times the broker's time for the last refresh (`busyMs`), but never raised above 30 seconds.
  */
 export const getRefreshInterval = ({busyMs}: Pick<TopSnapshot, 'busyMs'>, {seconds}: {seconds: number}): number =>
   Math.max(seconds, Math.min(30, Math.ceil(busyMs / 100)))

@@ -8,11 +8,11 @@ export interface TopSnapshot {
   totals: ClusterTotals
   nodes: MonitoredNode[]
   queues: MonitoredQueue[]
-  /** The total number of matching queues. */
+  /** The number of queues that match the virtual host and the name filter, including those that do not fit on the screen. */
   queueCount: number
   /** The virtual host of the queues and connections; `undefined` for all. */
   vhost?: string | undefined
-  /** The busiest connections; `undefined` unless the connections view was shown. */
+  /** The busiest client connections. They are fetched only while `top` shows the connections view. */
   connections?: MonitoredConnection[] | undefined
   vhosts: string[]
   /** Explains why the list of queues is empty. */
@@ -95,7 +95,10 @@ export function applyKey(viewState: TopViewState, key: string, snapshot: TopSnap
   return {...viewState, ...applyShortcut(viewState, key)}
 }
 
-/** Returns the virtual hosts that match the filter. `undefined` stands for all virtual hosts. */
+/**
+ * Returns the entries of the virtual host picker that contain the typed text. The entry `undefined` means "all virtual
+ * hosts".
+ */
 export const listVhostOptions = ({vhostFilter: text}: TopViewState, {vhosts}: TopSnapshot): (string | undefined)[] => [
   ...(text === '' ? [undefined] : []),
   ...vhosts.filter((name) => name.toLowerCase().includes(text.toLowerCase())),

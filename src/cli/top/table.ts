@@ -12,7 +12,10 @@ export interface ScreenColumn<T> {
   expands?: boolean
   /** The narrowest screen, in characters, on which the column is shown. */
   minScreenWidth?: number
-  /** Whether the column tells rows of the same name apart. While the column is hidden, its text is appended to such names. */
+  /**
+   * Whether the column distinguishes rows that have the same name, as VHOST does for queues. If the screen is too narrow for
+   * the column, its text is appended to the duplicate names.
+   */
   isQualifier?: boolean
   text(item: T): string
   style?(item: T): TextStyle | undefined

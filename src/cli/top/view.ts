@@ -14,7 +14,7 @@ export interface RefreshStatus {
   seconds: number
   /** The current outage: why requests fail, and since when. */
   outage?: {reason: string; since: Date} | undefined
-  /** The most recent outage that has ended. */
+  /** The last period in which the broker did not respond to `top`, once it responds again. */
   lastOutage?: {from: Date; to: Date} | undefined
 }
 
@@ -32,7 +32,7 @@ function formatAlarms(node: MonitoredNode): string {
   return alarms.filter(Boolean).join(' ')
 }
 
-/** The number of screen rows that are not available for queues. */
+/** The screen rows that `top` needs for everything but the rows of its table, such as the header and the key hints. */
 export const reservedRows = 9
 
 /** Draws the whole screen of `top`. */
@@ -118,8 +118,8 @@ function formatMetrics(title: string, {columns}: Viewport, metrics: readonly [nu
 }
 
 /**
- * Returns the increase of a counter between consecutive samples. The broker reports 0 for samples that it no longer
- * retains.
+ * Returns the increases of a counter between consecutive samples. An increase from 0 is ignored, because the broker also
+ * reports 0 for samples that it no longer retains.
  */
 const toDeltas = (samples: readonly number[]): number[] =>
   samples.slice(1).map((sample, index) => Math.max(0, sample - (samples[index] || sample)))

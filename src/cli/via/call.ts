@@ -22,7 +22,7 @@ export interface ViaCallOptions {
   invocation: CommandInvocation
   /** The parsed arguments, in their order. */
   argValues: readonly unknown[]
-  /** The flags of the command line, without values from the settings or the broker. */
+  /** The flags as given on the command line, before defaults are filled in from the environment, the profile or the broker. */
   flags: ConnectionFlags & {formatter?: string | undefined}
   readsStdin: boolean
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
@@ -39,7 +39,8 @@ export interface ViaCallOptions {
 /**
  * Builds the call of the node's CLI tool for a command line.
  *
- * @throws ToolError if `--via` is not configured, or if the tool cannot run the command or may reach another broker
+ * @throws ToolError if --via is not configured, if the tool cannot run the command, or if the default node of a local tool
+ *   may not be the broker at rmqctl's URL
  */
 export async function planViaCall(context: Context, options: ViaCallOptions): Promise<ViaCall> {
   const {invocation, flags, readsStdin, reason} = options
@@ -76,9 +77,9 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
 }
 
 /**
- * Checks that the default node of the local CLI tool is the intended broker.
+ * For `--via local` without --node: checks that the CLI tool's default node is the broker at rmqctl's management URL.
  *
- * @throws NodeNameRequired if a local tool without --node may act on another broker than the one at the URL
+ * @throws NodeNameRequired if the default node may belong to another broker on this machine
  */
 async function checkDefaultNode(context: Context, {invocation, flags, isFallback}: ViaCallOptions, source: string) {
   if (invocation.options.get('dry-run') === true) return
@@ -123,8 +124,8 @@ async function suggestVia(context: Context, flags: ConnectionFlags, tool: string
 }
 
 /**
- * Replaces each `@FILE` argument with its JSON, since the node's tool does not know that syntax. It adds --quiet, because
- * the tool's banner would print the JSON.
+ * Replaces each `@FILE` argument with the file's JSON, since the node's CLI tool does not know that syntax. It then adds
+ * --quiet, because the tool's banner would print the JSON, including any secrets.
  */
 function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
   if (!argValues.some(isJsonFile)) return invocation
@@ -160,11 +161,11 @@ interface Token {
 }
 
 interface CommandLineOptions {
-  /** The name or the path of the tool. */
+  /** The name of RabbitMQ's CLI tool, such as `rabbitmqctl`, or its path for `--via local`. */
   program: string
   /** The index of the positional argument that holds a secret, such as the password of `add_user`; -1 if there is none. */
   secretIndex: number
-  /** Whether the tool reads rmqctl's stdin. */
+  /** Whether the node's CLI tool needs rmqctl's standard input, for example to read a password. */
   readsStdin: boolean
   /**
    * Extra flags by which the program of --via, if it turns out to be rmqctl again, detects the loop; see `listMarkerFlags`.

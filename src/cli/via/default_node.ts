@@ -1,6 +1,6 @@
 /**
- * Checks that the default node of RabbitMQ's local CLI tools is the broker at the URL. A machine can have several, such as
- * one from a package and one in a container.
+ * Checks that the node that RabbitMQ's local CLI tools use without -n is the broker at rmqctl's management URL. A machine
+ * can run several brokers, such as one from a package and one in a container.
  */
 
 import {once} from 'node:events'
@@ -28,7 +28,10 @@ export class NodeNameRequired extends ToolError {
 }
 
 interface DefaultNodeOptions {
-  /** The loopback URLs of the management API. */
+  /**
+   * The management URLs that rmqctl uses on this machine. The CLI tool's default node should listen on the port of one of
+   * them.
+   */
   urls: readonly URL[]
   /** The options that the tool needs to reach its node, such as `--longnames`. */
   toolFlags: readonly string[]

@@ -8,14 +8,14 @@ import {listAncestorNames} from '../../lib/processes.js'
 
 const processTitle = 'rmqctl --via'
 /**
- * The variable that counts nested `via` calls. Its name has a leading underscore, because `RMQCTL_…` variables are not
- * passed to other programs.
+ * The environment variable that counts how often rmqctl has started itself through --via, to detect a loop. Its name has a
+ * leading underscore, because rmqctl does not pass `RMQCTL_…` variables to the programs that it starts.
  */
 const depthVariable = '_RMQCTL_VIA_DEPTH'
 
 /**
- * Returns the options that mark a command line as started by --via. They have no effect on the real tool, and are repeated
- * to tell them from those of a user or a wrapper script.
+ * Returns the flags that mark a command line as started by --via: `--script-name=TOOL` twice, since a user or a wrapper
+ * script would pass it only once. They have no effect on RabbitMQ's own tool.
  */
 const toMarkerFlags = (tool: string) => [`--script-name=${tool}`, `--script-name=${tool}`]
 
@@ -47,8 +47,8 @@ export async function whileDelegating<T>(
 
 /**
  * Returns the flags to add to a --via command line, so that the started program can detect a loop if it is rmqctl again.
- * There are none unless this rmqctl may itself be part of a loop that `countDelegations` cannot see: it runs in an ssh
- * session and uses ssh again, or SUDO_COMMAND is set although no sudo is visible among its ancestor processes.
+ * They are needed only in two cases, in which `countDelegations` would miss a loop: rmqctl runs in an ssh session and uses
+ * ssh again, or SUDO_COMMAND is set although no ancestor process is visibly sudo. Otherwise the result is empty.
  */
 export function listMarkerFlags(env: NodeJS.ProcessEnv, tool: string, usesSsh: boolean): string[] {
   const ancestors = listAncestorNames()

@@ -6,7 +6,10 @@ import {ToolError} from '../../lib/errors.js'
 /** The file names of rmqctl's entry points: in the npm package, and in the packages that include Node.js. */
 const entryPoints = ['run.cjs', 'rmqctl']
 
-/** The largest file that is examined as a possible wrapper script for rmqctl. */
+/**
+ * The size up to which a program in PATH, such as `rabbitmqctl`, is read to see whether it is only a script that calls
+ * rmqctl.
+ */
 const maxWrapperBytes = 1024
 
 /**
@@ -18,10 +21,10 @@ export const listLocalTools = (env: NodeJS.ProcessEnv, tool: string): string[] =
   listExecutables(env, tool).filter((path) => !isRmqctl(path))
 
 /**
- * Returns the path of the tool that `--via local` runs.
+ * Returns the path of RabbitMQ's own CLI tool, such as `rabbitmqctl`, for `--via local`.
  *
- * @param source the setting that has the value `local`
- * @throws ToolError (69) if PATH has none
+ * @param source where `local` was set, such as `--via` or `RMQCTL_VIA`, for the error message
+ * @throws ToolError (69) if the tool is not in PATH
  */
 export function getLocalTool(env: NodeJS.ProcessEnv, tool: string, source: string): string {
   const [path] = listLocalTools(env, tool)

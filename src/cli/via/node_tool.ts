@@ -41,17 +41,17 @@ export class NodeTool {
   }
 
   /**
-   * Whether `via` is set explicitly, which `prefer` requires. --kubernetes alone also reaches the node's CLI tool, but is
-   * used only for commands that would otherwise fail, since many users lack the permission for `kubectl exec`.
+   * Whether --via, RMQCTL_VIA or the profile sets `via`. Only then does `prefer` use the node's CLI tool for a command that
+   * the API can partly serve. --kubernetes alone does not count, since many users lack the permission for `kubectl exec`.
    */
   get #hasVia(): boolean {
     return this.fallbackFor?.settings.via !== undefined
   }
 
   /**
-   * Whether the node's CLI tool may run the command after the API has denied access: only in compatibility mode, and if
-   * `via` is meant for the broker at the URL. A script written for rabbitmqctl, which needs no login, may lock rmqctl out by
-   * changing the password or permissions of the user that rmqctl logs in as.
+   * Whether the node's CLI tool may run the command after the API has denied access. This requires compatibility mode, and a
+   * `via` setting presumed to reach the same broker as the API URL (`belongsToUrl`). It keeps a rabbitmqctl script working
+   * after the script has changed the password or permissions of the user that rmqctl logs in as.
    */
   get #mayBypassLogin(): boolean {
     return (
@@ -104,8 +104,9 @@ export class NodeTool {
   }
 
   /**
-   * Hands the command to the node's CLI tool if --via reaches it, and otherwise warns of the API's limitation.
+   * Hands the command to the node's CLI tool if `via` is set and the tool can run it. Otherwise it prints a warning.
    *
+   * @param limitation completes "the management API …", such as `has no process IDs`
    * @param outcome the end of the warning, such as `; printed empty`
    */
   async preferOrWarn(limitation: string, outcome = ''): Promise<void> {
@@ -114,8 +115,8 @@ export class NodeTool {
   }
 
   /**
-   * Tests the API with one request while the tool can still take over: before the command prints, reads or changes
-   * anything.
+   * If `via` is set, tests the API with one request. Call it before the command prints, reads stdin or changes anything, so
+   * that the node's CLI tool can still run the whole command if the API is unreachable.
    */
   async assertApiResponds(): Promise<void> {
     if (!this.fallbackFor || !this.#hasVia) return
@@ -151,8 +152,10 @@ export class NodeTool {
   }
 
   /**
-   * Describes how the API has denied access, as the reason for falling back to the node's CLI tool. Returns `undefined` if
-   * `error` is no denial, if `#mayBypassLogin` is false, or if the tool needs stdin, which the command may have consumed.
+   * Describes how the API has denied access, as the reason for falling back to the node's CLI tool.
+   *
+   * @returns `undefined` to rule out the fallback: if `error` is not a denial of access, if `#mayBypassLogin` is false, or
+   *   if the tool needs standard input that rmqctl may already have read
    */
   async #describeDenial(error: unknown): Promise<string | undefined> {
     if (!this.#mayBypassLogin || !this.fallbackFor?.isOpen) return undefined
@@ -162,8 +165,8 @@ export class NodeTool {
   }
 
   /**
-   * Builds the tool's command line for a fallback. Returns `undefined` if the tool cannot run the command, or if the
-   * command has already made a change.
+   * Builds the call of the node's CLI tool for a command that the API cannot serve. Returns `undefined` if the tool cannot
+   * run the command, or if rmqctl has already sent a write, which the tool would repeat.
    */
   async #planFallback(reason: string): Promise<ViaCall | undefined> {
     const connection = this.fallbackFor

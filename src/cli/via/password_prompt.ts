@@ -3,7 +3,10 @@ import type {Io} from '../../output/io.js'
 /** The lines with which rabbitmqctl asks for a password that is not among its arguments (3.10.8 to 4.3.6). */
 const promptPattern = /^(Password|Hashed and salted password): \r?\n$/
 
-/** Passes on the stdout of rabbitmqctl line by line, without its prompt for a password that the user gave as an argument. */
+/**
+ * Copies the stdout of rabbitmqctl line by line, except for its `Password:` prompt. The prompt appears only because rmqctl
+ * has moved the user's password argument to the tool's stdin.
+ */
 export async function printWithoutPrompt(io: Io, chunks: AsyncIterable<Buffer>): Promise<void> {
   let pending = Buffer.alloc(0)
   for await (const chunk of chunks) {

@@ -20,11 +20,14 @@ export interface ViaCall {
   redactedArgv: string[]
   /** A secret argument, as a line for the tool's stdin. */
   stdin?: string | undefined
-  /** The setting that specifies how to reach the tool, such as `--via`. */
+  /** Where `via` was set, such as `--via` or `RMQCTL_VIA`, for error messages. */
   source: string
-  /** Whether the command line is only printed, for --dry-run. In compatibility mode, the tool does the dry run. */
+  /**
+   * Whether to print the command line instead of running it, for --dry-run. It is false in compatibility mode, where
+   * --dry-run is passed on to the node's CLI tool.
+   */
   isPreview: boolean
-  /** Whether the tool reads rmqctl's stdin. */
+  /** Whether the node's CLI tool needs rmqctl's standard input, for example to read a password. */
   readsStdin: boolean
 }
 

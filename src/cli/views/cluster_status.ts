@@ -40,7 +40,7 @@ export class ClusterReport {
     this.#reportsCpuCores = supports(status.rabbitmq_version, 'cliCpuCores')
   }
 
-  /** The values that the API does not report, as phrases for a warning. */
+  /** What `cluster_status` lacks, as phrases that complete the warning "the management API does not report …". */
   get unreported(): string[] {
     const withoutErlang = getNames(this.#runningNodes.filter(({versions}) => versions.erlang_version === ''))
     return [
@@ -50,8 +50,8 @@ export class ClusterReport {
   }
 
   /**
-   * The values that the API does not report and that may hide a problem, such as network partitions, as phrases for a
-   * warning.
+   * The entries of `unreported` whose absence may hide a problem in the cluster, such as
+   * `the network partitions of rabbit@mq2`.
    */
   get unreportedHealth(): string[] {
     const withoutStatus = getNames(this.#runningNodes.filter(({maintenance}) => maintenance === unknownStatus))

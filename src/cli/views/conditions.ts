@@ -12,7 +12,7 @@ export interface Condition {
   column: string
   /** Whether the condition compares its column with a number, as `messages<=1000` does. */
   isNumeric: boolean
-  /** The inclusive bounds that `>=`, `<=` and `=` set. */
+  /** The lowest and highest accepted number: `messages>=5` sets `min`, `messages<=5` sets `max`, and `messages=5` sets both. */
   min?: number | undefined
   max?: number | undefined
   /** Returns a clause that explains why the value violates the condition, or `undefined` if it satisfies it. */

@@ -18,7 +18,7 @@ export async function rebalanceAndPrint({client, printer, node}: ConnectedComman
   await printer.printValue(await node.wrapResult(toLeaderTerms(toLeaderRows(await rebalance(client, type)), version)))
 }
 
-/** Converts the leader counts to one row for each node. The column for streams is omitted if there are none. */
+/** Returns one row for each node, with its number of queue leaders by queue type. The stream column is omitted if it is all 0. */
 function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
   const types = Object.keys(leaderCounts[0]?.counts ?? {}).filter(
     (type) => type !== 'stream' || leaderCounts.some(({counts}) => counts[type]),

@@ -9,7 +9,10 @@ type Shovel = shovels.Shovel
 /** A shovel or a federation link. The set of fields varies between links. */
 type LinkRecord = Record<string, Term>
 
-/** What a terminal shows of a shovel or a federation link by default. All fields would take 200 columns. */
+/**
+ * The default columns of a list of shovels or federation links on a terminal. With all fields, it would be 200 characters
+ * wide.
+ */
 const summaryFields = [
   ...['vhost', 'name', 'upstream', 'state', 'status', 'exchange', 'queue'],
   ...['source', 'destination'].flatMap((side) => [`${side}_queue`, `${side}_exchange`, `${side}_address`]),
@@ -30,7 +33,11 @@ export function toLinkRows(links: readonly LinkRecord[], format: FormatterName):
   return links.map((link) => names.map((name) => [name, link[name] ?? null]))
 }
 
-/** Formats the note that a user without the administrator tag may not see all links. @param noun such as `shovels` */
+/**
+ * Formats the note that a list of shovels or federation links covers only the virtual hosts in which `user` has permissions.
+ *
+ * @param noun such as `shovels`
+ */
 export const formatPermissionNote = (user: string, noun: string) =>
   `Note: the list includes only ${noun} of virtual hosts that user '${user}' has permissions on.`
 

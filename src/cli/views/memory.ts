@@ -30,7 +30,7 @@ export function toMemoryReport({total, strategy: _, ...bytesByCategory}: MemoryB
     text: lines.join(''),
     object: new TermMap(usages),
     term: atomPairs(usages),
-    /** The categories as one table row, sorted by column name in descending order. */
+    /** The memory breakdown as one table row, with a column for each category, in reverse alphabetical order. */
     row: cells.sort(([a], [b]) => compareBytes(b, a)),
   }
 }

@@ -57,7 +57,8 @@ export const truncatePayload = (message: ReceivedMessage, bytes: number): Receiv
 })
 
 /**
- * After fetching and requeueing messages, rmqctl warns if one has fewer requeues than this left before its delivery limit.
+ * rmqctl warns if a message that it has read and requeued is fewer than this many requeues away from the queue's delivery
+ * limit.
  */
 const fewRequeues = 6
 
@@ -65,7 +66,8 @@ const fewRequeues = 6
  * Warns if a peek (fetching and requeueing) has brought messages close to the queue's delivery limit, and saves those now
  * past the limit to a recovery file. Call it before printing the messages, because rmqctl may exit while it prints.
  *
- * @param peeked the fetched messages, which must have their whole payloads if the queue may drop them
+ * @param peeked the fetched messages. If they may exceed the limit, their payloads must not be truncated, since they are
+ *   saved.
  * @returns the messages past the limit as JSON Lines; `undefined` if there are none, or if a dead-letter queue receives them
  */
 export async function reportPeek(

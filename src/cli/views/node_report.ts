@@ -8,9 +8,9 @@ import {escapeForTerminal} from '../../output/terminal.js'
 export interface NodeReport {
   /** The report as human-readable text. */
   sections: Section[]
-  /** The report for JSON and YAML. */
+  /** The status of the node or cluster as `--formatter json` and `--formatter yaml` print it. */
   object: Term
-  /** The report for the `erlang` formatter. */
+  /** The status of the node or cluster as `--formatter erlang` prints it. */
   term: Term
   /** The values missing from the report, as phrases that complete "the management API does not report …". */
   unreported: string[]
@@ -53,7 +53,10 @@ function printInteractive(io: Io, sections: readonly Section[]): void {
     io.warn('', `Not reported by the management API: ${missing.join(', ')}. Use --via to query the node directly.`)
 }
 
-/** Returns a line without its last value if that value is unknown, such as `OS` for `OS: unknown`. */
+/**
+ * Returns the label of a status line whose last value is unknown, such as `OS` for `OS: unknown`; `undefined` for other
+ * lines.
+ */
 function findMissingLabel(line: Line): string | undefined {
   if (typeof line === 'string') return undefined
   const last = line.at(-1)

@@ -60,7 +60,7 @@ function toPluginMap({name, isExplicit, version, description}: Plugin, detail: P
 
 export type PluginAction = 'enable' | 'disable' | 'set'
 
-/** The result of a command that had no plugin to change. */
+/** The result of `rabbitmq-plugins enable`, `disable` or `set` if the plugins were already in the requested state. */
 interface UnchangedPlugins {
   action: PluginAction
   /** The names of the explicitly and implicitly enabled plugins. */

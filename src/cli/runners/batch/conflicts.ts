@@ -4,7 +4,7 @@
  * track. For example, one line may grant the permission that the next needs to delete a queue.
  */
 
-/** The objects that a command changes or depends on. */
+/** The broker objects that one line of a batch changes or depends on. They decide which lines may run at the same time. */
 export interface LineAccess {
   /**
    * The category of objects that the command changes, such as `users` or `queues`. Only commands of one category may run at
@@ -12,13 +12,19 @@ export interface LineAccess {
    */
   group?: string
   changes: readonly string[]
-  /** Objects that must exist, and that no other command may change at the same time. */
+  /**
+   * The objects that the batch line needs but does not change, such as the user in `set_permissions`. No other line may
+   * change them at the same time.
+   */
   dependencies: readonly string[]
-  /** Whether the command can remove an object, a right or messages, so that it must not run if an earlier line fails. */
+  /**
+   * Whether the batch line may remove an object, a permission or messages. In a batch that stops at the first failure, such
+   * a line waits until all earlier lines have succeeded.
+   */
   isRemoval?: boolean
 }
 
-/** Derives what a command touches from its virtual host and its first argument. */
+/** Returns the objects that a batch line changes or depends on, given the line's virtual host and its first argument. */
 type Rule = (vhost: string, name: string | undefined) => LineAccess
 
 const key = (...parts: readonly (string | undefined)[]) => JSON.stringify(parts)
@@ -32,19 +38,19 @@ const permissions: Rule = (vhost, name) => ({
 const namedVhost: Rule = (_, name) => changeOf('vhosts', key(name))
 const currentVhost: Rule = (vhost) => changeOf('vhosts', key(vhost))
 /**
- * The rule for `delete_vhost`. It never runs at the same time as `add_vhost`, which may need the room that the deletion
- * makes below the limit on virtual hosts.
+ * Gives `delete_vhost` a `LineAccess.group` of its own, so that a batch never runs it at the same time as `add_vhost`. On a
+ * broker at its limit of virtual hosts, `add_vhost` succeeds only after the deletion.
  */
 const deletedVhost: Rule = (_, name) => changeOf('deleted vhosts', key(name))
 /**
- * The rule for policy commands, which run in order within a virtual host: a queue that loses its policy gets the next
- * matching one at once, which may drop messages.
+ * Makes the policy commands of a batch run one at a time within a virtual host. Their order matters: a queue whose policy is
+ * cleared at once gets the next matching policy, whose limits may drop messages.
  */
 const policies: Rule = (vhost) => changeOf('policies', key(vhost))
 const queue: Rule = (vhost, name) => changeOf('queues', key(vhost, name))
 const globalParameter: Rule = (_, name) => changeOf('global parameters', key(name))
 
-/** The rule for each command that touches only the objects that it names, and so may run in parallel with others. */
+/** The commands that a batch may run in parallel, each with the function that returns the objects it changes or depends on. */
 const rules: Readonly<Record<string, Rule>> = {
   add_user: user,
   change_password: user,
@@ -86,8 +92,8 @@ export function getLineAccess(id: string, vhost: string, [name, ...values]: read
 }
 
 /**
- * Whether a write command in a batch may remove an object, a right or messages. All are assumed to, except the `add_…`
- * commands and a `set_permissions` that grants something. For example, `set_policy` can drop messages.
+ * Whether a write command in a batch may remove an object, a permission or messages. Only the `add_…` commands and a
+ * `set_permissions` that grants something are known not to. Even `set_policy` may, since a length limit drops messages.
  */
 function mayRemove(id: string, values: readonly string[]): boolean {
   if (id === 'set_permissions') return values.every((pattern) => pattern === '' || pattern === '^$')
@@ -95,9 +101,9 @@ function mayRemove(id: string, values: readonly string[]): boolean {
 }
 
 /**
- * Returns `unrestrictedAccess`, so that a batch line runs alone, if the line changes the user that the batch logs in as, or
- * if it removes something and the batch stops at the first failure: a removal must not start while an earlier line may still
- * fail. Otherwise it returns `access`.
+ * Returns `access`, or in two cases `unrestrictedAccess`, which makes a batch line run alone. One is a line that changes the
+ * user that the batch logs in as. The other is a removal in a batch that stops at the first failure, since the removal must
+ * not start while an earlier line may still fail.
  */
 export function restrictAccess(
   access: LineAccess,
@@ -107,7 +113,7 @@ export function restrictAccess(
   return changesLogin || (access.isRemoval && !batch.keepsGoing) ? unrestrictedAccess : access
 }
 
-/** Whether two commands must keep their order. */
+/** Whether two lines of a batch must run one after the other, instead of at the same time. */
 export const isConflicting = (one: LineAccess, other: LineAccess): boolean =>
   one.group === undefined || one.group !== other.group || affects(one, other) || affects(other, one)
 

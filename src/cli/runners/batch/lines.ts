@@ -36,7 +36,7 @@ function splitLine(line: string): string[] | string {
   return problem ?? args.map((lexemes) => lexemes.map(unquote).join(''))
 }
 
-/** Returns the lexemes of each argument of a line, up to a comment. */
+/** Splits a batch line into arguments, up to a `#` comment. Each is a list of its quoted and plain parts: `a'b c'` has two. */
 function groupLexemes(line: string): string[][] {
   const args: string[][] = []
   let isInArg = false
@@ -52,10 +52,13 @@ function groupLexemes(line: string): string[][] {
   return args
 }
 
-/** Whether a lexeme is neither quoted nor escaped. */
+/** Whether a part of an argument in a batch line (a match of `lexemePattern`) is neither quoted nor escaped. */
 const isBare = (lexeme: string) => !/^['"\\]/.test(lexeme)
 
-/** Returns an error message if a lexeme is incomplete, or if a shell would expand it. */
+/**
+ * Returns an error message if a part of a batch line is an unclosed quote or a trailing backslash, or has shell syntax that
+ * `batch` does not expand, such as `$NAME` or `$(…)`.
+ */
 function findLexemeProblem(lexeme: string): string | undefined {
   if (lexeme === "'" || lexeme === '"') return 'unterminated quote'
   if (lexeme === '\\') return describeShellSyntax('a trailing backslash')
@@ -72,7 +75,10 @@ function findOperatorProblem(lexemes: readonly string[]): string | undefined {
   return operator && describeShellSyntax(`the operator ${operator}`)
 }
 
-/** Shell operators. Within an argument they are ordinary characters: `^(a|b)$`, `<rabbit@one.1.2.3>`. */
+/**
+ * Matches a shell operator, such as `|` or `>`, at the start or end of an argument, which `batch` rejects. It does not match
+ * arguments such as `^(a|b)$` and `<rabbit@one.1.2.3>`.
+ */
 const operatorPattern = /^(?:[|&;]+>?|\d*>[>&]?|<+(?!.*>$))|[|&;]+$/
 
 function unquote(text: string): string {

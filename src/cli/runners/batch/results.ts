@@ -22,7 +22,7 @@ export class BatchPrinter {
   constructor(
     readonly jobs: readonly BatchJob[],
     readonly io: Io,
-    /** Whether to omit the output of successful changes. */
+    /** Whether to omit the stdout of write commands that succeed, such as `Adding vhost "orders" ...`. */
     readonly isBrief = false,
   ) {}
 

@@ -1,13 +1,16 @@
 import {isConflicting, type LineAccess} from './conflicts.js'
 
 export interface Schedule {
-  /** How many jobs may run at the same time. */
+  /** How many lines of the batch may run at the same time. */
   parallel: number
-  /** Called before each job. Once it returns false, no more jobs start. */
+  /** Called before each line of the batch starts. Once it returns false, no more lines start. */
   mayStart: () => boolean
 }
 
-/** Starts jobs in order, each after those that it conflicts with, and waits until all are done. */
+/**
+ * Starts the lines of a batch in order, and waits until they have ended. A line does not start while an earlier one runs
+ * with which it `isConflicting`.
+ */
 export async function runAll<J extends {access: LineAccess}>(
   jobs: readonly J[],
   {parallel, mayStart}: Schedule,

@@ -61,7 +61,10 @@ class ClusterRun {
   readonly command: Runnable
   /** The exit code; `undefined` until the command has ended. */
   exitCode: number | undefined
-  /** The items of a list command. */
+  /**
+   * For a list command: the objects fetched from this cluster, each with a `profile` field, to be merged with the other
+   * clusters'.
+   */
   items: object[] = []
   readonly #invocation: CommandInvocation
 
@@ -90,9 +93,10 @@ class ClusterRun {
   }
 
   /**
-   * Checks that the profile runs the command through the management API.
+   * Checks that `via_always` does not hand the command to the node's CLI tool, whose output could not be merged with that of
+   * the other clusters.
    *
-   * @throws ConfigError (78) if the node's CLI tool would run the command, since its output cannot be merged
+   * @throws ConfigError (78)
    */
   async #assertUsesApi(): Promise<void> {
     const {command, options} = this.#invocation
