@@ -40,8 +40,8 @@ export class InvalidRegexp extends BrokerError {
   override name = 'InvalidRegexp'
 
   /**
-   * @param pattern the invalid regular expression, already quoted, because rabbitmqctl prints either a charlist or a
-   *   binary
+   * @param pattern the invalid regular expression, formatted as an Elixir literal. The caller formats it, because
+   *   rabbitmqctl prints a charlist in some errors and a binary in others.
    * @param problem the broker's description of the syntax error, already quoted
    * @param position zero-based character offset in the pattern
    */
@@ -88,11 +88,15 @@ export const QueueNotFound = defineError('QueueNotFound', 'usage', () => 'Queue 
 /** Thrown when a runtime parameter does not exist (69). That includes policies, which are stored as runtime parameters. */
 export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable', () => 'Parameter does not exist')
 
-/** Thrown when no plugin provides the component of a runtime parameter. The error's subject is the broker's reason. */
+/**
+ * Thrown when no plugin provides the component of a runtime parameter. The property `subject` holds the broker's
+ * explanation.
+ */
 export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (reason) => reason)
 
 /**
- * Names the plugin that a rejected runtime parameter needs, as a sentence.
+ * Returns the advice to enable the shovel or federation plugin, if the broker has rejected a runtime parameter because that
+ * plugin is disabled. Otherwise returns `undefined`.
  *
  * @param reason the broker's reason for the rejection
  */
@@ -107,7 +111,9 @@ export const FeatureFlagUnsupported = defineError(
   (flag) => `Feature flag ${JSON.stringify(flag)} is not supported`,
 )
 
-/** An AMQP error raised by the broker. The error's subject is the broker's reason. */
+/**
+ * An AMQP error raised by the broker, such as `precondition_failed`. The property `subject` holds the broker's explanation.
+ */
 export class AmqpError extends BrokerError {
   override name = 'AmqpError'
 
@@ -126,7 +132,10 @@ export class DeleteConditionFailed extends AmqpError {
   }
 }
 
-/** Thrown when rmqctl refuses the conditional deletion of a stream, because the broker would ignore the condition. */
+/**
+ * Thrown when rmqctl refuses to delete a stream with `if-empty` or `if-unused`, because the broker would ignore the
+ * condition and delete it regardless.
+ */
 export class DeleteConditionIgnored extends AmqpError {
   constructor(reason: string) {
     super('not_implemented', reason)
@@ -142,6 +151,7 @@ export class SuperStreamRefused extends BrokerError {
   override name = 'SuperStreamRefused'
 
   /**
+   * @param detail the explanation in the error message, which is printed as an Elixir charlist
    * @param useLegacyQuotes whether to quote `detail` as `'text'`, like rabbitmqctl 3.10.8 (Elixir up to 1.14), instead of
    *   `~c"text"`
    */
@@ -162,20 +172,26 @@ export class StreamUnavailable extends BrokerError {
 
 /** Thrown when objects such as shovels cannot be listed, because their management plugin is disabled (69). */
 export class PluginDisabled extends ToolError {
-  /** @param resource a plural noun, such as `shovels` */
+  /** @param resource the objects that cannot be listed, as a plural noun for the error message, such as `shovels` */
   constructor(resource: string, plugin: string) {
     super({summary: `the broker does not list ${resource}`, detail: `enable its plugin ${plugin}.`}, 'unavailable')
   }
 }
 
-/** Creates the error (69) for a rejected request. Like rabbitmqctl, it prints the reason below `Error:`. */
+/**
+ * Creates the error (69) for a request that the broker has rejected. As in rabbitmqctl, `reason` is printed on the line
+ * after `Error:`.
+ */
 export function rejectionError(reason: string): ToolError {
   // The shovel plugin checks the user's access to the virtual hosts in its URIs.
   const denial = reason.includes('may not connect to vhost') ? 'permission' : undefined
   return new ToolError(reason, 'unavailable', {layout: 'block', denial})
 }
 
-/** Creates the error (65) for commands where RabbitMQ's CLI tools do not name the type of the missing object. */
+/**
+ * Creates the generic error (65) `Object (queue, stream, exchange, etc) was not found`, which some commands of RabbitMQ's
+ * CLI tools print.
+ */
 export const objectNotFoundError = () =>
   new NoSuchObject('Object (queue, stream, exchange, etc) was not found', 'dataError', {layout: 'bare'})
 

@@ -40,7 +40,10 @@ export type DataSource = keyof typeof dataSources
 interface ResourceSources {
   /** Matches the paths that return the resource, relative to `/api`. */
   path: RegExp
-  /** The names of fields by their most current source, separated by whitespace. A name includes its nested fields. */
+  /**
+   * For each data source, a whitespace-separated list of the response fields whose most current values come from it. A name
+   * such as `message_stats` also covers the fields nested in it.
+   */
   fields?: Partial<Record<DataSource, string>>
   otherFields: DataSource
 }

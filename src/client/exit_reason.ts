@@ -1,8 +1,12 @@
-/** Matches an exit reason that a plugin has written as plain text, such as `"failed to connect to source"`. */
+/**
+ * Matches the exit reason of a shovel or federation link if it consists of plain words, such as
+ * `"failed to connect to source"`. Such a reason has no message data, and is shown in full.
+ */
 const plainText = /^"?[\w ]*"?$/
 /**
- * Matches the start of an exit reason that cannot contain message data: tuples of atoms and numbers and, for an AMQP
- * error, its reply text or the atom with which the channel has exited.
+ * Matches the leading part of a shovel's or federation link's exit reason, up to where message data could begin. The part
+ * consists of Erlang tuples of atoms and numbers. For an AMQP error, it also has the reply text or the atom with which the
+ * channel has exited.
  */
 const safeStart =
   /^[\w,.'{}]*(?:(?<=(?:_close,\d+|internal_error,541|auth_failure),)(?:<<)?"(?:[A-Z_]+ - [^"]*|<[\d.]+>:\{*\w+))?/

@@ -82,8 +82,8 @@ export async function getBootState(client: HttpClient, name: string): Promise<'b
 
 interface FoundListeners<K extends 'port' | 'protocol'> {
   /**
-   * The ports or protocols on which the node listens. If the node has the one that `findListener` was asked for, the others
-   * may be omitted.
+   * The ports or protocols on which the node listens. If the node listens on the port or protocol that was passed to
+   * `findListener`, the list may have only that value.
    */
   values: Listener[K][]
   listeners?: Listener[]

@@ -23,8 +23,9 @@ import * as vhosts from './vhosts.js'
 const inconclusiveErrors = [HttpError, InvalidName, MissingFromApi, UnsupportedFeature, BrokerError, QueueUnavailable]
 
 /**
- * Fetches the object for each key with `find`. Calls `list` instead if there are more than `maxNamedObjects` keys, or if a
- * request cannot tell whether one exists, as for the name `..` or for a queue whose node is down.
+ * Fetches specific broker objects, such as queues, by calling `find` for each key. Calls `list` instead if there are more
+ * than `maxNamedObjects` keys, or if `find` throws an error that leaves open whether its object exists, as for the name `..`
+ * or a queue whose node is down.
  *
  * @param find returns `undefined` only for an object that is known not to exist
  * @returns the requested objects that exist, or the whole listing
@@ -72,8 +73,8 @@ export async function listNamedVhosts(
  * Lists objects such as shovels in one virtual host, and falls back to the cluster-wide list after a 401, 403 or 404. That
  * list needs no permissions in the virtual host, and shows whether a 404 meant an unknown virtual host or a disabled plugin.
  *
- * @param list gets `undefined` for all virtual hosts
- * @returns may include the items of other virtual hosts
+ * @param list sends the request for one virtual host, or for all if it is called without an argument
+ * @returns the listed objects. After the fallback, they include those of other virtual hosts.
  */
 export async function listInVhostOrAll<T>(
   vhost: string | undefined,

@@ -6,11 +6,14 @@ interface NewObjects<List, Item> {
   initial: List
   list(): Promise<List>
   /**
-   * Selects the listed queues or connections that have no statistics yet. It must omit those that were not in the `initial`
-   * list, or a steady supply of new ones would prolong the wait in `awaitNewObjects`.
+   * Selects the queues or connections in `listed` that have no statistics yet. The function must ignore objects created
+   * since the first listing (`initial`). Otherwise clients that keep creating them would prolong the wait in
+   * `awaitNewObjects`.
    */
   selectPending(listed: List): Item[]
-  /** Requests one object, and tells whether it still exists without statistics. It may throw for 404. */
+  /**
+   * Fetches one queue or connection, and returns true if it exists but has no statistics yet. A thrown 404 counts as false.
+   */
   isPending(item: Item): Promise<boolean>
   intervalMs: number
   timeoutMs: number
@@ -24,15 +27,15 @@ const maxPolledObjects = 8
 
 /**
  * The errors after which it is unknown whether a new queue or connection has statistics. `awaitNewObjects` then stops
- * polling them individually, and requests the whole list again.
+ * polling single queues or connections, and requests the whole list again.
  */
 const inconclusiveErrors = [HttpError, InvalidName, UnexpectedResponse]
 
 /**
- * Waits for the first statistics of the new objects in a list, such as that of `GET /api/connections`. It polls one of them
- * at a time, and then requests the whole list again, so that the other objects are up to date too.
+ * Waits until the newly created queues or connections in a listing have their first statistics. Polls them one at a time,
+ * and then repeats the whole listing, so that the values of the older objects are up to date too.
  *
- * @returns the last list, which still has objects without statistics if the timeout has expired
+ * @returns the latest listing. If the timeout has expired, some of its objects still lack statistics.
  */
 export async function awaitNewObjects<List, Item>(objects: NewObjects<List, Item>): Promise<List> {
   const {initial, list, selectPending, isPending, intervalMs, timeoutMs} = objects

@@ -72,8 +72,8 @@ export interface ClusterTotals {
 }
 
 /**
- * The seconds between the samples of the message totals. The overview reports its latest sample as the total, so the usual
- * interval of `trendQuery` would make the total up to 20 s old.
+ * The sampling interval, in seconds, that is requested for the message counts in `GET /api/overview`. The broker reports the
+ * latest sample as the current count, so the 20-second interval of `trendQuery` would make the count up to 20 seconds old.
  */
 const totalsSampleInterval = 5
 

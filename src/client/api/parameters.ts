@@ -8,7 +8,10 @@ import * as policies from './policies/index.js'
 import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
-/** A runtime parameter of a virtual host. The component `policy` has separate endpoints. */
+/**
+ * A runtime parameter of a virtual host, such as a shovel. The broker stores policies as parameters too, but serves them at
+ * `/api/policies` instead.
+ */
 export type Parameter = {
   vhost: string
   component: string
@@ -26,8 +29,8 @@ export type GlobalParameter = {
  * value makes that response too large or too deeply nested to parse, each parameter is fetched with
  * `GET /api/parameters/{component}/{vhost}/{name}`.
  *
- * @param requiredVhosts the virtual hosts whose parameters must be readable; `undefined` for all. Other unreadable ones are
- *   omitted.
+ * @param requiredVhosts the virtual hosts in which a parameter that cannot be parsed is an error; `undefined` for all. In
+ *   other virtual hosts, such a parameter is omitted.
  * @param component such as `shovel`; by default, all components
  * @throws ToolError (69) with the path of a required parameter that is unreadable
  */
@@ -126,11 +129,11 @@ export const listGlobal = (client: HttpClient) =>
   client.list<GlobalParameter>('/global-parameters', {}, {name: 'string'})
 
 /**
- * Lists the global parameters whose names have a prefix: `GET /api/global-parameters`. If a stored value makes that response
- * too large or too deeply nested to parse, each parameter is fetched with `GET /api/global-parameters/{name}`.
+ * Lists the global parameters whose names start with `prefix`: `GET /api/global-parameters`. If a stored value makes that
+ * response too large or too deeply nested to parse, each parameter is fetched with `GET /api/global-parameters/{name}`.
  *
- * @returns `null` as the value if it is unreadable, or is nested more than 50 levels deep or has inherited fields (see
- *   `isPlain`)
+ * @returns the parameters. A `value` is replaced with `null` if it cannot be parsed, is nested more than 50 levels deep, or
+ *   contains an object whose prototype a `__proto__` key has replaced.
  */
 export async function listGlobalByPrefix(client: HttpClient, prefix: string): Promise<GlobalParameter[]> {
   const all = await ifReadable(listGlobal(client))

@@ -53,7 +53,9 @@ type Termination =
   | {cause: 'messageTooLarge'; messageBytes: number; maxBytes: number}
   | {cause: 'connectionCrashed' | 'channelClosed' | 'other'}
 
-/** Recognises the cause in the `reason` of a shovel. */
+/**
+ * Classifies why a shovel has terminated, such as an oversized message or a closed channel, from the `reason` in its status.
+ */
 export function parseTermination(reason: string): Termination {
   const [, size, limit] = /message size (\d+) is larger than (?:configured )?max size (\d+)/.exec(reason) ?? []
   if (limit !== undefined) return {cause: 'messageTooLarge', messageBytes: Number(size), maxBytes: Number(limit)}
@@ -62,8 +64,8 @@ export function parseTermination(reason: string): Termination {
 }
 
 /**
- * Thrown when the broker fails to list the shovels (69). It cannot encode a `reason` that is not UTF-8, and then fails the
- * whole listing (seen on 4.2.5).
+ * Thrown when `GET /api/shovels` fails with 500 (exit code 69). If one shovel's termination reason is not UTF-8, the broker
+ * cannot encode it as JSON, and the whole listing fails (seen on 4.2.5).
  */
 export class ShovelStatesUnavailable extends ToolError {
   constructor() {
@@ -73,11 +75,10 @@ export class ShovelStatesUnavailable extends ToolError {
 }
 
 /**
- * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. The `reason` of a terminated shovel is unchanged, and may
- * contain the body of a message.
+ * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. Unlike `list`, it does not shorten the `reason` of a
+ * terminated shovel, which may contain the body of a message.
  *
- * @param vhost must exist and be accessible; by default, the shovels of all virtual hosts and the static ones are
- *   listed
+ * @param vhost must exist and be accessible; by default, the shovels of all virtual hosts and the static ones are listed
  * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
  * @throws ShovelStatesUnavailable (69)
  */
@@ -116,13 +117,13 @@ export async function listInaccessibleVhosts(client: HttpClient, onlyVhost?: str
 }
 
 /**
- * Lists the dynamic shovels that have a parameter but no status: `GET /api/parameters/shovel`. The broker stores a shovel
- * without starting it if the client disconnects during the request, or if the supervisor has crashed. Setting the same value
- * again does not start it (4.2.5).
+ * Lists the dynamic shovels that are defined by a runtime parameter, but absent from `GET /api/shovels`:
+ * `GET /api/parameters/shovel`. The broker stores a shovel without starting it if the client disconnects while declaring it,
+ * or if the shovel supervisor has crashed. Declaring it again unchanged does not start it (4.2.5).
  *
  * @param statuses the result of `list`
- * @returns `undefined` if the user is an administrator whose permissions the API does not know, as with OAuth 2: a missing
- *   status may then merely be hidden
+ * @returns `undefined` if the user is an administrator whose permissions the API does not know, as with OAuth 2. A shovel
+ *   may then be running in a virtual host whose statuses the user cannot see.
  * @throws HttpError (77) without the policymaker tag
  */
 export async function listUnstarted(
@@ -162,7 +163,8 @@ const uriPattern =
   /^amqps?:\/\/(?:[^\s/?#@:]*(?::[^\s/?#@:]*)?@)?(?<address>(?:\[[\da-f:.]+\]|[\w.%-]*)(?::\d+)?)(?:\/(?<vhost>[^\s/?#]*))?(?:\?[^\s#]*)?$/i
 
 /**
- * Splits an AMQP URI. `address` is the host and port. It is empty for a direct connection within the cluster.
+ * Splits an AMQP URI into its virtual host and its `address` (host and port). The address is empty for a direct connection
+ * within the cluster, as in `amqp:///orders`.
  *
  * @returns `undefined` if the URI is malformed
  */
@@ -172,11 +174,12 @@ export function parseUri(uri: string): {address: string; vhost: string} | undefi
 }
 
 /**
- * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. It replaces a shovel of the same name, and deletes
- * one that fails to start.
+ * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. An existing shovel of that name is replaced. If the
+ * new shovel fails to start, it is deleted again.
  *
- * For an administrator without permissions in a virtual host of the shovel, it uses `POST /api/definitions`. That is only a
- * fallback, because an import makes the broker garbage-collect all its processes.
+ * If the PUT is refused because an administrator lacks permissions in a virtual host that the shovel uses, the shovel is
+ * imported with `POST /api/definitions`. That is only a fallback, because an import makes the broker garbage-collect all its
+ * processes.
  *
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already
@@ -212,8 +215,8 @@ const lacksVhostAccess = (error: unknown) =>
   HttpError.is(error, 401, 403, 404) || (HttpError.is(error, 400) && error.reason.includes('may not connect to vhost'))
 
 /**
- * The advice for a crashed shovel supervisor. A long outage of one node can crash the supervisors of the others too,
- * and they are not restarted (seen on 4.2.5).
+ * The advice for a crashed shovel supervisor. A long outage of one node can crash the shovel supervisors on the other nodes,
+ * and RabbitMQ does not restart these supervisors (seen on 4.2.5).
  */
 const crashedSupervisorAdvice =
   'a shovel supervisor has crashed: restart the nodes one at a time, or disable and enable the shovel plugins on each.'

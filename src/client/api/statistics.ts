@@ -59,14 +59,14 @@ export const hasRates = async (client: HttpClient) =>
   (await client.get<{rates_mode?: string}>('/overview', {columns: 'rates_mode', ...noStatistics})).rates_mode !== 'none'
 
 /**
- * Sets the message rates that queues or channels lack to 0, because the broker omits the rate of an event that it has never
- * counted. They stay unknown if rates are not collected, according to `GET /api/overview`.
+ * Fills in 0 for the missing message rates of queues or channels, because the broker omits the rate of an event that it has
+ * never counted. Nothing is filled in if `GET /api/overview` shows that the broker collects no rates.
  *
- * Do not select objects to delete by the result. The broker counts neither dead letters nor the traffic of AMQP 1.0 clients
- * (4.2.5), so a queue whose rates are 0 may be busy.
+ * Never delete a queue because its rates are 0. The broker counts neither dead letters nor the traffic of AMQP 1.0 clients
+ * (4.2.5), so such a queue may be busy.
  *
  * @param fields the requested fields. Only the rates among them are set, such as `message_stats.ack_details.rate`.
- * @param marker a field that an item has as soon as it has statistics. Other items are returned unchanged.
+ * @param marker a field whose presence shows that a queue or channel has statistics. One without it is returned unchanged.
  */
 export async function withZeroRates<T extends {message_stats?: object}>(
   client: HttpClient,

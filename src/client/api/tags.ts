@@ -2,10 +2,10 @@ import {ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {nodeSupports} from './versions.js'
 
-/** The characters that Erlang's string:trim/1 removes. */
+/** The whitespace that the API trims from virtual host tags with Erlang's string:trim/1, as a character class. */
 const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
 
-/** The patterns of the user tags and virtual host tags from which the API would trim whitespace. */
+/** Match a user tag or a virtual host tag that begins or ends with whitespace that the API would trim. */
 const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
 
 /**

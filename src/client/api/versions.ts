@@ -36,7 +36,10 @@ export const list = async (client: HttpClient): Promise<string[]> => (await getC
 export const countNodes = async (client: HttpClient): Promise<number | undefined> =>
   (await getClusterInfo(client)).nodeCount || undefined
 
-/** Whether any node runs a plugin: `GET /api/nodes` (cached). Also true if the plugins are unknown. */
+/**
+ * Whether a plugin may be running on any node: `GET /api/nodes` (cached). Also true if the API does not report the running
+ * plugins, as without statistics or the monitoring tag.
+ */
 export async function mayRunPlugin(client: HttpClient, name: string): Promise<boolean> {
   const {applications} = await getClusterInfo(client)
   return applications.size === 0 || applications.has(name)

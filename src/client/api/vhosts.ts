@@ -29,7 +29,7 @@ export type Vhost = {
   description?: string
   /** The tags of the virtual host: an array, or an empty string if it was created without tags. */
   tags?: string[] | string
-  /** The type of queues that are declared without one. 3.10 returns the string `undefined` if there is none. */
+  /** The queue type for declarations without `x-queue-type`. 3.10 returns the string `undefined` if no default is set. */
   default_queue_type?: string
   protected_from_deletion?: boolean
   tracing: boolean
@@ -38,13 +38,13 @@ export type Vhost = {
 }
 
 /**
- * The metadata of a virtual host. It has only the fields that have been set, and further ones in some RabbitMQ
- * versions.
+ * The metadata of a virtual host. Fields that were never set are absent. Some RabbitMQ versions return more fields than are
+ * declared here.
  */
 type VhostMetadata = {
   description?: string
   tags?: string[]
-  /** The type of queues that are declared without one. 4.0 returns the string `undefined` if there is none. */
+  /** The queue type for declarations without `x-queue-type`. 4.0 returns the string `undefined` if no default is set. */
   default_queue_type?: string
 }
 
@@ -117,7 +117,7 @@ const isListed = async (client: HttpClient, name: string) => (await listNames(cl
  * @throws ToolError (65) if the API would trim or corrupt a tag or the broker rejects the virtual host, (64) if the limit
  *   `vhost_max` has been reached
  * @throws UnsupportedFeature (69) for metadata that the RabbitMQ version would ignore
- * @throws PermissionCleanupError (3)
+ * @throws PermissionCleanupError (3) if the full permissions that the API grants the creator could not be reset
  */
 export async function create(client: HttpClient, name: string, metadata: VhostMetadata): Promise<void> {
   const vhostPath = path`/vhosts/${name}`
@@ -194,7 +194,10 @@ export async function update(client: HttpClient, name: string, change: VhostChan
   }
 }
 
-/** Reads the metadata of a virtual host, which a PUT has to send back. Before 3.8, virtual hosts have no metadata. */
+/**
+ * Fetches the description, tags and default queue type of a virtual host, so that an update can include them:
+ * `PUT /api/vhosts/{name}` would reset omitted ones. Before 3.8, virtual hosts have no metadata.
+ */
 async function getMetadata(client: HttpClient, name: string) {
   const {metadata, ...topLevelFields} = await get(client, name, ['metadata', 'description', 'tags'])
   const isIncomplete = topLevelFields.description === undefined || topLevelFields.tags === undefined
@@ -281,11 +284,11 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 
 /**
  * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. If the virtual host's
- * name is not a valid path segment, such as `..`, filters the objects from `GET /api/{resource}`. There are none if the
- * RabbitMQ version lacks the resource.
+ * name is not a valid path segment, such as `..`, filters the objects from `GET /api/{resource}`. Returns an empty array if
+ * the RabbitMQ version lacks this type of object.
  *
  * @param name `undefined` for all virtual hosts that the user can access; each item then has a `vhost` field
- * @param fetchItems requests the items at a path, with any additional fields
+ * @param fetchItems sends the GET for a path. Its further arguments, such as `vhost`, are fields that it must request too.
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -332,9 +335,9 @@ export async function withNameSuggestion(client: HttpClient, name: string, error
 }
 
 /**
- * Whether every object of a virtual host looks missing to the user, even its default exchange:
- * `GET /api/exchanges/{vhost}/amq.default`. `explainNotFound` tells why. The result is false if the broker refuses access
- * openly, with 401.
+ * Whether a virtual host is missing or hidden from the user, as shown by a 404 for its default exchange:
+ * `GET /api/exchanges/{vhost}/amq.default`. `explainNotFound` distinguishes the two cases. The result is false if the broker
+ * refuses access with 401 instead.
  */
 export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boolean> =>
   client.get(path`/exchanges/${name}/amq.default`, {...noStatistics, columns: 'name'}).then(
@@ -343,8 +346,9 @@ export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boo
   )
 
 /**
- * Checks that the user can see the contents of a virtual host, so that an empty list or a 404 from it can be trusted:
- * `GET /api/exchanges/{vhost}/amq.default`. Does not throw for a virtual host that is known not to exist.
+ * Checks that the user can see the contents of a virtual host, so that an empty list or a 404 proves that objects are
+ * absent, not merely hidden: `GET /api/exchanges/{vhost}/amq.default`. Does not throw for a virtual host that is known not
+ * to exist.
  *
  * @throws ToolError (77) if the user has or may have no access
  */

@@ -11,17 +11,20 @@ import {isFailedLogin, type RequestAttempt} from './response.js'
 export interface GuardState {
   guard: Guard
   /**
-   * The first write request that passed `guard` and may have changed the broker. For later writes, `guard` is told that one
-   * has gone before.
+   * The first write request that `guard` has let through and that may have changed the broker. For all later writes, `guard`
+   * is called with `hasWritten` set to true.
    */
   firstWrite?: HttpRequest
 }
 
 interface AttemptOptions {
   delays: RetryDelays
-  /** The checks to run before each attempt of the write, in the order in which they are called. */
+  /** The precondition checks, such as that a queue is still empty, to run in order before each attempt to send a write. */
   guards?: readonly GuardState[] | undefined
-  /** The set that contains the write for as long as the write may be taking effect. */
+  /**
+   * `ChangeTracker.inFlight`, in which the write is kept while the broker may be applying it, so that an interrupted command
+   * can report it.
+   */
   inFlight?: Set<HttpRequest>
 }
 

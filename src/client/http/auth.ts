@@ -24,6 +24,7 @@ export function authorizationHeader(credentials: Credentials): string {
 /**
  * Validates an OAuth 2 token, and returns it unchanged.
  *
+ * @param source the flag, environment variable or profile key that supplied the token, for the error message
  * @throws ConfigError (78) if it cannot be sent in an HTTP header
  */
 export function validateToken(text: string, source: string): string {

@@ -11,7 +11,10 @@ export class ChangeTracker {
    * failed queue replacement.
    */
   effectiveCount = 0
-  /** The writes that may be taking effect. A write that waits for its turn or after a 429 is not among them. */
+  /**
+   * The writes that the broker may be applying right now. A write that is held back because of a rate limiter (429) is not
+   * among them.
+   */
   readonly inFlight = new Set<HttpRequest>()
   /** Called once, before the first change is sent. */
   beforeFirstChange = () => {}
@@ -29,9 +32,10 @@ export class ChangeTracker {
   }
 
   /**
-   * Calls `send` and returns its result. The write is counted if it succeeds.
+   * Runs one write and returns its result. A success increases `completedCount` and `effectiveCount`. An unknown outcome or
+   * a 500 increases only `effectiveCount`.
    *
-   * @param send adds the request to `inFlight` once the broker may have it
+   * @param send sends `request`, and must add it to `inFlight` as soon as the broker may have received it
    */
   async track<T>(request: HttpRequest, send: () => Promise<T>): Promise<T> {
     if (this.#isFirstChange) this.beforeFirstChange()

@@ -26,7 +26,7 @@ export interface ServingNode {
 
 /**
  * A function that vets each `put`, `post` and `delete`, for example to prevent locking out the last administrator. If the
- * check throws, the request is not sent.
+ * function throws, the request is not sent.
  *
  * @returns a warning to show if the change succeeds
  */
@@ -214,7 +214,8 @@ export class HttpClient {
    *
    * @param shape the fields of each object that the caller relies on. Fields that `query.columns` excludes are not
    *   validated.
-   * @param isPlaceholder identifies items that stand for no object. They are omitted before validation.
+   * @param isPlaceholder selects array elements to drop before validation, such as the empty entry that the broker returns
+   *   for a virtual host deleted during the request
    * @throws UnexpectedResponse (69) if the body is not an array of objects of that shape
    */
   async list<T>(
@@ -280,9 +281,9 @@ export class HttpClient {
    * Sends a request whose method, path and body come from the user, as with `rmqctl api`. A write is not repeated if its
    * response is lost, because even a PUT or a DELETE may be unsafe to repeat, such as a purge.
    *
-   * @param path encoded as by the `path` tag, with any query
-   * @param json must be valid, so that the `ChangeCheck` sees what the broker will see
-   * @param onRawBody receives the response body, also before an error status is thrown
+   * @param path relative to `/api` and already percent-encoded, with any query string
+   * @param json the request body. It must be valid JSON, because it is parsed to check for a lockout (see `ChangeCheck`).
+   * @param onRawBody receives the response body, even if the request then throws for an error status
    */
   async sendRaw(
     method: HttpRequest['method'],
@@ -320,9 +321,10 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client that sends each GET of some paths only once, as do the clients that are derived from it.
+   * Returns a client that caches the responses to GET requests whose path matches `paths`. Clients derived from it share the
+   * cache.
    *
-   * @param paths tested against the path with `/api` and the query
+   * @param paths matched against the whole path, including `/api` and the query string
    */
   withCache(paths: RegExp): HttpClient {
     return new HttpClient(this.#failover, {...this.#overrides, cache: {paths, responses: new Map()}})
@@ -373,8 +375,8 @@ export class HttpClient {
   }
 
   /**
-   * Closes the connections, including for derived clients. Has no effect on a client from `withOptions` or
-   * `withTimeout`. Safe to call twice, or before any request.
+   * Closes the HTTP connections, which all clients derived from this one share. Does nothing when called on a client
+   * returned by `withOptions` or `withTimeout`, which only borrows them. Safe to call twice, or before any request.
    */
   close = (): Promise<void> => this.#failover.close()
 
@@ -390,8 +392,8 @@ export class HttpClient {
   }
 
   /**
-   * Runs the client's `checkChange` hook, such as the lockout check, sends the write, and then shows any warning of the
-   * check.
+   * Sends a write after the client's `ChangeCheck` has vetted it, for example against locking out the last administrator. If
+   * the check returns a warning, shows it once the write has succeeded.
    */
   async #sendChecked(request: HttpRequest, change: ChangeRequest, outcomeIfLost: ChangeOptions['outcomeIfLost']) {
     let warning: string | undefined

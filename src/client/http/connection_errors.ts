@@ -85,8 +85,8 @@ export const proxyAuthError = (proxy: ForwardProxy, options?: ErrorOptions): Con
   )
 
 /**
- * Translates the failure of a forward proxy into a ToolError. Returns `undefined` if the failure is in the broker
- * behind the proxy rather than in the proxy.
+ * Translates the failure of a forward proxy into a ToolError. Returns `undefined` if the failure comes from the broker
+ * instead.
  */
 function translateProxyError(
   cause: Error,

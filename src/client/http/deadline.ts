@@ -7,15 +7,15 @@ export interface TimeBudget {
    * others.
    */
   endpointMs: number
-  /** The time for this endpoint and all that have not been tried yet. */
+  /** What is left of --timeout. It must cover the current URL and all URLs that the request may still fail over to. */
   remainingMs: number
   /** The full --timeout. */
   totalMs: number
 }
 
 /**
- * Reduces a budget by the time elapsed since `startMs`, a value of `clock.now()`. Returns `undefined` if there is no
- * budget.
+ * Reduces the time available to a request by the time elapsed since `startMs`, a value of `clock.now()`. Returns `undefined`
+ * if `budget` is, which means that there is no timeout.
  */
 export function subtractElapsed(startMs: number, budget: TimeBudget | undefined): TimeBudget | undefined {
   const elapsedMs = clock.now() - startMs

@@ -18,9 +18,10 @@ interface Probe extends RequestLine {
 const slashProbe: Probe = {method: 'GET', path: '/api/whoami%2F', status: 400}
 
 /**
- * The encoded slashes that reverse proxies may alter, each with the test request (probe) that detects it. RabbitMQ looks up
- * both probe paths among its static files, where a slash in a name is a bad request (400) and any other name is not found
- * (404). If a proxy decodes the probe `/api/whoami%2F` to `/api/whoami/`, the response is 200 instead.
+ * The encoded slashes that reverse proxies may alter, each with the test request (probe) that detects it. Neither probe path
+ * is an API endpoint, so RabbitMQ treats it as the name of a static file. It responds with 400 if the decoded name has a
+ * slash (`%2F`), and otherwise with 404 (`%252F`). If a proxy decodes the probe `/api/whoami%2F` to `/api/whoami/`, the
+ * response is 200 instead.
  */
 const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
   [/%2F/, slashProbe],
@@ -44,8 +45,8 @@ type SendProbe = (request: Omit<Probe, 'status'>) => Promise<RequestAttempt>
  * interpret its response.
  *
  * @param label the URL and any proxy, for error messages
- * @returns `undefined` if the path has reached the broker unaltered, or else a failure for the caller to report as the
- *   result of its own request
+ * @returns `undefined` if the probe's path has reached the broker unaltered. Otherwise returns a failed attempt, which
+ *   becomes the result of the API request that needed the encoded slash.
  */
 export async function runProbe(probe: Probe, send: SendProbe, label: string): Promise<RequestAttempt | undefined> {
   const {response, error} = await send(probe)
@@ -79,8 +80,8 @@ function findProbeFailure(probe: Probe, response: HttpResponse, label: string): 
 const notSent = (error: unknown): RequestAttempt => ({error, wasSent: false})
 
 /**
- * A control request for testing whether a reverse proxy passes on `%2F`. It reads an exchange that every broker predeclares
- * in the virtual host `/`.
+ * A second test of whether a reverse proxy passes on `%2F`, for when the response to a `Probe` is ambiguous. It reads an
+ * exchange that every broker predeclares in the virtual host `/`.
  */
 const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
 
@@ -95,7 +96,7 @@ const mayBeRejection = (response: HttpResponse): boolean => response.status === 
  * Determines why the response to a test request with an encoded slash (`Probe`) does not seem to come from RabbitMQ, using
  * `GET /api/whoami` and `GET /api/exchanges/%2F/amq.direct`.
  *
- * @param send resolves to `undefined` if there is no response
+ * @param send sends one test request, and resolves to `undefined` if there is no response
  * @returns `stopping` if the node is shutting down, `blocked` if a reverse proxy allows only some paths, or `kept` if
  *   encoded slashes arrive intact after all: the broker is LavinMQ, or a reverse proxy only hides the headers of the broker
  */
@@ -116,7 +117,10 @@ async function diagnoseProbeFailure(
   return exchangeResponse?.status === 200 && /"name": ?"amq\.direct"/.test(exchangeResponse.text) ? 'kept' : 'blocked'
 }
 
-/** Creates the error for a reverse proxy that rejects paths with an encoded slash. */
+/**
+ * Creates the error for a reverse proxy that responds with 403 or 404 to a test request with an encoded slash, instead of
+ * forwarding it.
+ */
 const blockedPathError = (label: string, {path}: Probe, {status}: HttpResponse): ConfigError =>
   new ConfigError({
     summary: `${label} returned ${status} for GET ${path}, so paths with an encoded slash do not reach the broker, and nothing in the virtual host "/" can be read`,

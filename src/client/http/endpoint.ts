@@ -27,9 +27,9 @@ export const defaultLimits: ConnectionLimits = {
 }
 
 /**
- * The time after which a request without a response counts as overdue. RabbitMQ closes a connection 60 seconds after a
- * request that it has not answered, and keeps working on it. Many reverse proxies have the same limit. The value is two
- * seconds lower, to allow for imprecise timers.
+ * If a request fails after waiting this long for a response, a server-side timeout is taken to be the cause. RabbitMQ closes
+ * the connection if it has not answered within 60 seconds, but keeps working on the request. Many reverse proxies also give
+ * up after 60 seconds. The value is two seconds lower, to allow for imprecise timers.
  */
 const overdueMs = 58_000
 
@@ -49,11 +49,14 @@ export interface HttpRequest {
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
   /**
-   * The URLs that have rejected the credentials for this write. The set is kept if the write starts over because its
-   * precondition must be checked again after a delay (`OutdatedCheck`).
+   * The URLs that have refused the login for this write. A refused write is resent only once per URL, and this set upholds
+   * that limit even if the write starts over to check its precondition again (`OutdatedCheck`).
    */
   refusingUrls?: ReadonlySet<string>
-  /** Wraps each attempt to send the request. It is called after any wait for a rate limiter. */
+  /**
+   * A function that runs around each attempt to send the request, and must call `attempt` to send it. Writes use it to check
+   * their preconditions at the last moment, after any wait for a rate limiter.
+   */
   intercept?: (attempt: () => Promise<RequestAttempt>) => Promise<RequestAttempt>
 }
 
@@ -110,7 +113,8 @@ export class Endpoint {
   /** The URL and any proxy or tunnel, as shown in messages. */
   readonly #label: string
   /**
-   * The paths of the probes that have shown that no reverse proxy alters encoded slashes. `probePath` does not repeat them.
+   * The test paths, such as `/api/whoami%2F`, that have reached the broker without a reverse proxy altering their encoded
+   * slash. `probePath` does not test them again.
    */
   readonly #unalteredPaths = new Set<string>()
   readonly #rateLimitQueue: RateLimitQueue
@@ -157,8 +161,9 @@ export class Endpoint {
   }
 
   /**
-   * Sends a request, and repeats it only after a 429. Failures are returned in the attempt rather than thrown. If a reverse proxy
-   * alters the path, a mutating request is not sent and the response to a GET is discarded.
+   * Sends a request, and repeats it only after a 429. Failures are returned as `error` rather than thrown. If a reverse
+   * proxy alters the encoded slashes in the path, the request could reach the wrong object, so it fails: a write is not
+   * sent, and the response to a GET is discarded.
    *
    * @param budget `undefined` for no deadline
    */
@@ -178,12 +183,11 @@ export class Endpoint {
   }
 
   /**
-   * Checks that the broker responds through a tunnel before the first change is sent: `GET /api/whoami`. A forwarded port
-   * accepts a connection even if the broker does not, so a first change would have an unknown outcome and could not fail
-   * over.
+   * Checks that the broker responds through a tunnel before the first write is sent: `GET /api/whoami`. A forwarded port
+   * accepts connections even while the broker is down. Without this test, a write would then seem to have been sent, so its
+   * outcome would be unknown and it could not fail over.
    *
-   * @returns the failed connection or login, in which case the change must not be sent, or `undefined` if the broker
-   *   responds
+   * @returns the failed connection or login, in which case the write must not be sent, or `undefined` if the broker responds
    */
   async #probeTunnel(budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt | undefined> {
     if (!this.target.tunnel?.open || this.hasResponded) return undefined
@@ -194,7 +198,7 @@ export class Endpoint {
 
   /**
    * Checks whether the encoded slashes in a request's path reach the broker unaltered: `GET /api/whoami%2F` and
-   * `GET /api/whoami%252F`. A probe that has passed is not repeated.
+   * `GET /api/whoami%252F`. Neither test request is repeated once it has passed.
    *
    * @returns `undefined` if the slashes arrive unaltered, or else a failure to report as the result of `request`
    */
@@ -371,8 +375,8 @@ export class Endpoint {
 }
 
 /**
- * Returns the message for an expired --timeout. The timeout covers all requests together, so an endpoint that has
- * responded to earlier ones may not be slow at all.
+ * Returns the message for an expired --timeout. The timeout covers all requests together, so earlier requests may have used
+ * it up. The message therefore says "did not respond" only if the URL has never responded.
  */
 export function describeTimeout(label: string, limitMs: number, hasResponded: boolean): string {
   const limit = pluralize(Math.round(limitMs / 100) / 10, 'second')

@@ -18,7 +18,10 @@ import {toUnknownOutcome} from './unknown_outcomes.js'
 
 /** The options of an HttpClient. */
 export interface ClientOptions {
-  /** At least one endpoint, in failover order. All must belong to the same cluster. */
+  /**
+   * The management API URLs with their connection settings, in failover order. There must be at least one, and all must
+   * belong to one cluster.
+   */
   targets: Target[]
   /** The timeout for all requests together, in seconds. */
   timeout?: number
@@ -35,7 +38,10 @@ export type SharedClientOptions = Omit<ClientOptions, 'targets'>
 /** The state shared by all clients that use the same connections. */
 interface ClusterState {
   readonly allEndpoints: readonly Endpoint[]
-  /** The endpoints that requests are sent to: all of them, or only one after `pin`. */
+  /**
+   * The management API URLs that requests are sent to: all configured ones, or the single one that `Failover.pin` has
+   * selected.
+   */
   readonly endpoints: readonly Endpoint[]
   readonly delays: RetryDelays
   current: Endpoint
@@ -63,7 +69,7 @@ export class Failover {
   /** The last three successful requests, such as `GET /api/overview`. */
   recentRequests: string[] = []
 
-  /** @param isOwner whether `close` closes the connections */
+  /** @param isOwner whether this instance owns the HTTP connections. If it only borrows them, `close` does nothing. */
   private constructor(
     cluster: ClusterState,
     {timeout, retries, hooks = {}}: SharedClientOptions,
@@ -96,10 +102,11 @@ export class Failover {
   }
 
   /**
-   * Returns an instance that uses only the first endpoint that passes a test. The new instance has the same deadline
-   * and change tracker as this one, and closes the same connections.
+   * Returns a `Failover` restricted to the first URL for which `isMatch` is true, or `undefined` if there is none. It shares
+   * this instance's deadline, `ChangeTracker` and connections, and closing it is like closing this instance.
    *
-   * @param isMatch gets an instance for a single endpoint, with a short timeout and no retries
+   * @param isMatch tests one URL, for example whether a certain node serves it. It receives a `Failover` for that URL alone,
+   *   with a short timeout and no retries.
    */
   async pin(isMatch: (candidate: Failover) => Promise<boolean>): Promise<Failover | undefined> {
     const {allEndpoints} = this.#cluster
@@ -224,7 +231,9 @@ export class Failover {
     throw new TypeError('No endpoint was left to try.')
   }
 
-  /** Returns all endpoints, starting with the given one. */
+  /**
+   * Returns the management API URLs (`Endpoint`) in the order in which to try them: from `first` onwards, wrapping around.
+   */
   #orderEndpoints(first: Endpoint): readonly Endpoint[] {
     const {endpoints} = this.#cluster
     const index = endpoints.indexOf(first)
@@ -269,10 +278,11 @@ export class Failover {
 }
 
 /**
- * Whether a request may be sent to the next endpoint. A GET may if it got no response, or only a gateway error from a
- * reverse proxy. A change may if it was not sent. Both may if the node is shutting down. Certificate and configuration
- * errors do not fail over, because the user must correct them. Nor does a response that exceeds the size limit or has not
- * begun after about a minute.
+ * Whether a failed request may be sent to the next management API URL. A GET fails over if it got no response, or a gateway
+ * error from a reverse proxy. A write fails over if it was never sent. Both do if the node is shutting down.
+ *
+ * There is no failover after a certificate or configuration error, which the user must correct, nor if the response exceeds
+ * the size limit or has not begun after about a minute.
  */
 function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   if (attempt.response)

@@ -3,7 +3,10 @@
 import {InvalidName} from '../../lib/errors.js'
 import type {HttpRequest} from './endpoint.js'
 
-/** Returns the error for a name that `/api/users/{name}` cannot address, or `undefined`. */
+/**
+ * Returns an error for the user names `bulk-delete` and `without-permissions`, for which `/api/users/{name}` is a different
+ * endpoint. Returns `undefined` for any other name.
+ */
 export const findUserNameError = (name: string): InvalidName | undefined =>
   ['bulk-delete', 'without-permissions'].includes(name)
     ? new InvalidName(name, `/api/users/${name} is another endpoint`)

@@ -23,15 +23,22 @@ export class OutdatedCheck extends Error {
 /** Thrown by the precondition check of a write if the write is needless, as when the object to delete is already gone. */
 export class AlreadyApplied extends Error {}
 
-/** How often the precondition of one write is checked again after delays (OutdatedCheck), before the write fails. */
+/**
+ * The maximum number of times that a write's precondition is checked again because retries have delayed the write
+ * (`OutdatedCheck`). If that is not enough, the write fails (75).
+ */
 const maxRepetitions = 5
 
-/** A rate limiter is assumed to be still at its limit if any request has waited for a retry within this many milliseconds. */
+/**
+ * If any request has waited for a retry within this many milliseconds, a rate limiter is assumed to be rejecting requests.
+ * Delayed writes then repeat their precondition checks one at a time.
+ */
 const recentMs = 5000
 
 /**
- * Sends a write. Whenever retries have delayed it since a precondition was checked (OutdatedCheck), checks that precondition
- * again and starts over. Behind a rate limiter, writes take turns at this, so that their checks do not delay each other.
+ * Sends a write. If `send` throws `OutdatedCheck`, retries have delayed the write since its precondition, such as an empty
+ * queue, was checked. The precondition is then checked again, and `send` is called again. Behind a rate limiter, only one
+ * write at a time does this, so that the checks do not delay each other.
  *
  * @param url for the error message
  * @throws ToolError (75) if a check is outdated even after five repetitions
@@ -64,5 +71,7 @@ export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string,
   }
 }
 
-/** Thrown in place of the first write of a dry run. */
+/**
+ * Thrown instead of sending the first write of a dry run (`RMQCTL_DRY_RUN`), to end the command before it changes anything.
+ */
 export class DryRunEnd extends Error {}

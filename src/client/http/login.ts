@@ -7,7 +7,10 @@ import {describeFailedLogin, type HttpResponse, isFailedLogin, type RequestAttem
 const confirmationDelayMs = 3000
 /** How long before its expiry a token is renewed. A short-lived token is renewed after half its lifetime instead. */
 const renewalMarginMs = 60_000
-/** How long the renewal of a refused token may keep failing. An identity provider can restart in this time. */
+/**
+ * How long attempts to renew a token that the broker has refused may keep failing before rmqctl gives up with LoginRefused.
+ * It is long enough for an identity provider to restart.
+ */
 const maxRenewalOutageMs = 60_000
 /**
  * The limit on concurrent requests with credentials that may be wrong. LDAP directories often lock an account after five
@@ -15,17 +18,21 @@ const maxRenewalOutageMs = 60_000
  */
 const maxUnconfirmedRequests = 3
 /**
- * How long credentials count as correct after the broker has accepted them. Meanwhile, `maxUnconfirmedRequests` does not
- * limit concurrent requests.
+ * How long credentials count as correct after the broker has accepted them. After that, only `maxUnconfirmedRequests`
+ * requests are sent at once, so that a changed password does not cause enough failed logins to lock the account.
  */
 const confirmedForMs = 400
 /**
- * The longest that a request is held back until earlier requests show that the broker accepts the credentials. The wait is
- * limited, because those requests may be stuck on an unreachable node.
+ * The longest that a request waits for earlier requests to show that the credentials are correct. Waiting avoids a burst of
+ * failed logins, which could lock the account. It is limited, because the earlier requests may be stuck on an unreachable
+ * node.
  */
 const maxQueueingMs = 1000
 
-/** Returns how long before its expiry a token is renewed, or no longer used for new work. */
+/**
+ * Returns the safety margin before a token expires: a minute, or half of `remainingMs` if that is less. When the margin
+ * begins, the token is renewed or, if it is not renewable, work under `withExpirySignal` is told to stop.
+ */
 export const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, remainingMs / 2)
 
 /** The end of every message about a token that cannot be renewed. */
@@ -35,12 +42,15 @@ export const tokenAdvice = 'get a new one, or set token_command or oauth_issuer 
 export type Send = (credentials: Credentials) => Promise<RequestAttempt>
 
 /**
- * One set of credentials, shared by all URLs and clients that use it. It renews a token, and stops sending credentials
- * that the broker refuses: every request is a login, and a directory locks an account after a few failed ones.
+ * One set of credentials, shared by all URLs and clients that use it. It renews a token, and stops sending credentials that
+ * the broker refuses: every request is a login, and an LDAP directory may lock an account after a few failed ones.
  */
 export class Login {
   #credentials: Promise<Credentials> | undefined
-  /** When to renew the token. It is a value of `Date.now()`, because a token also expires while the machine is suspended. */
+  /**
+   * When to renew the token, as a value of `Date.now()`. The monotonic `clock.now()` would miss the time for which the
+   * machine is suspended, during which a token can expire.
+   */
   #renewAt = Number.POSITIVE_INFINITY
   #acceptedAt = Number.NEGATIVE_INFINITY
   /**
@@ -59,7 +69,7 @@ export class Login {
 
   /**
    * @param fetchCredentials called before the first request. May run a command or prompt for a password.
-   * @param isRenewable whether calling it again returns a new token
+   * @param isRenewable whether calling `fetchCredentials` again returns a new token
    */
   constructor(fetchCredentials: () => Promise<Credentials>, isRenewable = false) {
     this.#fetchCredentials = fetchCredentials
@@ -92,7 +102,8 @@ export class Login {
    * Runs `work` with a signal that tells it to stop before the access token expires. The signal is never aborted for a
    * password or a renewable token.
    *
-   * @param work its signal is aborted a minute before the expiry, or after half the remaining time if that is later
+   * @param work receives the signal, which is aborted a minute before the token expires. If less than two minutes remain, it
+   *   is aborted halfway to the expiry.
    */
   async withExpirySignal<T>(work: (expiry: AbortSignal) => Promise<T>): Promise<T> {
     const controller = new AbortController()
@@ -106,8 +117,9 @@ export class Login {
    * Sends a request with the credentials. If the broker refuses them only temporarily, as with a token that can be renewed,
    * sends it once more. That cannot duplicate a write, because the broker authenticates a request before it acts.
    *
-   * @param probe tests the credentials. It has its own timeout, because other requests depend on its result.
-   * @param wasRefused whether the login of this request has failed before, so that this is its one repetition
+   * @param probe sends a test request after a refused login, to see whether the credentials work now. It has its own
+   *   timeout, because other requests wait for its result.
+   * @param wasRefused whether the broker has already refused the login for this request, which is then not resent again
    * @throws LoginRefused (77) if the broker refuses the credentials, or has done so before
    * @throws ToolError if a refused token cannot be renewed, and LoginRefused once renewals have failed for a minute
    */
@@ -148,8 +160,9 @@ export class Login {
   }
 
   /**
-   * Handles a refused login. Credentials that have worked before, or a newly renewed token, are tested once with `probe`. If
-   * the broker refuses that too, or there is nothing to test, sets `#refusal`, which stops all further requests.
+   * Decides whether a refused login is final. A renewable token is renewed and tested once with `probe`. Credentials that
+   * have worked before are tested once too. If the test is refused, or the credentials have never worked and cannot be
+   * renewed, sets `#refusal`, which stops all further requests.
    */
   async #recover(probe: Send, refusal: HttpResponse): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)

@@ -20,9 +20,9 @@ const toKey = (table: Json, owner: JsonObject) =>
   toCanonicalJson(replaceValue([table, ...identityFields.map((field) => owner[field] ?? null)], null, 'undefined'))
 
 /**
- * Restores the nulls in the AMQP tables of a JSON response, which shows null as the text `undefined`. If `bert` lacks a
- * table, `undefined` is taken for null, with a warning: rmqctl then refuses to copy the value instead of possibly altering
- * it.
+ * Restores the nulls in the arguments and other AMQP tables of a JSON response. The API's JSON shows null as the text
+ * `undefined`, so the true values are taken from `bert`. If a table is missing there, null is assumed, with a warning.
+ * rmqctl refuses to write nulls, so a wrong guess cannot lead to an altered copy.
  *
  * @param bert the same resource as `application/bert`, in which null is an atom and text a binary
  */

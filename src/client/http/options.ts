@@ -116,21 +116,23 @@ export interface ChangeRequest {
 /** Callbacks through which the client reports progress and warnings. The client itself never prints. */
 export interface ClientHooks {
   /**
-   * Wraps each attempt to send a request.
+   * Runs around each attempt to send a request, so that the CLI can show a notice if it is slow. It must call `send` and
+   * return the result.
    *
    * @param describe returns a sentence such as `Waiting for URL to respond to GET /api/vhosts`
    */
   onRequest?<T>(describe: () => string, send: () => Promise<T>): Promise<T>
   /**
-   * Called after each attempt, whether it succeeded or failed.
+   * Called after each attempt to send a request, whether it succeeded or failed.
    *
    * @param trace the method, URL, status or error code, and duration
    */
   onResponse?(trace: string): void
   /**
-   * Wraps a wait for the broker that may take several seconds.
+   * Runs around a wait for the broker that may take several seconds, so that the CLI can show a notice. It must call `wait`
+   * and return the result.
    *
-   * @param describe returns a sentence such as `Waiting for the statistics`, or '' while there is progress
+   * @param describe returns a sentence such as `Waiting for the statistics`, or '' to hide the notice
    */
   onWait?<T>(describe: () => string, wait: () => Promise<T>): Promise<T>
   /** Called before each request other than a GET. If it throws, the request is not sent. */

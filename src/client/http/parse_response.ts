@@ -21,7 +21,7 @@ interface ParseOptions {
   warn: (warning: string) => void
 }
 
-/** Identifies a response in error messages, as the start of a sentence. */
+/** Returns the start of an error message about a response, such as `http://mq:15672 responded to GET /api/overview`. */
 export const describeSource = ({method, path}: RequestLine, {label}: HttpResponse): string =>
   `${label} responded to ${method} ${path}`
 

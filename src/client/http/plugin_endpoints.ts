@@ -8,12 +8,13 @@ const pluginsByResource = new Map([
 ])
 
 /**
- * Recognises the endpoint of a disabled plugin. RabbitMQ looks an unknown path up among its static files, and responds
- * with an empty 400 instead of 404 if a name has a slash or a backslash, as the virtual host `/` does (seen on 3.13.7
- * to 4.3).
+ * Recognises the response to a request for a disabled plugin's endpoint, such as `/api/shovels/%2F`. RabbitMQ treats an
+ * unknown path as the name of a static file, and responds with an empty 400 instead of 404 if the path has an encoded slash
+ * or backslash (seen on 3.13.7 to 4.3).
  *
  * @param path including `/api`
- * @returns the empty 400 as a 404, so that callers need to expect only 404; `undefined` for any other response
+ * @returns an HttpError with status 404 for such a response, so that callers need to expect only 404; `undefined` for any
+ *   other response
  */
 export function findDisabledPluginError(
   path: string,

@@ -42,8 +42,8 @@ export function connectThroughProxy(server: ServerOptions, proxy: ForwardProxy):
 }
 
 /**
- * Creates a connection pool for the proxy itself. The CA certificates apply to it; the client certificate and
- * --insecure apply only to the broker.
+ * Creates a pool of connections to a forward proxy. An HTTPS proxy is verified with the configured CA certificates. The
+ * client certificate and --insecure apply only to the broker.
  */
 export function connectToProxy(
   {tls: {ca, getSystemCa}, connectMs}: SocketOptions,

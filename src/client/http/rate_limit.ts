@@ -21,15 +21,15 @@ interface RetryLimits {
 const isRejected = ({response}: RequestAttempt) => response?.status === 429
 
 /**
- * Repeats the requests that one endpoint rejects with 429. That is safe for any method, because they were not
- * processed. While a request is waiting, all requests are sent in turn: otherwise they would use up each other's
- * retries.
+ * Retries the requests that a rate limiter in front of one URL rejects with 429. Even a write can be retried, because the
+ * broker never processed it. While a retry is pending, all requests are sent one at a time. Otherwise they would compete for
+ * the few requests that the limiter admits, and run out of retries.
  */
 export class RateLimitQueue {
   readonly #delays: RetryDelays
   /**
-   * The end of the line of requests that are sent one at a time after a 429. Resolves when the last request's turn is over:
-   * to true if its final response was still 429.
+   * After a 429, requests queue up to be sent one at a time. This promise belongs to the last request in the queue, and
+   * resolves when the next may go. Its value is true if that request has given up while still getting 429.
    */
   #lastTurn: Promise<boolean> | undefined
   #resumesAt = Number.NEGATIVE_INFINITY

@@ -85,7 +85,10 @@ export class Reader {
     return wait.hasStarted && (wait.isOver || this.#client.awaitStatistics())
   }
 
-  /** Sends a request, and retries it after an empty 500; see `listingPattern`. */
+  /**
+   * Sends the GET for a listing, such as `/api/queues`, and retries it after an empty 500. A healthy node can briefly fail
+   * in this way; `listingPattern` has the causes.
+   */
   async #sendListing(request: HttpRequest): Promise<HttpResponse> {
     for (let attempt = 1; ; attempt++) {
       const startMs = clock.now()

@@ -14,8 +14,9 @@ export function decodeReason(value: unknown): unknown {
 }
 
 /**
- * Removes the fragments of a password from the broker's reason for rejecting a URI. The broker splits a password at a
- * delimiter that is not encoded, and quotes the parts, which no redactor recognises.
+ * Removes the fragments of a password from the broker's reason for rejecting an AMQP URI. If the password has an unencoded
+ * `/`, `?`, `#` or `@`, the broker splits it there and quotes the parts. rmqctl's output redaction would miss them, because
+ * it looks for the whole password.
  */
 const withoutPasswordParts = (reason: string) =>
   reason.replace(
@@ -50,8 +51,8 @@ function decodeCharlist(codes: readonly number[]): string {
 }
 
 /**
- * The pattern that identifies each cause in the broker's reason. The first match wins: a missing process is also
- * reported as an internal error (541).
+ * The patterns that classify the `reason` of an error response as a `BrokerCause`. The first match wins. `noproc` precedes
+ * the internal error 541, because a reason may contain both.
  */
 const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [
   ['inequivalentArgument', /inequivalent arg/],
@@ -60,6 +61,9 @@ const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [
   ['internalError', /(^|: )541 /],
 ]
 
-/** Recognises the cause in the reason of an error response. */
+/**
+ * Classifies the `reason` of an error response as a `BrokerCause`, such as `inequivalentArgument`. Returns `undefined` if it
+ * is none of the known ones.
+ */
 export const parseCause = (reason: string): BrokerCause | undefined =>
   causePatterns.find(([, pattern]) => pattern.test(reason))?.[0]

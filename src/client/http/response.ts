@@ -29,7 +29,7 @@ export type RequestAttempt = {response: HttpResponse; error?: undefined} | Faile
 /** An attempt that produced no usable response. */
 interface FailedAttempt {
   response?: undefined
-  /** A ToolError, unless the cause is a bug in rmqctl. */
+  /** Why the request has failed: a ToolError, unless the cause is a bug in rmqctl. */
   error: unknown
   /** Whether the endpoint may have received part of the request. */
   wasSent: boolean
@@ -88,7 +88,10 @@ export const isGatewayError = (response: HttpResponse): boolean =>
   [502, 504].includes(response.status) ||
   (response.status === 503 && !['error', 'reason', 'status'].some((key) => key in (parseObject(response) ?? {})))
 
-/** Whether a response has a header that RabbitMQ sets: `Vary: origin` or `Content-Security-Policy`. */
+/**
+ * Whether a response seems to come from RabbitMQ rather than from a reverse proxy, because it has the header `Vary: origin`
+ * or `Content-Security-Policy`.
+ */
 export const hasBrokerHeaders = ({header}: HttpResponse): boolean =>
   /origin/i.test(header('vary')) || header('content-security-policy') !== ''
 
@@ -142,9 +145,9 @@ export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label
 })
 
 /**
- * Creates the error (77) for a write that was twice refused as a failed login although a test request with the same
- * credentials was not, as behind a read-only gateway. It is not an HttpError, which a caller could take for a missing
- * permission and answer with a different write.
+ * Creates the error (77) for a write whose login was refused twice, although its credentials worked for a test GET. That
+ * happens behind a read-only gateway. The error is deliberately not an HttpError: callers could mistake that for a missing
+ * permission, and fall back to another write.
  */
 export function refusedWriteError(request: RequestLine, response: HttpResponse): ToolError {
   const {summary, detail} = describeFailedLogin(response)
@@ -253,7 +256,7 @@ function suggestCause(request: RequestLine, response: HttpResponse): string | un
 /** Replaces newlines and terminal control characters with spaces. */
 const toOneLine = (text: string) => text.replace(/[\p{Cc}\p{Cf}\s]+/gu, ' ').trim()
 
-/** Names what a path returns, such as `channels` or `stream consumers`. */
+/** Names the objects that an API path returns, for error messages: `/api/stream/consumers` gives `stream consumers`. */
 function describeResource(path: string): string {
   const [resource = path, streamResource] = path.replace(/^\/api\/(vhosts\/[^/]+\/)?|\?.*/g, '').split('/')
   if (resource !== 'stream') return resource

@@ -1,8 +1,9 @@
 import {getHeapStatistics, setFlagsFromString} from 'node:v8'
 
 /**
- * The most values and distinct field names that a response may have. RabbitMQ sends fewer in 100 MB. Names are counted
- * separately, because each costs more memory than a value.
+ * The most JSON values (scalars, objects and arrays) and distinct field names that rmqctl parses in one response, to bound
+ * its memory use. Even a 100 MB response from RabbitMQ has fewer. Names have their own limit, because each costs more memory
+ * than a value.
  */
 const maxCounts = {values: 8_000_000, names: 2000}
 /**
@@ -34,7 +35,7 @@ export function isTooExpensiveToParse(text: string): boolean {
 }
 
 /**
- * Makes V8 collect garbage more often, from now on. On a machine with much memory, it lets the heap grow to four times the
- * live data, which is most of the memory of a command that reads large responses.
+ * Makes V8 collect garbage more often from now on, to lower the peak memory use of a command that reads large responses. By
+ * default, on a machine with much memory, V8 lets the heap grow to four times the live data.
  */
 export const limitHeapGrowth = (): void => setFlagsFromString('--heap-growing-percent=15')

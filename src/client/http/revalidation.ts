@@ -8,8 +8,9 @@ interface Client {
 }
 
 /**
- * Behind a rate limiter, retries may delay a write by as much as they delayed its precondition check, plus this margin,
- * before the check must be repeated. The margin covers one `Retry-After: 1`.
+ * The margin in the delay that `repeatAfterDelay` tolerates between a precondition check and its write behind a rate
+ * limiter. If retries delay the check itself by 2 s, a delay of 3.5 s is tolerated before the check is repeated. The margin
+ * covers one `Retry-After: 1`.
  */
 const minToleranceMs = 1500
 
@@ -21,13 +22,14 @@ const maxToleranceMs = 15_000
 
 /**
  * Creates a guard (see `HttpClient.withGuard`) for writes whose precondition can change at any time, such as a queue being
- * empty. The guard makes the client repeat `check` if any request has waited for a retry since the check began. Concurrent
- * writes share a repetition.
+ * empty. The guard makes the client repeat `check` if any request has waited for a retry since the check began. One repeated
+ * `check` serves all concurrent writes.
  *
- * A rate limiter may delay every repetition too, so that the write would never be sent. After a delayed repetition, the
- * guard therefore tolerates the shorter delay of the last two repetitions plus 1.5 seconds, up to 15 seconds.
+ * A rate limiter may delay every repetition too, so that the write would never be sent. Once that happens, the guard
+ * tolerates some delay. It measures how long retries delayed each of the last two repetitions, and allows the shorter time
+ * plus 1.5 seconds, but at most 15 seconds.
  *
- * @param check must send no write that has such a guard itself
+ * @param check throws if the precondition no longer holds. It must not itself send a write guarded by `repeatAfterDelay`.
  * @param checkedAt when the caller began to check, as returned by `clock.now()`
  */
 export function repeatAfterDelay(client: Client, check: () => Promise<unknown>, checkedAt: number): Guard {
@@ -69,8 +71,8 @@ export async function runCheck(client: Client, check: () => Promise<unknown>): P
 }
 
 /**
- * Limits a guard, which is a check before each write of a client, to the first write. Use it if the check would mistake
- * the effect of that write for a change by another client.
+ * Wraps a precondition check (`Guard`) so that it is skipped once the guarded client has written something. Use it if the
+ * check would mistake rmqctl's own first write for a change by someone else.
  */
 export const untilWritten =
   (guard: Guard): Guard =>

@@ -8,7 +8,10 @@ type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'che
 /** Loads `node:tls` on first use. A static import would slow down every command that uses plain HTTP. */
 const loadTlsModule = () => process.getBuiltinModule('node:tls')
 
-/** The cache of the TLS contexts without a client certificate, by their CA certificates. */
+/**
+ * Caches TLS contexts, keyed by their CA certificates, to avoid parsing those again. Contexts with a client certificate are
+ * not cached.
+ */
 const cache = new WeakMap<string[], SecureContext>()
 
 /**

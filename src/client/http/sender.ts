@@ -19,7 +19,10 @@ import {
 } from './response.js'
 import {toUnknownOutcome} from './unknown_outcomes.js'
 
-/** A path that every management user may read. */
+/**
+ * The path that is requested after an ambiguous 404, to test whether the management API is reachable at all. Every
+ * management user may read it.
+ */
 const overviewPath = '/api/overview?columns=node&disable_stats=true'
 
 export interface SenderOptions {
@@ -80,7 +83,7 @@ export class Sender {
   }
 
   /**
-   * Checks that the RabbitMQ version of the serving node has the endpoint of a request.
+   * Checks that the serving node's RabbitMQ version is one that provides the API path of a request.
    *
    * @throws UnsupportedFeature or MissingFromApi (69)
    */
@@ -98,9 +101,9 @@ export class Sender {
   }
 
   /**
-   * Checks that a 404 has come from the management API, by sending `GET /api/overview`, which also fails if the path prefix
-   * is wrong or the node is stopping. If the overview has RabbitMQ's usual headers and the 404 lacks them, reports that a
-   * reverse proxy blocks the path of `request`.
+   * Checks that a 404 has come from a working management API, by sending `GET /api/overview`. Throws if that fails too, as
+   * with a wrong path prefix or a stopping node. Also throws if the overview has RabbitMQ's usual headers but the 404 does
+   * not, which means that a reverse proxy blocks the path of `request`.
    *
    * @param error the error for the 404
    */

@@ -13,7 +13,7 @@ export interface ServerOptions extends ConnectionLimits {
 
 export type SocketOptions = Pick<ServerOptions, 'tls' | 'connectMs'>
 
-/** Converts the limits to options for undici's `Pool`. */
+/** Converts the connection limit, idle timeout and maximum response size to options for undici's `Pool`. */
 export const toPoolOptions = ({maxSockets, idleMs, maxResponseBytes}: ServerOptions) =>
   ({
     connections: maxSockets,

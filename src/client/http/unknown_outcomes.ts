@@ -36,7 +36,9 @@ export function toUnknownOutcome(error: unknown, request: RequestLine, isSettled
  */
 const backoffDelaysMs = [100, 200, 400, 800, 1600]
 
-/** Describes how to recover a change whose response was lost. */
+/**
+ * What `recoverChange` needs to find out whether a write whose response was lost has taken effect, and to resend it if not.
+ */
 export interface RecoveryOptions {
   method: string
   /**
@@ -44,15 +46,15 @@ export interface RecoveryOptions {
    * again) for PUT and DELETE, and `unknown` (fail) for POST.
    */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>) | undefined
-  /** Sends the change again and returns the status. */
+  /** Resends the write whose response was lost, and returns the HTTP status. */
   resend: () => Promise<number>
-  /** Waits before an attempt. */
+  /** Waits `ms` before each attempt to verify or resend the write whose response was lost. */
   backOff: (ms: number) => Promise<void>
 }
 
 /**
  * Determines whether a change whose response was lost has taken effect, and retries it if not. Makes up to five attempts
- * with backoff, and none if the broker may still be processing the change, as after a timeout.
+ * with backoff. Throws `error` at once if the broker may still be processing the change, as after a timeout.
  *
  * @returns the status of the retry, 201 if the change had taken effect, or 204 if a retried DELETE finds nothing to delete
  * @throws UnknownOutcome if the outcome cannot be determined
@@ -71,8 +73,8 @@ export async function recoverChange(error: UnknownOutcome, options: RecoveryOpti
 }
 
 /**
- * The result of one attempt to recover a write whose response was lost. A number is the HTTP status of the write, which
- * has then taken effect.
+ * The result of one attempt to verify or resend a write whose response was lost: its HTTP status if it has taken effect,
+ * `tryAgain` after a temporary failure, or `unknown` if there is no telling.
  */
 type RecoveryResult = number | 'unknown' | 'tryAgain'
 
@@ -90,10 +92,10 @@ async function attemptRecovery(delayMs: number, options: RecoveryOptions): Promi
 }
 
 /**
- * Interprets an error during the recovery of a write whose response was lost: success, another attempt, or an unknown
- * outcome.
+ * Interprets an error from verifying or resending a write whose response was lost. Returns 204 if the error shows that the
+ * write has taken effect, such as a 404 for a DELETE, `tryAgain` if it is temporary, and otherwise `unknown`.
  *
- * @throws the same error, if the broker has rejected the retry
+ * @throws `error` itself, if the broker has rejected the retry
  */
 function interpretRetryError(error: unknown, method: string): RecoveryResult {
   if (error instanceof AlreadyApplied) return 204
@@ -119,8 +121,9 @@ const describeLostResponse = ({method, path}: RequestLine) =>
  * Creates the error (3) for concurrent changes of which some have failed. Its message names every change whose response was
  * lost or, if there is none, the first failure.
  *
- * @param progress says what was done, and ends with its punctuation
- * @returns one of `failures` unchanged, if no change has succeeded and at most one has an unknown outcome
+ * @param progress the start of the error message, which says what has succeeded. It must include its final punctuation.
+ * @returns the combined error. If no change has succeeded and at most one response was lost, there is nothing to combine,
+ *   and one of `failures` is returned unchanged.
  */
 export function toPartialFailure(progress: string, doneCount: number, failures: readonly ToolError[]): ToolError {
   const unknown = failures.filter((failure) => UnknownOutcome.findInCauses(failure))
@@ -135,7 +138,8 @@ export function toPartialFailure(progress: string, doneCount: number, failures: 
 }
 
 /**
- * Returns a sentence that advises the user to verify a change before retrying it.
+ * Returns a sentence that advises the user to check whether a write with an unknown outcome has taken effect, before
+ * retrying it.
  *
  * @param verifyWith the command that shows whether the change took effect
  */

@@ -1,26 +1,27 @@
 import {cachedDataVersionTag, setFlagsFromString} from 'node:v8'
 
 /**
- * The value of `--wasm-tiering-budget` that postpones optimisation. V8 optimises a WebAssembly function after it has run
- * about this many bytes of code. The flag is a 32-bit integer.
+ * The value of V8's `--wasm-tiering-budget` that postpones the optimisation of undici's HTTP parser, which would delay
+ * rmqctl's exit. V8 optimises a WebAssembly function after running about this many bytes of its code. The value is near the
+ * maximum of the flag, a 32-bit integer.
  */
 const maxBudget = 2_000_000_000
 
 /**
- * The default values of `--wasm-tiering-budget` in Node.js 22 to 26, and in Node.js 20. V8 cannot report the value of a
- * flag.
+ * The defaults of V8's `--wasm-tiering-budget`: first that of Node.js 22 to 26, then that of Node.js 20. V8 cannot report
+ * the value of a flag, so `withDelayedWasmTiering` tries each in turn to restore it.
  */
 const defaultBudgets = [13_000_000, 1_800_000]
 
 const setBudget = (budget: number) => setFlagsFromString(`--wasm-tiering-budget=${budget}`)
 
 /**
- * Calls a synchronous function, and makes V8 postpone the optimisation of any WebAssembly that it compiles. By default,
- * V8 starts to optimise undici's HTTP parser within the first few responses. That takes longer than most commands, and
- * the process cannot exit before it has finished.
+ * Calls a synchronous function, and makes V8 postpone the optimisation of any WebAssembly that it compiles. By default, V8
+ * starts to optimise undici's HTTP parser within the first few responses. That takes longer than most commands, and the
+ * process cannot exit before it has finished.
  *
- * The flag is restored at once: V8 rejects cached code that was compiled with other flags, including that of Node.js's
- * own modules.
+ * This sets `--wasm-tiering-budget`, and restores it as soon as `compile` returns: V8 rejects cached code that was compiled
+ * with other flags, including that of Node.js's own modules.
  *
  * @see https://v8.dev/blog/wasm-dynamic-tiering
  */

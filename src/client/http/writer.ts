@@ -12,7 +12,7 @@ export interface ChangeOptions {
   /** Additional request headers. Values are sent as Latin-1, one byte per character. */
   headers?: Record<string, string>
   /**
-   * Whether the write counts as applied if its response is lost, or a function that finds out. Default: `undone` (send it
+   * The outcome to assume if the response to the write is lost, or a function that finds it out. Default: `undone` (send it
    * again) for PUT and DELETE, and `unknown` (fail) for POST.
    */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
@@ -39,16 +39,20 @@ export class Writer {
   }
 
   /**
-   * Sends a change, and returns the HTTP status. If the response is lost, `recoverChange` decides whether to send it again.
+   * Sends a write (PUT, POST or DELETE), and returns the HTTP status. If the response is lost, `recoverChange` decides
+   * whether to send the write again.
    *
-   * @param guard a precondition check for this change only, which runs after those added with `HttpClient.withGuard`
+   * @param guard a precondition check for this write only, which runs after those added with `HttpClient.withGuard`
    */
   sendChange(original: HttpRequest, outcomeIfLost: ChangeOptions['outcomeIfLost'], guard?: Guard): Promise<number> {
     const request = this.#observeChange(original, guard ? [...this.#guards, {guard}] : this.#guards)
     return this.#failover.changes.track(request, () => this.#sendWithRecovery(request, outcomeIfLost))
   }
 
-  /** Sends a change, and parses the response. The change is not sent again if the response is lost. */
+  /**
+   * Sends a write, such as a POST that fetches messages, and parses the response body. The write is not resent if the
+   * response is lost.
+   */
   sendChangeAndRead(original: HttpRequest): Promise<ParsedBody> {
     const request = this.#observeChange(original, this.#guards)
     return this.#failover.changes.track(request, () => this.#sendAndParse(request))
@@ -67,8 +71,8 @@ export class Writer {
   }
 
   /**
-   * Returns a copy of a write request that runs the guards (precondition checks) before each attempt, and is tracked while
-   * it is in flight.
+   * Returns a copy of a write request that runs its precondition checks (`guards`) before each attempt, and adds itself to
+   * `ChangeTracker.inFlight` while the broker may be applying it.
    */
   #observeChange(request: HttpRequest, guards: readonly GuardState[]): HttpRequest {
     const {delays, changes} = this.#failover

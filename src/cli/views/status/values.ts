@@ -12,7 +12,8 @@ import {findCurrentWatermark} from '../../../model/memory_watermark.js'
 import {sortListeners} from '../listeners.js'
 
 /**
- * How many of the system's file descriptors RabbitMQ leaves out of its own limit, which is 19903 if the system allows 20000.
+ * The number of file descriptors that RabbitMQ subtracts from the operating system's limit to get its own. If the system
+ * allows 20000, `rabbitmqctl status` prints a limit of 19903.
  */
 const reservedFileDescriptors = 97
 
@@ -47,8 +48,9 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     raftDirectory: raftDirectory && `${raftDirectory}/${node.name}`,
     uptime: node.uptime === undefined ? undefined : Math.trunc(node.uptime / 1000),
     /**
-     * Whether the node is in maintenance mode. Without `being_drained` (before 3.11.19 and 3.12.1), it is false for the
-     * serving node, whose HTTP listener would be closed in maintenance, and `undefined` for other nodes.
+     * Whether the node is in maintenance mode. Before 3.11.19 and 3.12.1 the API does not report this. The value is then
+     * false for the serving node, because maintenance mode would have closed its HTTP listener, and `undefined` for other
+     * nodes.
      */
     isUnderMaintenance: node.being_drained ?? (ownOverview ? false : undefined),
     plugins: applicationNames?.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),

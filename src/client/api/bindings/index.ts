@@ -68,8 +68,8 @@ export async function listDeclaredFrom<T extends Binding>(
 }
 
 /**
- * Returns the path that lists the bindings of each source exchange, or `undefined` if a name, such as `..`, is not a
- * valid path segment.
+ * Returns the path `/exchanges/{vhost}/{name}/bindings/source` for each exchange. Returns `undefined` if any name, such as
+ * `..`, is not a valid path segment.
  */
 function toSourcePaths(sources: readonly {vhost: string; name: string}[]): string[] | undefined {
   try {
@@ -152,8 +152,8 @@ export async function assertSourceAndDestinationExist(
 /**
  * Binds a queue or an exchange to an exchange: `POST /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. Idempotent.
  *
- * @param outcomeIfLost tells whether the request took effect if its response is lost. By default, the request is sent
- *   again.
+ * @param outcomeIfLost called if the response is lost, to find out whether the binding was created. By default, the request
+ *   is sent again.
  * @throws InvalidName (65) if a name contains a newline
  * @throws ToolError (65) if an argument is null or binary
  */

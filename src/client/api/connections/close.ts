@@ -34,7 +34,8 @@ export async function toCloseReason(client: HttpClient, explanation: string): Pr
  * Closes a connection: `DELETE /api/connections/{name}`.
  *
  * @throws ConnectionNotFound (65)
- * @throws StatisticsDisabled (69) if the broker can find the connection only in the statistics
+ * @throws StatisticsDisabled (69) if statistics are disabled and the broker crashes on looking the connection up without
+ *   them, as in a cluster with a node of 3.13.7 or older
  */
 export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
   const send = (query = '') => client.delete(path`/connections/${name}` + query, {headers: {'x-reason': header}})

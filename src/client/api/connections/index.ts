@@ -64,10 +64,10 @@ export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf:
 
 /**
  * Lists connections or channels, and sets `isShared` on those whose connection name also exists on another node. The API
- * closes connections by name, so it might close the wrong one. That happens only in a cluster whose clients connect to
- * localhost, and the other connection may be in any virtual host.
+ * closes connections by name, so it might close the wrong one. A name consists of the two socket addresses, so names collide
+ * only if clients connect to localhost on several nodes. The colliding connections may be in different virtual hosts.
  *
- * @param list lists the items of a virtual host, or of all, with `node` and `vhost`
+ * @param list lists the connections or channels of a virtual host, or of all, with the fields `node` and `vhost`
  */
 export async function listWithSharedNames<T extends {node: string; vhost: string}>(
   client: HttpClient,
@@ -115,11 +115,17 @@ const isUnreported = ({protocol}: Connection) => protocol === undefined
 interface ConnectionRequest {
   fields: string[]
   vhost?: string | undefined
-  /** The only protocol of interest. `awaitKnown` does not wait for the statistics of new connections of other protocols. */
+  /**
+   * The protocol whose connections the caller wants, such as `MQTT`. `awaitKnown` does not wait for the statistics of new
+   * connections that use another protocol.
+   */
   protocol?: ProtocolName
   /** Whether the caller needs the statistics of new connections that use `protocol`. */
   needsStatistics: boolean
-  /** Whether the caller needs the state of new connections, which is `running` unless there is an alarm. */
+  /**
+   * Whether the caller needs the `state` of connections that have no statistics yet. During a resource alarm, `awaitKnown`
+   * then waits for their statistics. Without an alarm, it assumes `running`.
+   */
   needsState?: boolean
 }
 
@@ -167,8 +173,8 @@ async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promi
 const hasUnknownProtocol = (connection: Connection) => isUnreported(connection) && !connection.inferredProtocol
 
 /**
- * Whether a connection to the AMQP port may belong to the AMQP 1.0 plugin. Before 4.0, a plugin serves AMQP 1.0 on the
- * AMQP port, and only the statistics tell its connections apart.
+ * Whether the AMQP 1.0 plugin may be running, on a broker before 4.0. The plugin shares the port of AMQP 0-9-1, so the
+ * protocol of a connection to that port is unknown until the connection has statistics.
  */
 const mayShareAmqpPort = async (client: HttpClient) =>
   !(await nodeSupports(client, 'nativeAmqp10')) && mayRunPlugin(client, 'rabbitmq_amqp1_0')

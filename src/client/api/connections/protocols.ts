@@ -17,7 +17,10 @@ const listenerProtocols = new Map<string, ProtocolName>([
   ['stomp/ssl', 'STOMP'],
 ])
 
-/** The ports that IANA has assigned to AMQP. They stand in for the listeners if the user may not see those. */
+/**
+ * The ports that IANA has assigned to AMQP. If the user may not see the broker's listeners, connections to these ports are
+ * assumed to use AMQP.
+ */
 const standardAmqpPorts = [5671, 5672]
 
 /** Removes the version from the `protocol` of a connection, such as `Web MQTT 3.1.1`. */

@@ -24,12 +24,14 @@ interface StatisticsRequest {
   sampling?: object | undefined
 }
 
-/** Whether some requested field is absent from every item of a list. That is true of an empty list. */
+/**
+ * Whether at least one of `fields` appears in none of the objects of an API response. An empty response lacks every field.
+ */
 const lacksField = (items: readonly object[], fields: readonly string[]): boolean =>
   fields.some((field) => !items.some((item) => field.replace(/\..*/, '') in item))
 
 /**
- * Checks that statistics are enabled, if some requested field is absent from every item of a list. Without statistics,
+ * Throws if a requested field is missing from all of `items` because management statistics are disabled. Without statistics,
  * some endpoints omit fields instead of failing, such as `GET /api/stream/connections`, and from 4.3 on
  * `GET /api/connections`.
  *
@@ -47,10 +49,10 @@ export async function assertFieldsReported(
 /**
  * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}` for
  * all virtual hosts. In a large cluster, a list with more than `maxNarrowColumns` columns is split by virtual host. A
- * request with `sampling` is never split, because the broker would rebuild the cluster-wide list for each part instead of
- * caching it.
+ * request that sets a period for rates (`sampling`) is never split: the broker does not cache such results, so it would
+ * rebuild the cluster-wide list for each virtual host.
  *
- * @throws StatisticsDisabled (69) for channels
+ * @throws StatisticsDisabled (69) if channels are requested and statistics are disabled
  */
 export async function listFromStatistics<T extends {vhost: string}>(
   client: HttpClient,

@@ -35,10 +35,10 @@ const maxUserCount = 24
 /**
  * Lists the open connections that the user may see: `GET /api/connections?disable_stats=true`. From 4.3 on that endpoint
  * reads the lagging statistics, so this function sends `GET /api/connections/username/{username}` for each user instead,
- * which omits the broker's own connections.
+ * which omits direct connections inside the broker.
  *
- * @param vhost restricts the list to one virtual host. If at most `maxUserCount` users have permissions in it, their
- *   connections may be listed user by user before 4.3 too.
+ * @param vhost restricts the list to one virtual host. To avoid the cluster-wide list, the requests per user may then be
+ *   used before 4.3 too, if at most `maxUserCount` users have permissions in the virtual host.
  * @returns `undefined` from 4.3 on, if `listUsernames` cannot list the users or finds more than `maxUserCount`
  */
 export async function listTracked(client: HttpClient, vhost?: string): Promise<TrackedConnection[] | undefined> {
@@ -85,9 +85,9 @@ async function listUsernames(client: HttpClient, vhost: string | undefined): Pro
 }
 
 /**
- * Whether a connection is still open and has no statistics: `GET /api/connections/{name}`, and the list of `listTracked`
- * filtered by its name. For a user without the monitoring tag the broker fails on `GET /api/connections/{name}`, so a
- * filtered `GET /api/connections` replaces it.
+ * Whether a connection is still open but has no statistics yet. It is looked up first in the statistics
+ * (`GET /api/connections/{name}`), and then in the broker's connection tracking (see `listTracked`). The broker fails on the
+ * first request if the user lacks the monitoring tag, so `GET /api/connections` is then filtered by name instead.
  */
 export async function lacksStatistics(client: HttpClient, {name, user}: TrackedConnection): Promise<boolean> {
   const isListed = async (listPath: string, query: object = {}) => {
@@ -114,8 +114,9 @@ export function withAddresses(connection: TrackedConnection): TrackedConnection 
 }
 
 /**
- * Lists the ports on which the serving node accepts other protocols than AMQP: `GET /api/config/effective`, and
- * `GET /api/health/checks/port-listener/0`, whose failure names all ports.
+ * Lists the ports on which the serving node accepts protocols other than AMQP. All its ports come from
+ * `GET /api/health/checks/port-listener/0`, which fails for port 0 and names the ports in use. The AMQP ports to exclude
+ * come from `GET /api/config/effective`.
  *
  * @returns `undefined` if the user is not an administrator, or the RabbitMQ version lacks `GET /api/config/effective`
  */

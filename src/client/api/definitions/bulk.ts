@@ -7,9 +7,9 @@ import * as deletionMarks from '../exchanges/deletion_marks.js'
 import {noStatistics} from '../statistics.js'
 
 /**
- * Creates many objects of one category, such as `queues`, in a single request: `POST /api/definitions`. Existing objects
- * are unchanged, except parameters, which are replaced. The broker responds with 204 even if it skips objects; see
- * `assertCreated`.
+ * Creates many objects of one category, such as `queues`, in a single request: `POST /api/definitions`. Existing objects are
+ * unchanged, except runtime parameters, which are replaced. The broker responds with 204 even if it skips queues and
+ * bindings because the cluster is below its target size; see `assertCreated`.
  *
  * @throws HttpError (400) if the broker rejects an object; others may have been created
  */
@@ -37,9 +37,10 @@ export const isVhostPossiblyStarting = (error: unknown): boolean =>
   (HttpError.is(error, 400) && error.reason.includes('queue_supervisor_not_found'))
 
 /**
- * Verifies that an import created its queues or bindings, by reading the first: `GET /api/queues/{vhost}/{name}` or
- * `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. While fewer nodes are running than
- * `cluster_formation.target_cluster_size_hint`, the broker skips all of them and responds with 204 (3.10.8 to 4.3.6).
+ * Verifies that an import created its queues or bindings, by fetching the first of `items`: `GET /api/queues/{vhost}/{name}`
+ * or `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. While fewer nodes are running than
+ * `cluster_formation.target_cluster_size_hint`, the broker skips all queues and bindings of an import and responds with 204
+ * (3.10.8 to 4.3.6).
  *
  * @throws ToolError (69) if they were skipped
  */

@@ -52,9 +52,9 @@ const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges', 'bindi
 const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((category) => [category, 'list?' as const]))
 
 /**
- * Exports definitions in the form that rabbitmqctl does: `GET /api/definitions` and `GET /api/vhosts`. The API's export
- * lacks the metadata and limits of virtual hosts and the queue types up to 4.0, includes internal global parameters,
- * and is ordered differently. See `all_definitions` in rabbit_definitions.erl.
+ * Exports definitions in the form that rabbitmqctl does: `GET /api/definitions` and `GET /api/vhosts`. Up to 4.0, the API's
+ * export lacks the queue types and the metadata and limits of virtual hosts, so they are added. Internal global parameters
+ * are removed, and the objects are sorted. See `all_definitions` in rabbit_definitions.erl.
  *
  * @param vhost limits the export to this virtual host: `GET /api/definitions/{vhost}` and `GET /api/vhosts/{vhost}`
  * @throws VhostNotFound (65)
@@ -114,10 +114,11 @@ async function fetchVhostExport(client: HttpClient, vhost: string): Promise<Expo
 
 /**
  * Exports some categories of definitions, such as `queues`, from one virtual host: `GET /api/definitions/{vhost}`
- * (administrators only). Its items may lack `vhost`. The broker goes through all queues and bindings of the virtual host,
- * whatever the categories.
+ * (administrators only). The exported objects may lack the field `vhost`. Requesting fewer categories shortens the response,
+ * but the broker still reads all queues and bindings of the virtual host.
  *
- * @returns `undefined` if the broker cannot: 3.6 omits the parameters, and 4.x fails for some names that are not ASCII
+ * @returns `undefined` if the endpoint does not deliver all the categories: 3.6 omits runtime parameters, and 4.x fails for
+ *   some virtual host names that are not ASCII
  * @throws VhostNotFound (65)
  */
 export async function findVhostExport(
@@ -181,15 +182,17 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
 }
 
 /**
- * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back. The
- * import may change the authenticated user's password or tags, so no request may follow it. New virtual hosts are therefore
- * imported first, in a separate request, after which the permissions that the API grants their creator are reset.
+ * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
+ *
+ * New virtual hosts are imported first, in a separate request, and the full permissions that the API grants their creator
+ * are reset. The main import comes last, because it may change the authenticated user's password or tags, so that later
+ * requests would be refused.
  *
  * @throws VhostNotFound (65) on 3.x
  * @throws UnsupportedFeature (69) before any change, for definitions that the RabbitMQ version would ignore
  * @throws ToolError (69) with the broker's message if it rejects the definitions
  * @throws NothingChanged (2) if it would lock out the last administrator
- * @throws PermissionCleanupError (3)
+ * @throws PermissionCleanupError (3) if the creator's permissions could not be reset
  */
 export async function importAll(client: HttpClient, file: JsonObject): Promise<void> {
   const definitions = mapItems(file, {vhosts: withoutUndefinedDefaultType, queues: withoutUndefinedQueueType})
@@ -267,16 +270,16 @@ export async function assertImportable(
 }
 
 /**
- * Converts a metadata field of a virtual host to text for comparison. Versions differ in how they export metadata that
- * was never set.
+ * Converts a metadata value of a virtual host to text, to tell whether an import would change it. `undefined` and `classic`
+ * become '', because some RabbitMQ versions export them for a field that was never set.
  */
 const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(/^(undefined|classic)$/, '')
 
 /**
- * Creates the new virtual hosts of an import.
+ * Creates the new virtual hosts of an import, and resets the full permissions that the API grants their creator.
  *
- * @returns an error to throw after the rest of the import, if the full permissions that the API grants the creator could not
- *   be reset and the imported `permissions` will not replace them
+ * @returns a PermissionCleanupError if the reset has failed, for the caller to throw after the rest of the import. Returns
+ *   none if the imported `permissions` will overwrite those of the creator anyway.
  */
 async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
   const names = items.map(({name}) => String(name))

@@ -46,7 +46,10 @@ export async function clearBeforeImport(client: HttpClient, exchanges: readonly 
   await clear(client, isImported).catch(ignoreStatus(401, 403))
 }
 
-/** Returns the arguments of the `clear_parameter` command that clears an exchange's `exchange-delete-in-progress` mark. */
+/**
+ * Returns the `clear_parameter` command line that removes the `exchange-delete-in-progress` runtime parameter of an
+ * exchange. An interrupted deletion leaves that parameter behind, and it prevents the exchange from being created again.
+ */
 export function toClearCommandArgs({vhost, name}: DeletionMark): string[] {
   return ['clear_parameter', '-p', vhost, '--', component, name]
 }

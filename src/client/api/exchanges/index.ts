@@ -83,8 +83,8 @@ export function findInKnownVhost(client: HttpClient, vhost: string, name: string
 }
 
 /**
- * Fetches an exchange that must exist: `GET /api/exchanges/{vhost}/{name}`. Otherwise the error suggests a similar name
- * from `GET /api/exchanges/{vhost}`.
+ * Fetches an exchange that must exist: `GET /api/exchanges/{vhost}/{name}`. If the exchange is missing, the error suggests a
+ * similar name from `GET /api/exchanges/{vhost}`.
  *
  * @throws ToolError (65) if the exchange does not exist
  */

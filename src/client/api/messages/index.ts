@@ -96,9 +96,9 @@ async function toPublishError(
 }
 
 /**
- * Finds a queue that a message may reach, and whose node is down: `GET /api/nodes` and, during an outage, the queues and the
- * bindings that lead from the message's exchange. `isCertain` in the result is false if routing to the queue depends on
- * headers or on a plugin's exchange type.
+ * Finds an unavailable queue to which a message may be routed. Sends `GET /api/nodes`, and only if a node is down, reads the
+ * queues and follows the bindings from the message's exchange. `isCertain` in the result is false if routing to the queue
+ * depends on headers or on a plugin's exchange type.
  */
 export async function findDownReceiver(
   client: HttpClient,
@@ -127,8 +127,9 @@ export type AckMode = 'keep' | 'remove' | 'reject'
 const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
 /**
- * Thrown when a request to fetch messages has failed with an empty 500. The broker settles the messages before it encodes
- * them as JSON, which fails for a property that is not UTF-8 (seen on 4.2.5). Other crashes have the same response.
+ * Thrown when a request to fetch messages has failed with an empty 500. The likely cause is a message property that is not
+ * UTF-8, which the broker cannot encode as JSON (seen on 4.2.5). By then it has already requeued, removed or dead-lettered
+ * the messages. The cause is not certain, because other crashes also produce an empty 500.
  */
 export class UnreadableMessages extends HttpError {
   /**
@@ -209,8 +210,8 @@ const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
 const propertyNames = Object.keys(propertyTypes)
 
 /**
- * Converts a property value from the command line to its AMQP type. `expiration` is a string, even though it is
- * numeric.
+ * Converts the value of a message property from the command line to its AMQP type. `expiration` is a string, even though it
+ * is numeric.
  *
  * @throws ToolError (64) for an invalid number, or an unknown property, which the broker would silently drop
  */

@@ -4,8 +4,9 @@ import {findAmbiguousEntry, isBinary} from '../../table_values.js'
 import type {Message, MessageProperties, ReceivedMessage} from './index.js'
 
 /**
- * Returns why the management API cannot publish a value, or `undefined` if it can. The API rejects null, which it
- * renders as the string `undefined`, and it renders bytes that are not UTF-8 as a description.
+ * Returns why the management API could not republish a header value of a fetched message, or `undefined` if it could. The
+ * API cannot publish null, and returns it as the string `undefined`. It also replaces bytes that are not UTF-8 with a text
+ * that describes them.
  */
 const describeUnpublishable = (value: Json): string | undefined => {
   if (value === null || value === 'undefined') return 'is null, or the text undefined'
@@ -15,8 +16,9 @@ const describeUnpublishable = (value: Json): string | undefined => {
 const describeBinary = (value: Json): string | undefined => (isBinary(value) ? 'contains binary data' : undefined)
 
 /**
- * Returns a reason if a number may stand for another AMQP type. The management API renders timestamps and decimals as
- * numbers: the decimal 3.14 becomes `2.314`, with its scale before the point.
+ * Returns a phrase such as `may be a timestamp, …` if a number in a message header may really be an AMQP timestamp or
+ * decimal, which republishing would alter. The management API renders both as plain numbers: the decimal 3.14 becomes
+ * `2.314`, with its scale before the point.
  */
 function describeAmbiguousNumber(value: Json): string | undefined {
   const text = value instanceof Float ? `${value.value}.0` : typeof value === 'number' ? String(value) : ''

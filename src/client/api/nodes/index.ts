@@ -64,7 +64,8 @@ export const lacksStatistics = (node: Partial<ClusterNode>): boolean =>
   node.running === true && Object.entries(node).every(([field, value]) => value === undefined || isMetadata(field))
 
 /**
- * Repeats a request until the nodes have reported their statistics. Returns the last response even if they have not.
+ * Repeats a request for nodes until its response has their statistics, as judged by `until`. After 15 seconds, or at once if
+ * statistics are disabled, returns the response as it is.
  */
 async function awaitStatistics<T>(client: HttpClient, request: () => Promise<T>, until: (response: T) => boolean) {
   const initial = await request()
@@ -94,8 +95,9 @@ export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpC
 const maxBootMs = 120_000
 
 /**
- * Whether the statistics of a node lack a plugin that is still expected to start. The first statistics of a node are
- * from the start of the management agent. Other plugins may start much later.
+ * Whether a node is still starting its plugins: its `applications` lack the management agent or, within `maxBootMs` of its
+ * start, any enabled plugin. A node reports statistics as soon as the management agent runs, which can be long before the
+ * other plugins do.
  */
 function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBootMs}: ClusterNode): boolean {
   const expected = ['rabbitmq_management_agent', ...(uptime < maxBootMs ? plugins : [])]
@@ -103,12 +105,12 @@ function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBoo
 }
 
 /**
- * Fetches one cluster member: `GET /api/nodes/{name}`. If it has just started, waits up to 15 seconds for its
- * statistics.
+ * Fetches one cluster member: `GET /api/nodes/{name}`. If it has just started, waits up to 15 seconds for its statistics.
  *
  * @param query the query parameters, whose `columns` must include `running`
- * @param requiredFields the fields to wait for. Several collectors supply them, so they need not appear together.
- * @param runningApplications if known, it also waits until the statistics have exactly these `applications`
+ * @param requiredFields the fields to wait for. The broker collects them separately, so some may appear later than others.
+ * @param runningApplications the Erlang applications known to run on the node now. If given, the wait also lasts until the
+ *   response's `applications`, which lag, match them.
  */
 export function get<T extends ClusterNode = ClusterNode>(
   client: HttpClient,
@@ -179,8 +181,8 @@ export async function qualifyName(client: HttpClient, name: string): Promise<str
 }
 
 /**
- * Lists the names of the running nodes. Users who may not list nodes can still read the running ones from the
- * `cluster_state` of each virtual host.
+ * Lists the names of the running nodes: `GET /api/nodes`. If the user may not list nodes, takes the names from the field
+ * `cluster_state` of `GET /api/vhosts`.
  */
 async function listRunningForAnyUser(client: HttpClient): Promise<string[]> {
   const names = await listRunning(client).catch(ignoreStatus(401, 403))

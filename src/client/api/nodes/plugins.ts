@@ -78,8 +78,8 @@ export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
 
 /**
- * Maps a plugin to a pattern that matches the plugins that depend on it. `NAME_management` and `NAME_examples` need no
- * entry. The API does not report dependencies.
+ * Maps a plugin to a pattern for the names of the plugins that depend on it, since the API does not report dependencies.
+ * `staysEnabled` already assumes that `NAME_management` and `NAME_examples` depend on `NAME`, so those need no entry.
  */
 const dependents = new Map([
   ['rabbitmq_management', /_management$|^rabbitmq_(top|tracing)$/],
@@ -90,8 +90,10 @@ const dependents = new Map([
 ])
 
 /**
- * Whether a plugin is known to start again after a restart, given the result of `listActive`. A plugin that was
- * disabled with `--offline` still runs, and looks like a dependency.
+ * Whether a plugin is known to start again when its node restarts, because it or a plugin that depends on it is explicitly
+ * enabled. That it runs now proves nothing: a plugin disabled with `--offline` runs until the restart.
+ *
+ * @param active the plugins of the node, from `listActive`
  */
 export function staysEnabled(name: string, active: readonly Plugin[]): boolean {
   const enablers = ['', '_management', '_examples'].map((suffix) => name + suffix)
@@ -105,8 +107,8 @@ export type RequiredPlugin = 'rabbitmq_federation' | 'rabbitmq_shovel' | 'rabbit
 
 /**
  * Whether a plugin runs on the serving node: `GET /api/extensions`, which lists the management plugins for any user.
- * Federation and shovels can run without their management plugins, so it falls back to `GET /api/config/effective`, and then
- * to `GET /api/nodes/{name}`, which is a few seconds old.
+ * Federation and shovels can run without their management plugins, so if the management plugin is absent, this function
+ * tries `GET /api/config/effective`, and then `GET /api/nodes/{name}`, whose list of applications is a few seconds old.
  *
  * @returns `undefined` if the user may read neither of the fallback endpoints
  */

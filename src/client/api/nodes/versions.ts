@@ -25,9 +25,10 @@ export async function list(client: HttpClient): Promise<NodeVersion[]> {
 }
 
 /**
- * Lists the RabbitMQ version of each cluster member (`GET /api/nodes`), and fails if disabled statistics hide a version.
+ * Lists the RabbitMQ version of each cluster node: `GET /api/nodes`. The versions come from the management statistics.
+ * Unlike `list`, this throws if a version is unknown because statistics are disabled.
  *
- * @throws StatisticsDisabled (69) in a cluster without statistics
+ * @throws StatisticsDisabled (69) only if there are several nodes, and all are running
  */
 export async function listRequired(client: HttpClient): Promise<NodeVersion[]> {
   const members = await list(client)

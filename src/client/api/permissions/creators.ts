@@ -35,8 +35,8 @@ export class PermissionCleanupError extends ToolError {
  * `keep_creator_permissions`, nothing is undone.
  *
  * @param vhosts the names of virtual hosts that do not exist yet
- * @param create sends the request that creates them, and must pass its argument to the client as the option `outcomeIfLost`;
- *   must not modify the authenticated user
+ * @param create sends the request that creates the virtual hosts, which must not modify the authenticated user. It receives
+ *   a function to pass as the `outcomeIfLost` option of `client.put` or `client.post`.
  * @throws PermissionCleanupError (3) if the permissions could not be reset; any error of `create`
  */
 export async function withoutCreatorPermissions(
@@ -107,14 +107,15 @@ async function resetPermissions(
 type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
 
 /**
- * How long to wait for the broker to grant permissions to the creator of a virtual host. A user of another
- * authentication backend never gets them.
+ * How long to wait for the broker to grant permissions to the creator of a virtual host. The wait must be limited, because a
+ * user outside the internal database, as with LDAP or OAuth 2, never gets them.
  */
 export const grantTimeoutMs = 5000
 
 /**
- * Waits until the broker has granted the user `caller` full permissions in the virtual hosts that it has created, after the
- * response to their creation was lost. The broker grants them last, and a late grant would undo `resetPermissions`.
+ * Waits until the user `caller` has full permissions in each of `vhosts` that exists. Call it if the response to their
+ * creation was lost, since the broker may still be at work. Its last step is to grant these permissions to the creator,
+ * which would undo an earlier `resetPermissions`.
  */
 async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
   const hasAllGrants = async () => {
@@ -133,7 +134,10 @@ async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly st
 export const isFullAccess = ({configure, write, read}: UserPermissions) =>
   [configure, write, read].every((pattern) => pattern === '.*')
 
-/** Returns the permissions that a user is granted in a new virtual host, or `undefined` if there are none. */
+/**
+ * A function that returns the permissions that `default_users` in rabbitmq.conf grants one user in a new virtual host, or
+ * `undefined` if it grants none.
+ */
 type DefaultPermissions = (vhost: string) => Record<'configure' | 'write' | 'read', string> | undefined
 
 /**
@@ -161,8 +165,8 @@ const findValue = (proplist: Term | undefined, key: string): Term | undefined =>
   getPairs(proplist ?? [])?.find(([name]) => termToString(name) === key)?.[1]
 
 /**
- * Reads one pattern from the `default_users` settings of a user. A pattern that is not set matches everything
- * (rabbit_db_vhost_defaults.erl).
+ * Reads a regular expression, such as the `configure` permission, from a user's `default_users` settings in rabbitmq.conf.
+ * Like the broker, defaults to `.*` (rabbit_db_vhost_defaults.erl).
  */
 function readPattern(settings: Term, key: string): string {
   const value = findValue(settings, key) ?? '.*'

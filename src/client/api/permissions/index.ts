@@ -92,8 +92,8 @@ export const listTopicsForUser = (client: HttpClient, username: string) =>
   listGrants<TopicGrant>(client, 'topic-permissions', 'user', username)
 
 /**
- * Lists the permissions or topic permissions of a user or of a virtual host. If the name is not a valid path segment,
- * filters the grants from `GET /api/{resource}`. 3.6 has no topic permissions.
+ * Lists the permissions or topic permissions of the user or virtual host `name`. If `name` is not a valid path segment, such
+ * as `..`, filters the cluster-wide `GET /api/{resource}`. On 3.6, which lacks topic permissions, their list is empty.
  */
 async function listGrants<G extends Grantee>(
   client: HttpClient,
@@ -162,7 +162,10 @@ async function grant(
   }
 }
 
-/** Parses a reason such as `["invalid_regexp", pattern, [problem, position]]`. Returns `undefined` for any other. */
+/**
+ * Creates an InvalidRegexp error from the broker's reason for rejecting permissions, if the reason has the form
+ * `["invalid_regexp", pattern, [problem, position]]`. Otherwise returns `undefined`.
+ */
 async function toInvalidRegexp(
   client: HttpClient,
   reason: unknown,
@@ -190,8 +193,8 @@ function quote(text: string, quoteChar: '"' | "'"): string {
 }
 
 /**
- * Creates the function that prints an invalid pattern as rabbitmqctl does. Elixir prints non-ASCII text as a list of
- * bytes, truncated to 48 in this error.
+ * Creates a function that formats a permission pattern as in rabbitmqctl's `invalid_regexp` error. A pattern that is not
+ * printable ASCII is shown as a list of its first 48 bytes.
  */
 const createPatternFormatter = (formatCharlist: (text: string) => string) => (text: string) => {
   if (/^[\x20-\x7e\t\n\r]*$/.test(text)) return formatCharlist(text)
@@ -251,7 +254,8 @@ export const clear = (client: HttpClient, vhost: string, username: string) =>
  * `DELETE /api/topic-permissions/{vhost}/{user}[/{exchange}]`.
  *
  * @throws UserNotFound (69) or VhostNotFound (65) before 3.12
- * @throws InvalidName (65) for permissions on the default exchange, whose path would clear those of all exchanges
+ * @throws InvalidName (65) if the permissions to clear are on the default exchange. Its name is empty, so the request would
+ *   clear the permissions on all exchanges.
  */
 export async function clearTopics(client: HttpClient, vhost: string, user: string, exchange?: string): Promise<void> {
   if (exchange !== '') {
@@ -269,8 +273,8 @@ async function revoke(client: HttpClient, path: string, vhost: string, username:
 }
 
 /**
- * Checks that the user and the virtual host exist, but only before 3.12. Later versions of rabbitmqctl ignore a missing one
- * when they clear permissions.
+ * Checks that the user and the virtual host exist when permissions are cleared, as rabbitmqctl does before 3.12. Does
+ * nothing from 3.12 on, where rabbitmqctl ignores a missing user or virtual host.
  */
 async function assertExistsIfRequired(client: HttpClient, vhost: string, username: string): Promise<void> {
   if (await nodeSupports(client, 'cliIgnoresMissingUsers')) return

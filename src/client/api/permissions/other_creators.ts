@@ -7,8 +7,8 @@ import {find, list} from './index.js'
 /**
  * Waits up to five seconds while another rmqctl process may be creating one of the virtual hosts: `GET /api/vhosts/{name}`
  * and `GET /api/permissions/{vhost}/{user}`. The broker lists a virtual host while it is still starting, and grants its
- * creator all permissions only afterwards. The other process then removes them, so permissions that are set too early
- * would be lost.
+ * creator all permissions only afterwards. The other rmqctl then revokes that grant. If both log in as `caller`, permissions
+ * set for that user in the meantime would be lost.
  */
 export async function waitForOtherCreators(
   client: HttpClient,

@@ -41,8 +41,9 @@ export async function withEffectivePolicies(client: HttpClient, queues: Queue[])
 }
 
 /**
- * Fetches the policies of each virtual host, from the cluster-wide lists if there are more than eight virtual hosts
- * (`concurrency`). A virtual host maps to `undefined` if its policies cannot be read.
+ * Fetches the policies and operator policies of the given virtual hosts. For more than eight (`concurrency`), it requests
+ * the cluster-wide lists instead of those of each. A virtual host maps to `undefined` if it is missing or the user may not
+ * read its policies.
  */
 async function fetchRulesByVhost(client: HttpClient, vhosts: ReadonlySet<string>) {
   const fetchIfVisible = (vhost?: string) =>

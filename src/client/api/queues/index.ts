@@ -46,9 +46,11 @@ export {hasStaleCounts, list}
  *
  * The fields determine how current the result is. If one of them needs the statistics, all may be seconds old. Otherwise
  * they are current, but a stream has no message counts, and before 3.13 no `members`. Requesting a current count also adds
- * `availabilityFields`, which show whether the queue is down. `state` and `policy` are reliable only together with a count.
+ * `availabilityFields`, which show whether the queue is down. `state` and `policy` are reliable only if a message count is
+ * requested too.
  *
- * @param findElsewhere a cheaper source of counts, which is tried before the listing
+ * @param findElsewhere fetches the queue and its counts more cheaply than the filtered listing. The listing is then used
+ *   only if this returns `undefined`.
  * @returns `undefined` if the queue or its virtual host does not exist
  * @throws QueueUnavailable (69) on 3.10.8 for a queue whose node is down, unless current counts are requested
  * @throws ToolError (77) if the user may lack access to the queue
@@ -89,8 +91,8 @@ const findAfterNotFound = async (client: HttpClient, vhost: string, name: string
   (await isNotFoundConclusive(client, vhost)) ? undefined : findRecord(client, vhost, name)
 
 /**
- * Finds a queue in a listing of the metadata store. Only this listing reports a queue whose node is down as `down` on
- * every version.
+ * Finds a queue with a filtered `GET /api/queues/{vhost}` that reads only the metadata store. If the queue's node is down,
+ * this is the only request that reports the state `down` on every RabbitMQ version.
  */
 const findRecord = async (client: HttpClient, vhost: string, name: string) =>
   (await list(client, vhost, ['vhost', 'name', ...availabilityFields], {name, source: 'metadata'}))[0]
@@ -175,7 +177,11 @@ export const translateNotFound = (client: HttpClient) => async (error: unknown) 
   throw new NoSuchObject('not_found', 'unavailable', {layout: 'block'})
 }
 
-/** Creates the error (65) for a queue that does not exist, for the commands that RabbitMQ's CLI tools do not have. */
+/**
+ * Creates the error (65) for a missing queue in rmqctl's own words, for commands that have no rabbitmqctl message to match.
+ *
+ * @param advice the end of the message, including its punctuation
+ */
 export const notFoundError = (vhost: string, name: string, advice = '.') =>
   new ToolError(`there is no queue '${name}' in vhost '${vhost}'${advice}`, 'dataError')
 
@@ -281,9 +287,10 @@ export async function remove(
 }
 
 /**
- * Checks `if-empty` and `if-unused` before a queue is deleted, where the broker would ignore them: for a stream, and for a
- * classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). Throws for those, and for a classic queue that
- * violates `if-empty`. For a quorum queue, the broker itself rejects both conditions as unsupported.
+ * Checks a deletion with `if-empty` or `if-unused` beforehand, because the broker would delete some queues regardless: a
+ * stream, or a classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). Throws for such a queue, and with
+ * `if-empty` for a classic queue that has ready messages. For a quorum queue, the broker itself rejects both conditions as
+ * unsupported.
  *
  * @returns whether the queue exists
  */

@@ -15,7 +15,7 @@ export interface LeaderCounts {
 }
 
 const pollIntervalMs = 300
-/** How long no leader must have moved for rebalancing to count as finished. */
+/** Rebalancing counts as finished once no queue leader has moved for this long. */
 const settleTimeMs = 2000
 
 /**

@@ -28,8 +28,8 @@ interface ListOptions extends NameFilter {
    */
   source?: 'metadata' | 'queue' | 'statistics'
   /**
-   * Whether the list is only printed, so that no decision depends on it. On a single node, one request then suffices
-   * for names and counts. Like rabbitmqctl, that request omits a classic queue whose process has crashed.
+   * Whether the list is only printed, so that no decision depends on it. On a single node, names and message counts are then
+   * fetched with one request instead of two. As with rabbitmqctl, the list then omits any classic queue that has crashed.
    */
   isForDisplay?: boolean
 }
@@ -68,8 +68,8 @@ export async function list(
 /**
  * Fetches a few named queues, omitting any that does not exist: `GET /api/queues/{vhost}/{name}` for each.
  *
- * @returns `undefined` if the caller must list the virtual host instead, as for a quorum queue in a cluster, whose message
- *   counts may be wrong at this endpoint (see `listDirectly`)
+ * @returns `undefined` if this endpoint is unreliable for one of the queues, so that the caller must list the virtual host
+ *   instead. For example, only the leader's node returns the right message counts for a quorum queue. See `listDirectly`.
  * @throws InvalidName (65) if a name is not a valid path segment
  */
 export async function listNamed(
@@ -85,10 +85,10 @@ export async function listNamed(
 }
 
 /**
- * Lists one queue with `GET /api/queues/{vhost}/{name}`, because a filtered listing still scans every queue of the virtual
- * host.
+ * Fetches one queue as an array, which is empty if the queue does not exist: `GET /api/queues/{vhost}/{name}`. This is
+ * cheaper than a filtered listing, which scans every queue of the virtual host.
  *
- * @returns `undefined` if the caller must list the virtual host after all: the message counts are absent or may be wrong
+ * @returns `undefined` if the caller must list the virtual host instead: the message counts are absent or may be wrong
  *   (`hasOwnCounts`), or a 404 may mean that the queue is down
  */
 async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'name'>, fields: readonly string[]) {

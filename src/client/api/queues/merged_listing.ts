@@ -15,8 +15,8 @@ import {normalizeQueue} from './single.js'
 import {listWithTotals} from './totals.js'
 
 /**
- * Returns the fields that show whether a queue is available, such as `state`, if a message count is requested. They need
- * no statistics, and may be absent.
+ * Returns the extra fields to request if `fields` include a message count: those such as `state` that show whether the queue
+ * is down, which makes its count unknown. They need no statistics, and a response need not have all of them.
  */
 export const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
 
@@ -28,8 +28,8 @@ const pollIntervalMs = 500
 const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
 
 /**
- * Adds the fields from which a queue's operator policy and effective policy definition are derived, if either is
- * requested.
+ * Adds the queue fields that `withEffectivePolicies` needs, such as `policy` and `type`, if `fields` include
+ * `operator_policy` or `effective_policy_definition`.
  */
 export const addPolicyFields = (fields: readonly string[]) =>
   hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
@@ -93,8 +93,8 @@ class QueueSources {
   /** The first requested field that only the statistics have, if any. */
   readonly statisticsField: string | undefined
   /**
-   * Whether a queue needs statistics for a requested field that most queues report directly, as a stream does for its
-   * message count.
+   * Whether a queue lacks a requested field that is normally available without statistics, and so needs them after all. For
+   * example, only the statistics have the message count of a stream.
    */
   readonly isIncomplete: (queue: Queue) => boolean
   readonly #client: HttpClient
@@ -132,7 +132,10 @@ class QueueSources {
   }
 
   /**
-   * Selects the queues of `current` that still exist, and whose requested fields need statistics that have not appeared yet.
+   * Selects the queues to wait for: those that need statistics for a requested field, but have none yet. A queue that is
+   * absent from `statistics` has been deleted, and is not selected.
+   *
+   * @param current the queues as listed without statistics
    */
   selectPending(current: readonly Queue[], statistics: StatisticsByKey): Queue[] {
     const dependent = this.statisticsField ? current : current.filter(this.isIncomplete)
@@ -142,8 +145,11 @@ class QueueSources {
   }
 
   /**
-   * Waits until the new queues among `current` have their first statistics, then returns fresh values for all queues of
-   * `current`, merged with their statistics.
+   * Waits until newly declared queues have their first statistics. Then fetches the queues again, and returns them merged
+   * with their statistics.
+   *
+   * @param current the queues as listed without statistics. Queues declared since are not returned.
+   * @param initial the statistics from before the wait
    */
   async awaitPending(current: readonly Queue[], initial: StatisticsByKey): Promise<Queue[]> {
     const statistics = await awaitNewObjects({

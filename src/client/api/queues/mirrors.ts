@@ -84,8 +84,8 @@ export async function assertMirroringSupported(client: HttpClient): Promise<void
 }
 
 /**
- * Polls until all mirrors of a queue are synchronised. The reported state lags, so it gives up only after the queue has
- * shown no sign of synchronising for `idleTimeoutMs`.
+ * Polls until all mirrors of a queue are synchronised. Throws (69) if the queue has not been reported as synchronising for
+ * `idleTimeoutMs`, a grace period that allows for the lag of the statistics.
  */
 async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {
   const isSynchronised = async (resetTimeout: () => void) => {

@@ -26,7 +26,10 @@ type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
 
 export interface QuorumStatus {
   replicas: ReplicaStatus[]
-  /** Whether the broker reports only the leader and which replicas are online. */
+  /**
+   * Whether the status has only the leader and which replicas are online, without Raft details such as log indexes, as
+   * before 3.13.7.
+   */
   isPartial: boolean
 }
 
@@ -52,11 +55,11 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
 }
 
 /**
- * Fetches the current end of the leader's Raft log: `GET /api/queues/quorum/{vhost}/{name}/status`.
+ * Fetches the current end of the Raft log of a quorum queue's leader: `GET /api/queues/quorum/{vhost}/{name}/status`.
  *
  * @returns a `position` that changes whenever the log does, and whether the queue has applied all entries. The result is
- *   `undefined` before 3.13.7, if the queue does not have exactly one leader, and while the node of a member is dead
- *   (4.2.5).
+ *   `undefined` if the broker is older than 3.13.7, the queue does not have exactly one leader, or the request fails, as on
+ *   4.2.5 while the node of a replica is dead.
  */
 export async function findLogPosition(client: HttpClient, vhost: string, name: string) {
   if (!(await nodeSupports(client, 'quorumStatus'))) return undefined
@@ -71,10 +74,10 @@ export async function findLogPosition(client: HttpClient, vhost: string, name: s
 }
 
 /**
- * Lists the quorum queues whose replica on a node is still catching up: `GET /api/queues`, then the request of `get` for
- * each queue on the node.
+ * Lists the quorum queues whose replica on a node is still catching up: `GET /api/queues`, then
+ * `GET /api/queues/quorum/{vhost}/{name}/status` for each queue on the node.
  *
- * @throws MissingFromApi (69) if the membership of a replica is unknown, as it is before 4.0.3
+ * @throws MissingFromApi (69) if the API does not report whether a replica is a voter, as before 4.0.3
  * @throws ToolError (77) unless the user is an administrator
  */
 export async function listPromotable(client: HttpClient, node: string): Promise<Pick<Queue, 'vhost' | 'name'>[]> {

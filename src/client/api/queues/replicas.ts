@@ -37,8 +37,9 @@ const electionDelayMs = 500
 const catchUpTimeoutMs = 60_000
 
 /**
- * Whether rabbitmq-queues words its output for all Raft-based queue types, as it does from 4.3 on: `GET /api/overview`.
- * The API still changes only quorum queues, the only such type in open source RabbitMQ.
+ * Whether the serving node runs 4.3 or later, where the messages of rabbitmq-queues refer to Raft-based queues in general
+ * instead of quorum queues: `GET /api/overview`. The API still changes the replicas of quorum queues only, as open source
+ * RabbitMQ has no other such type.
  */
 export const supportsAllRaftTypes = (client: HttpClient): Promise<boolean> => nodeSupports(client, 'raftQueueTypes')
 
@@ -215,7 +216,10 @@ async function changeAll(
   })
 }
 
-/** Whether all replicas of a queue are online and have caught up. From 4.3 on, replicas can be changed only then. */
+/**
+ * Whether all replicas of a quorum queue are online and have caught up with the leader. From 4.3 on, that is a precondition
+ * for adding or removing a replica.
+ */
 async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueue): Promise<boolean> {
   try {
     const replicas = await client.list<{Membership: string}>(path`/queues/quorum/${vhost}/${name}/status`)
@@ -247,7 +251,7 @@ const reasonMessages: Record<string, string> = {
   timeout: 'the operation timed out and may not have been completed',
 }
 
-/** A change of replicas that the queue, rather than the API, has rejected. */
+/** Thrown when the request to add or remove a replica is valid, but the quorum queue rejects it (69) or times out (75). */
 class ReplicaChangeError extends ToolError {
   constructor(
     readonly reason: string,
@@ -293,8 +297,8 @@ async function toChangeError(
 }
 
 /**
- * Returns the message of rabbitmq-queues for a queue that is not a quorum queue. From 4.3 on it names the Erlang module
- * of the queue type, which takes `GET /api/queues/{vhost}/{name}`.
+ * Returns the message of rabbitmq-queues for a queue that is not a quorum queue. From 4.3 on the message names the type, as
+ * in `{:unsupported, :rabbit_classic_queue}`, so the type is fetched with `GET /api/queues/{vhost}/{name}`.
  */
 export async function describeWrongType(client: HttpClient, queue: QueueRef, reason: string, classicMessage: string) {
   if (!(await supportsAllRaftTypes(client))) return reason === 'classic_queue_not_supported' ? classicMessage : reason

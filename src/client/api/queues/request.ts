@@ -18,8 +18,8 @@ export interface NameFilter {
 export const hasCounts = (fields: readonly string[]) => totalFields.some((field) => fields.includes(field))
 
 /**
- * A function that sends one `GET /api/queues[/{vhost}]`. Its path and name filter are fixed when it is created, so that each
- * call reads the same queues, with the given columns and query.
+ * A function that sends one `GET /api/queues[/{vhost}]` with the given columns and query parameters. The virtual host and
+ * name filter are built into the function, so that several calls can read different fields of one set of queues.
  */
 export type QueueRequest = (
   columns: readonly string[],
@@ -27,7 +27,7 @@ export type QueueRequest = (
   sender?: HttpClient,
 ) => Promise<Queue[]>
 
-/** Returns the query of `GET /api/queues` for some columns. */
+/** Builds the query parameters of `GET /api/queues`: `query`, plus a `columns` parameter without duplicates. */
 export const toQuery = (columns: readonly string[], query: object) => ({
   columns: [...new Set(columns)].join(),
   ...query,

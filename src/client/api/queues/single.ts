@@ -32,13 +32,13 @@ export const hasFoundUnresponsive = (client: HttpClient): boolean =>
   Boolean(unresponsiveQueues.get(client.unguarded)?.size)
 
 /**
- * Asks one queue for its state and counts: `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. Unlike a listing,
- * it queries no other queue. The response has no counts before 3.13.1; `hasOwnCounts` tells whether its counts are
- * reliable.
+ * Asks one queue for its state and counts: `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. Unlike a listing, it
+ * queries no other queue. The response has no counts before 3.13.1; `hasOwnCounts` tells whether its counts are reliable.
  *
- * @param fields the response fields to request, in addition to those that `describeOutage` needs
- * @returns `undefined` for 404; see `isNotFoundConclusive`. The state is `unresponsive` after `timeoutMs`, or after a
- *   second if the queue was unresponsive the last time.
+ * @param fields the response fields to request. `availabilityFields`, such as `state`, are always added.
+ * @returns `undefined` for 404, which need not mean that the queue is missing (see `isNotFoundConclusive`). A queue that
+ *   does not respond within `timeoutMs` gets the state `unresponsive`. The wait is at most a second if its last query timed
+ *   out too.
  * @throws InvalidName (65) if a name is not a valid path segment
  */
 export async function queryQueue(
@@ -80,8 +80,8 @@ export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): 
 
 /**
  * Whether the message counts in the response to `GET /api/queues/{vhost}/{name}` are present and can be trusted. That holds
- * only for a classic queue, or if `GET /api/nodes` (cached) shows a single node. Any node but the leader reports 0 for a
- * quorum queue, or the count from when it last led (3.13.7, 4.2.5).
+ * only for a classic queue, or if `GET /api/nodes` (cached) shows a single node. For a quorum queue, a node that does not
+ * host the leader reports either 0 or an old count from when it last did (3.13.7, 4.2.5).
  */
 export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
   countOf(queue, field) !== 'unknown' && (queue.type === 'classic' || (await countNodes(client)) === 1)

@@ -93,14 +93,14 @@ export const getStatistics = <T>(
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
 /**
- * How long to wait for the counts of a queue. A view that refreshes cannot wait for as long as `queryQueue` does by
- * default.
+ * How long `top` waits for a classic queue to report its message counts. The 15-second default of `queryQueue` would stall
+ * its refreshes.
  */
 const replyTimeoutMs = 2000
 
 /**
- * Adds a queue's statistics and, for a classic queue, its current message counts. Each takes one
- * `GET /api/queues/{vhost}/{name}`. Returns the queue unchanged if it has been deleted.
+ * Returns a queue with its statistics added, for `top`: `GET /api/queues/{vhost}/{name}`. For a classic queue, a second
+ * request adds the current message counts. Returns the queue unchanged if it has been deleted.
  */
 export async function addDetails(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   const query = {...trendQuery, columns: queueColumns}

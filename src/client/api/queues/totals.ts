@@ -15,11 +15,11 @@ import {hasFoundUnresponsive, hasOwnCounts, queryQueue, queueTimeoutMs, recheckT
 const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
 
 /**
- * Lists queues with the counts that they report themselves: `GET /api/queues?disable_stats=true&enable_queue_totals=true`.
- * Streams have no counts.
+ * Lists queues with message counts that come from the queues themselves instead of the statistics:
+ * `GET /api/queues?disable_stats=true&enable_queue_totals=true`. Streams have no counts.
  *
- * A parallel request without `enable_queue_totals` supplies the fields and queues that the first omits. The omitted queues
- * are the unresponsive ones, such as those of a killed node (3.13.7 to 4.3.6), and are returned without counts.
+ * The response lacks some fields, and omits queues that do not respond, such as those of a killed node (3.13.7 to 4.3.6). A
+ * parallel request without `enable_queue_totals` fills both gaps. Queues found only in this way have no counts.
  */
 export async function listWithTotals(
   client: HttpClient,
@@ -45,8 +45,9 @@ export async function listWithTotals(
 
 /**
  * Corrects the states of queues that are in the metadata store, but missing from the listing with message counts
- * (`enable_queue_totals`). The record of a classic queue stays `running` when its process has crashed for good (seen on
- * 4.2.5). Only `GET /api/queues/{vhost}/{name}` tells such a queue from a new queue.
+ * (`enable_queue_totals`). Such a classic queue may have just been declared, or may have crashed for good, and the metadata
+ * store says `running` in both cases (seen on 4.2.5). `GET /api/queues/{vhost}/{name}` identifies the crashed ones, which
+ * get the state `down`.
  */
 async function correctStates(client: HttpClient, request: QueueRequest, records: readonly Queue[]): Promise<Queue[]> {
   const suspects = records.filter((record) => record.type === 'classic' && isAvailable(record))
@@ -64,8 +65,9 @@ async function correctStates(client: HttpClient, request: QueueRequest, records:
 }
 
 /**
- * Returns how long to wait for a queue listing with message counts once the parallel listing without counts has arrived: ten
- * seconds, or less if --timeout is short or a queue is known to be unresponsive. The caller adds a millisecond per queue.
+ * Returns how long to wait for a queue listing with message counts before assuming that an unresponsive queue blocks it: ten
+ * seconds, or less if --timeout is short or a queue is known to be unresponsive. The caller adds a millisecond per queue,
+ * and starts the timer when its parallel listing without counts has arrived.
  */
 const getListingTimeoutMs = (client: HttpClient) =>
   Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
@@ -75,7 +77,8 @@ const getListingTimeoutMs = (client: HttpClient) =>
  * the request with totals for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and
  * after that by queue.
  *
- * @param mayOmitRecords whether to skip the request without totals if `findCompleteReports` shows that it would add nothing
+ * @param mayOmitRecords whether to skip the request without totals if the broker has a single node and all queues in the
+ *   response with totals are running (see `findCompleteReports`)
  * @returns the list with totals, which the queues report themselves, and the list without, from the metadata store
  */
 export async function listWithAndWithoutTotals(
@@ -156,8 +159,9 @@ const maxUnresponsiveQueues = 16
 const maxRequeriedQueues = 200
 
 /**
- * Queries queues one by one, in place of a listing that an unresponsive queue has blocked. A queue without current counts is
- * marked with `countsFromStatistics`.
+ * Queries queues one by one, in place of a listing that an unresponsive queue has blocked. If this yields no current message
+ * counts for a queue, as for a stream, the queue is marked with `countsFromStatistics`, so that no decision relies on its
+ * counts.
  */
 async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
   let unresponsiveCount = 0

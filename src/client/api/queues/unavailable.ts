@@ -17,13 +17,15 @@ const fields = ['vhost', 'name', ...availabilityFields]
 
 /**
  * Lists the queues of a virtual host that are down, unresponsive or have lost quorum, with the fields that `describeOutage`
- * needs: `GET /api/queues/{vhost}/{name}` for each of up to `maxNamedObjects` names. Otherwise, or if one of them may be
- * down, it requests `GET /api/queues/{vhost}` with and without `enable_queue_totals`, since either alone reports some
+ * needs.
+ *
+ * Up to `maxNamedObjects` named queues are fetched with `GET /api/queues/{vhost}/{name}`. For more, or if one may be down,
+ * `GET /api/queues/{vhost}` is sent both with and without `enable_queue_totals`, since either response alone shows some
  * unavailable queues as running.
  *
  * @param names defaults to all queues
- * @param isSuspect selects queues to return although they seem available. It applies only to the results of
- *   `GET /api/queues/{vhost}`.
+ * @param isSuspect selects further queues to return, although they seem available. It is not called if the queues are
+ *   fetched only by name.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listUnavailable(
@@ -79,8 +81,9 @@ export async function listWithUnknownBindings(client: HttpClient, vhost: string,
 }
 
 /**
- * Checks that a listing or an export of virtual hosts has all their bindings: `GET /api/queues/{vhost}` for each, before
- * 3.13 and unless `GET /api/nodes` shows that all nodes are running.
+ * Checks that the API is not omitting bindings of the given virtual hosts from listings and exports. Before 3.13, it omits
+ * those of a classic queue whose node is down. On such versions this sends `GET /api/nodes` and, unless all nodes are
+ * running, `GET /api/queues/{vhost}` for each virtual host.
  *
  * @throws ToolError (69) that names a queue whose bindings the API omits
  */

@@ -21,7 +21,7 @@ export const isReplicated = ({type}: Queue): boolean => type === 'quorum' || typ
  * `GET /api/queues[/{vhost}]?enable_queue_totals=true` (since 3.8). If an unresponsive queue makes that request time out, it
  * is split by virtual host, and then into `GET /api/queues/{vhost}/{name}` for each queue.
  *
- * @param queues records with `vhost` and `availabilityFields`
+ * @param queues the queues to test, with `vhost` and the fields in `availabilityFields`
  * @throws MissingFromApi (69) if a queue is unresponsive, but the API cannot tell which, as before 3.13.1
  */
 export async function selectUnresponsive(

@@ -7,8 +7,8 @@ import * as vhosts from '../vhosts.js'
 import * as session from './index.js'
 
 /**
- * Explains that a list is empty because the user has no permissions: `GET /api/whoami` and
- * `GET /api/exchanges[/{vhost}]`.
+ * Returns a message to show with an empty list, such as that of queues, if the user has no permissions in the virtual host:
+ * `GET /api/whoami` and `GET /api/exchanges[/{vhost}]`.
  *
  * @param vhost defaults to all virtual hosts
  * @returns the message, or `undefined` if the user has permissions or is an administrator
@@ -37,13 +37,12 @@ export async function listAccessibleVhosts(client: HttpClient): Promise<Set<stri
 }
 
 /**
- * Finds the virtual hosts in which the user has permissions, with at most one request:
- * `GET /api/users/{user}/permissions` for an administrator, or that of `listAccessibleVhosts` for a monitoring user.
- * Any other user sees only the virtual hosts in which it has permissions.
+ * Finds the virtual hosts in which the user has permissions, with at most one request: `GET /api/users/{user}/permissions`
+ * for an administrator, or `GET /api/exchanges` for a monitoring user. For any other user the result is `visibleNames`,
+ * because the API lists only the virtual hosts in which such a user has permissions.
  *
  * @param visibleNames the result of `vhosts.listNames`
- * @returns `undefined` for an administrator of another backend, such as OAuth 2, whose permissions the API does not
- *   know
+ * @returns `undefined` for an administrator of another backend, such as OAuth 2, whose permissions the API does not know
  */
 export async function findPermittedVhosts(
   client: HttpClient,

@@ -3,8 +3,9 @@ import type {HttpClient} from '../../http/client.js'
 import {parseTags, whoami} from './index.js'
 
 /**
- * Classifies an error as a login or a permission that the broker has refused. If the response could also mean that the user
- * lacks a tag such as policymaker, it reads the user's tags: `GET /api/whoami` (cached).
+ * Tells whether an error means that the broker has refused the login (`login`) or that the user lacks a permission
+ * (`permission`). Some responses could also mean a missing user tag, such as policymaker; the tags are then read with
+ * `GET /api/whoami` (cached).
  *
  * @returns `undefined` for a missing tag, for a refusal by rmqctl, a gateway or a tunnel, and for any other error
  */

@@ -22,8 +22,8 @@ export function whoami(client: HttpClient): Promise<CurrentUser> {
 
 /**
  * Returns the OAuth 2 issuer of the management UI, or `undefined` if it has none: `GET /api/auth`, and for 3.12 and later
- * `GET /js/oidc-oauth/bootstrap.js`. Neither needs credentials. The broker could name any URL, so only an HTTPS URL of
- * letters, digits and `_.:/~-` is returned.
+ * `GET /js/oidc-oauth/bootstrap.js`. Neither needs credentials. The value comes from the broker and is not trusted, so only
+ * an HTTPS URL of letters, digits and `_.:/~-` is returned.
  */
 export async function findAdvertisedIssuer(client: HttpClient): Promise<string | undefined> {
   const findIn = (text: string) =>
@@ -68,9 +68,9 @@ export function parseTags(tags: string[] | string): string[] {
 }
 
 /**
- * Adds the `set_permissions` command that fixes an access error, with the user from `GET /api/whoami`. Other errors are
- * returned unchanged. For some requests the API acts as an AMQP client, so even an administrator needs permissions,
- * unlike with rabbitmqctl.
+ * Adds advice to an "access refused" error, usually the `set_permissions` command that would give the authenticated user
+ * (`GET /api/whoami`) access to `vhost`. Other errors are returned unchanged. Even an administrator can be refused, because
+ * the API carries out some requests, such as publishing, over an AMQP connection of that user.
  */
 export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error

@@ -50,7 +50,8 @@ export interface StreamTracking {
 /**
  * Lists the stream protocol connections: `GET /api/stream/connections[/{vhost}]`.
  *
- * @param vhost the virtual host to list. The result may still include connections of other virtual hosts
+ * @param vhost the virtual host to list. If it is unknown or the user has no access to it, the cluster-wide list is
+ *   returned, so the caller must filter the result.
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
 export const listConnections = async (client: HttpClient, fields: string[], vhost?: string) =>

@@ -10,8 +10,9 @@ import type {HttpClient} from '../../http/client.js'
 import * as environment from '../nodes/environment.js'
 
 /**
- * Returns the message with which the node's validator rejects a password. The API gives no details, so this reads the
- * settings: `GET /api/config/effective`.
+ * Reconstructs the message with which the broker's `credential_validator` rejects a password, such as
+ * `minimum required password length is 12`. The API's error omits it, so it is derived from the validator's settings:
+ * `GET /api/config/effective`.
  *
  * @returns `undefined` if the settings cannot be read, or if the validator is not one of RabbitMQ's own
  */

@@ -25,8 +25,8 @@ export type User = CurrentUser
 export type UserWithHash = User & {password_hash: string; hashing_algorithm?: string}
 
 /**
- * A user as the API returns it. RabbitMQ 4.4 returns `has_password` instead of the hash, which only its exports have
- * (rabbitmq-server#17316).
+ * A user as `GET /api/users` returns it. RabbitMQ 4.4 returns `has_password` instead of the password hash, which is then
+ * available only from `GET /api/definitions` (rabbitmq-server#17316).
  */
 type UserResponse = User & {password_hash?: unknown; hashing_algorithm?: unknown; has_password?: boolean}
 
@@ -83,14 +83,14 @@ const listExported = async (client: HttpClient) =>
   (await client.get<{users: UserResponse[]}>('/definitions', {}, {users: 'list'})).users
 
 /**
- * The size of the shortest password hash: four bytes of salt and an MD5 digest. A shorter value may be a placeholder
- * such as `REDACTED`, so the hash is then read from an export.
+ * The size of the shortest password hash: four bytes of salt and an MD5 digest. A shorter `password_hash` in
+ * `GET /api/users` may be a placeholder such as `REDACTED`, so the hash is then read from `GET /api/definitions`.
  */
 const minHashBytes = 20
 
 /**
- * Returns a user with its password hash, or `undefined` if the hash or its algorithm is absent, or if the hash looks like a
- * placeholder: not Base64, such as `****`, or shorter than `minBytes`.
+ * Converts a user from the API to a `UserWithHash`. Returns `undefined` if the password hash or its algorithm is absent, or
+ * if the hash looks like a placeholder such as `****`: it is not Base64, or is shorter than `minBytes`.
  */
 function withKnownHash(user: UserResponse, minBytes = 1): UserWithHash | undefined {
   const {name, tags, password_hash: hash, hashing_algorithm: algorithm, has_password: hasPassword} = user
@@ -169,8 +169,9 @@ export async function put(client: HttpClient, name: string, password: Password, 
 }
 
 /**
- * Creates a `catch` callback for a password that `credential_validator` rejects. It throws an error with the exit code
- * (69) and, if possible, the message of rabbitmqctl.
+ * Creates a `catch` callback for a request that sets a password. If the broker's `credential_validator` has rejected the
+ * password, the callback throws a ToolError (69), with rabbitmqctl's message if `findRejectionMessage` can reconstruct it.
+ * Other errors are rethrown.
  */
 const explainRejectedPassword =
   (client: HttpClient) =>

@@ -9,8 +9,8 @@ import type {CurrentUser} from '../session/index.js'
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>
 
 /**
- * Checks whether changes to users would lock out the user that rmqctl logs in as. Only if that user is changed, it sends
- * `GET /api/whoami` and `GET /api/users`.
+ * Checks whether changes to users would lock out the user that rmqctl logs in as. Sends `GET /api/whoami` and
+ * `GET /api/users`, but only if `changes` include that user.
  *
  * @returns a warning, if rmqctl's credentials will no longer be those of an administrator
  * @throws NothingChanged (2) if no administrator in the broker's internal user database could log in afterwards, unless
@@ -47,8 +47,8 @@ function predictUsers(listed: readonly JsonObject[], changes: UserChanges) {
 }
 
 /**
- * Checks whether a request would lock out the user that rmqctl logs in as; see `checkLockout`. The request is a write to
- * `/api/users/{name}`, `/api/users/bulk-delete`, `/api/definitions` or `/api/all-configuration`.
+ * Checks whether a request would lock out the user that rmqctl logs in as; see `checkLockout`. The request must be a write
+ * to `/api/users/{name}`, `/api/users/bulk-delete`, `/api/definitions` or `/api/all-configuration`.
  */
 export async function checkRequest(client: HttpClient, {method, path, body}: ChangeRequest) {
   const fields = isObject(body) ? body : {}
