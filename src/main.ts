@@ -31,7 +31,7 @@ import {type Context, createContext, type ProcessLike} from './output/context.js
 import {Shutdown} from './output/signals.js'
 
 interface MainOptions {
-  /** How the program was called. A link named after one of RabbitMQ's CLI tools makes it that tool. */
+  /** The name under which rmqctl was invoked. Through a symlink named `rabbitmqctl`, for example, it emulates that tool. */
   program: string
   /** oclif's configuration. By default, it is loaded from the build. */
   config?: Config | undefined
@@ -128,8 +128,8 @@ async function emulateRabbitmqadmin(
 }
 
 /**
- * Runs RabbitMQ's real CLI tool if another rmqctl meant to start that tool for `--via`, but reached a link to rmqctl with
- * the tool's name, such as `rabbitmqctl`.
+ * Prevents a loop with --via. When rmqctl starts `rabbitmqctl` on a node, that name may be a symlink to rmqctl. If this
+ * process was started that way, it runs RabbitMQ's real CLI tool instead of handling the command itself.
  *
  * @returns whether the real tool was run
  */
@@ -205,7 +205,12 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   throw new AlreadyReported(exitCodes.usage)
 }
 
-/** Prints the help of a plugin's topic for `rmqctl TOPIC --help`. @throws ToolError (64) for any other name that is no command */
+/**
+ * Handles a command name that matches no command. If it names a group of commands (topic) of an oclif plugin and --help is
+ * given, prints the help of that group.
+ *
+ * @throws ToolError (64) in every other case
+ */
 async function handleUnknownName(invocation: Invocation, redactedName: string): Promise<void> {
   const {manifest, name, options} = invocation
   if (!isPluginTopic(manifest.config, name))

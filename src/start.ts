@@ -1,6 +1,9 @@
 import {findFallbackHome} from './lib/home_directory.js'
 
-/** The entry point of `bin/run.cjs`. It repairs `HOME` first, because oclif reads the home directory while it is imported. */
+/**
+ * The entry point of `bin/run.cjs`. It first replaces an unusable `HOME` (see `findFallbackHome`), because oclif reads the
+ * home directory while it is imported.
+ */
 export async function start(): Promise<void> {
   const fallbackHome = findFallbackHome()
   if (fallbackHome !== undefined) process.env.HOME = fallbackHome

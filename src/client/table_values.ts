@@ -13,8 +13,8 @@ const tableFields = ['arguments', 'client_properties']
 const listChildren = (value: Json) => (Array.isArray(value) || isObject(value) ? Object.values<Json>(value) : [])
 
 /**
- * The deepest nesting of a table that this module traverses. Any client can declare a table that would overflow the
- * stack.
+ * The deepest nesting of an AMQP table that this module traverses. Without a limit, any client could overflow rmqctl's stack
+ * by declaring deeply nested arguments.
  */
 const maxDepth = 100
 

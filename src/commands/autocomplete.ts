@@ -29,7 +29,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override flags = timeout
   static override effect = 'read' as const
 
-  /** The prefix to complete, and the topic, such as `diagnostics`, whose commands are searched. */
+  /** The partial command name to complete (`prefix`), and the group of commands to search (`topic`), such as `diagnostics`. */
   get #query(): {topic: string; prefix: string} {
     const {tool, topic} = this.invocation
     const args = this.args.prefix

@@ -32,8 +32,8 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   protected override assertTimeLeft() {}
 
   /**
-   * If several URLs are configured, selects the one that the node in -n serves. Whether that node exists is checked later,
-   * in `perform`, because the broker may not respond yet.
+   * If several URLs are configured, prefers the URL of the node that --node names. Whether that node exists is checked
+   * later, in `perform`, because the broker may not respond yet.
    */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)

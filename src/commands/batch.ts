@@ -58,8 +58,8 @@ export default class Batch extends ApiCommand<typeof Batch> {
   }
 
   /**
-   * Does nothing. A dry run only validates the lines, in `prepare`, because a line may depend on the changes of earlier
-   * ones.
+   * Does nothing: the commands of a batch are not previewed, because each may depend on the changes of earlier ones. A dry
+   * run only validates them, in `prepare`.
    */
   protected override async preview() {}
 

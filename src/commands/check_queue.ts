@@ -25,8 +25,9 @@ const fail = (summary: string): CheckResult => ({
 })
 
 /**
- * Whether a queue is classic, and its counts come from the statistics because some unresponsive queue has blocked the
- * listing of live counts. It may be that queue itself: before 3.13.1, the API cannot query a single classic queue to tell.
+ * Whether a classic queue may be unresponsive. True if some unresponsive queue has blocked the listing of live counts, so
+ * that the counts of `queue` come from the statistics. Before 3.13.1, the API cannot query a single classic queue to find
+ * out which one is blocking.
  */
 const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
 
@@ -122,8 +123,8 @@ function parseLimits(min: string[] = [], max: string[] = [], conditions: string[
  * Returns the Nagios performance data of `check_queue`: the message counts, and each column that a warning or critical
  * condition compares with a number.
  *
- * @param queue has the fields that the conditions read
- * @param totals has the message counts
+ * @param queue the checked queue, with the fields that the conditions read
+ * @param totals the same queue with its message counts, or `undefined` if they are unknown
  */
 function toQueueMetrics(queue: Queue, totals: Queue | undefined, warning: Selection, critical: Selection): Metric[] {
   const values = new Map<string, Metric['value']>()

@@ -71,7 +71,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       throw new UsageError(`unknown RabbitMQ version ${version}. Known series: ${formatList(knownSeries)}.`)
   }
 
-  /** Chooses where the command runs: `local`, without a broker, if --file supplies the definitions to check. */
+  /** Returns `local`, which runs the command without connecting to a broker, if --file supplies the definitions to check. */
   protected override async route() {
     return this.flags.file === undefined ? super.route() : 'local'
   }
@@ -149,7 +149,10 @@ async function readFile(context: Context, file: string, access: AccessOptions): 
   }
 }
 
-/** Formats the heading of the report, such as `prod · RabbitMQ 4.0.5 → 4.3 · via 4.2`. */
+/**
+ * Formats the heading of `check_upgrade`, such as `prod · RabbitMQ 4.0.5 → 4.3 · via 4.2`, where 4.2 is a required
+ * intermediate version.
+ */
 function formatHeading(cluster: string, {from, to, path}: Upgrade): string {
   const between = path?.slice(0, -1) ?? []
   const versions = path?.length === 0 ? from : `${from} → ${to}`

@@ -74,8 +74,8 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   /**
-   * What planning a conversion requires: quorum queues, the `policymaker` tag and management statistics. --abort requires
-   * none of them. The plan later adds what replacing each queue requires.
+   * What planning a conversion requires: a broker that supports quorum queues, the `policymaker` tag and management
+   * statistics. --abort requires none of them. The requirements for replacing each queue are checked later, with the plan.
    */
   protected override get requirements(): Requirements | undefined {
     const purpose = 'convert queues'

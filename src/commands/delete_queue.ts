@@ -127,8 +127,8 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   /**
-   * Converts an error to that of rabbitmqctl in the broker's version. Before 3.12.5, an unmet condition is a usage error.
-   * From 4.1 on, an unknown queue has a different message.
+   * Converts the error of a failed deletion to the one that rabbitmqctl of the broker's version reports. Before 3.12.5, an
+   * unmet --if-empty or --if-unused is a usage error. From 4.1 on, a missing queue gives "No such queue was found".
    */
   async #toRabbitmqctlError(error: unknown) {
     if (error instanceof DeleteConditionFailed && !(await nodeSupports(this.client, 'cliAmqpErrors')))

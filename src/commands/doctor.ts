@@ -128,8 +128,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
 
   /**
-   * Runs `healthRules` on the cluster, and returns the problems found and what the user may not see (`hidden`). Only --vhost
-   * limits this to one virtual host; the default virtual host of a profile does not.
+   * Runs `healthRules` on the cluster, and returns the problems found and what could not be checked for lack of permissions
+   * (`hidden`). Only --vhost limits this to one virtual host; the default virtual host of a profile does not.
    */
   async #checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
     const client = connect(this.io, settings)
@@ -203,8 +203,9 @@ function assertHealthy(failures: readonly Check[], findings: readonly Finding[])
 }
 
 /**
- * Runs `healthRules`, and the rules that detect interrupted commands, on a Snapshot of the broker's objects. The result
- * holds no reference to the snapshot, so that the snapshot can be garbage-collected.
+ * Runs `healthRules`, and the rules that detect the temporary policies and messages left by an interrupted rmqctl command,
+ * on a Snapshot of the broker's objects. The result holds no reference to the snapshot, so that the snapshot can be
+ * garbage-collected.
  */
 async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: string | undefined, ignores: IgnoreTest) {
   const cluster = new ClusterView(snapshot)

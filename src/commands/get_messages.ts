@@ -172,7 +172,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   /**
    * Prints messages and requeues them.
    *
-   * @returns the number of messages that were in the queue after the last one fetched
+   * @returns the number of messages that were queued behind the last one fetched
    */
   async #inspect(queue: queues.Queue, {plan, peek, count}: Reading): Promise<number | undefined> {
     const {truncate} = this.flags

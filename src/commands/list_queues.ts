@@ -64,8 +64,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   }
 
   /**
-   * Builds the row of a queue. On a terminal, an unavailable queue shows its state in the counts that rabbitmqctl leaves
-   * empty.
+   * Builds the row of a queue. rabbitmqctl leaves the message and consumer counts of an unavailable queue empty. On a
+   * terminal, those cells show the queue's state instead, such as `down`, unless `state` is among the columns.
    */
   protected override row(names: readonly string[], queue: queues.Queue): Row {
     let row = super.row(names, queue)

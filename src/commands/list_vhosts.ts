@@ -22,7 +22,10 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
     return vhosts.list(this.client, requiredFields)
   }
 
-  /** Like rabbitmqctl, omits columns without a value, in the header too. */
+  /**
+   * Builds the row of a virtual host. As in rabbitmqctl, a column without a value is left out of both the row and the
+   * header.
+   */
   protected override row(names: readonly string[], vhost: Vhost) {
     return super.row(names, vhost).filter(([, value]) => value !== null)
   }

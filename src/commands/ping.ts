@@ -15,7 +15,10 @@ export default class Ping extends StatusCommand<typeof Ping> {
   static override defaultTimeout = 60
   static override supportsNagios = true
 
-  /** Does nothing. `work` checks that the node in -n is running instead, so that "Will ping …" is printed before any error. */
+  /**
+   * Skips the usual early check that the node of --node is running. `work` checks that later, so that "Will ping …" is
+   * printed before any error.
+   */
   protected override async assertNode() {}
 
   protected override banner() {

@@ -32,7 +32,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override flags = publishFlags
 
   #publications: Publications | undefined
-  /** The number of messages in the file of --from, unless it is a pipe. */
+  /** The number of messages in the file that --from names. `undefined` for a pipe, which cannot be counted in advance. */
   #total: number | undefined
   #unroutableCount = 0
 
@@ -59,7 +59,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
 
   /**
    * In a dry run, checks that no queue to which the message would be routed is down. A real publish needs no such check,
-   * because the broker's response reveals it.
+   * because the broker's response reveals a queue that is down.
    *
    * @throws QueueUnavailable
    */

@@ -64,8 +64,9 @@ export default class Report extends StatusCommand<typeof Report> {
   }
 
   /**
-   * Whether to read each list once for the whole cluster. That saves nothing for a few virtual hosts, and the lists of a
-   * large cluster would not fit into memory together.
+   * Whether the report fetches each list, such as the queues, once for the whole cluster instead of per virtual host. False
+   * for at most 8 virtual hosts (`names`), where it saves no time; for a large cluster, whose lists would not fit into
+   * memory together; and if the user cannot read every virtual host.
    */
   async #prefersClusterWideLists(names: readonly string[]): Promise<boolean> {
     if (names.length <= concurrency || (await overview.isLarge(this.client, 'queues', 'exchanges'))) return false
@@ -118,12 +119,15 @@ export default class Report extends StatusCommand<typeof Report> {
 
 /** A part of rabbitmqctl's report: a command, and the columns to list. */
 interface ReportPart {
-  /** The id of the command. */
+  /** The oclif ID of the command that prints this part of the report, such as `list_queues`. */
   id: string
   columns?: string[]
   /** Whether the command's output does not depend on the virtual host, as with `list_global_parameters`. */
   isGlobal?: boolean
-  /** The rows of the list by virtual host, if they were fetched in advance for the whole cluster. */
+  /**
+   * The rows of this part's list command, such as `list_queues`, by virtual host. Set only if they were fetched in advance
+   * for the whole cluster.
+   */
   itemsByVhost?: ReadonlyMap<string | undefined, object[]>
 }
 

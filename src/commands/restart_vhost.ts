@@ -33,7 +33,10 @@ export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
     )
   }
 
-  /** Converts a failed start to rabbitmqctl's error, which has no space before `Reason`. */
+  /**
+   * Converts the error of starting a virtual host to rabbitmqctl's "Failed to start …". The missing space before `Reason` is
+   * copied from rabbitmqctl.
+   */
   #toStartError(error: unknown): unknown {
     const isAbsent = error instanceof VhostNotFound
     if (!isAbsent && !HttpError.is(error, 400)) return error

@@ -98,8 +98,8 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   }
 
   /**
-   * Connects without the `timeout` and `node` settings: the timeout would limit the entire rolling restart, and that node
-   * may be down.
+   * Connects, but ignores --timeout and --node. The timeout would otherwise limit the entire rolling restart, and the node
+   * that --node names may be down.
    */
   protected override async prepare() {
     const {timeout: _timeout, node: _node, ...settings} = this.connection.settings
@@ -148,8 +148,8 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   /**
    * Plans the rolling restart.
    *
-   * @throws NothingChanged (2) if another rolling restart is in progress, if planning times out or, after printing the plan,
-   *   if `listRefusals` returns a reason not to start
+   * @throws NothingChanged (2) if another rolling restart is in progress, if planning times out, or if the plan has an unmet
+   *   precondition, an upgrade blocker or message loss without --allow-data-loss. Such a plan is printed first.
    */
   async #plan(): Promise<RestartPlan> {
     const plan = await planRestart(this.client, this.#options).catch((error) => {
@@ -213,5 +213,8 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   }
 }
 
-/** Explains a timeout during planning: a request that involves all nodes waits for a node that is frozen. */
+/**
+ * Creates the error for a timeout while planning the restart. It suggests that a node is frozen, because a request that
+ * involves all nodes would wait for such a node.
+ */
 const frozenNodeError = ({message}: TimedOut) => new NothingChanged(`a node may be frozen, because ${message}`)

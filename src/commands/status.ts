@@ -35,8 +35,8 @@ export default class Status extends StatusCommand<typeof Status> {
   }
 
   /**
-   * Words the error for an unknown --unit for the broker's version: up to 3.12, rabbitmqctl names fewer units. Without a
-   * broker, the newest text is used.
+   * Rewords the error for an unknown --unit to match rabbitmqctl of the broker's version, which up to 3.12 lists only
+   * `bytes, mb, gb`. If the broker is unreachable, the wording of the newest version is used.
    */
   override async catch(error: Error) {
     const isUnknown = error instanceof UsageError && this.flags && !isUnit(this.flags.unit)

@@ -23,7 +23,7 @@ import {
 } from '../operations/messages/trace/trace_event.js'
 
 const pollMs = 250
-/** The time that is reserved for disabling tracing before a token expires. */
+/** How long before its access token expires `trace_tail` stops, so that it can still disable tracing with that token. */
 const cleanupMs = 20_000
 
 /** Whether a traced event is a publish, or a delivery from any queue but the temporary queue of a `trace_tail` command. */

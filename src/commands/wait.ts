@@ -43,8 +43,8 @@ export default class Wait extends ApiCommand<typeof Wait> {
   }
 
   /**
-   * If several URLs are configured, selects the one that the node in -n serves. Whether that node exists is checked later,
-   * in `work`, because the broker may not respond yet.
+   * If several URLs are configured, prefers the URL of the node that --node names. Whether that node exists is checked
+   * later, in `work`, because the broker may not respond yet.
    */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)

@@ -59,7 +59,10 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
     if (limitation) this.io.warn(`Note: user '${user.name}' can see all virtual hosts, but ${limitation}.`)
   }
 
-  /** Says, as a clause, in which of the listed virtual hosts the user lacks permissions; `undefined` if in none. */
+  /**
+   * Returns a clause such as `has no permissions in 'b'` about the user's access to the virtual hosts in `names`. Returns
+   * `undefined` if the user has permissions in all of them.
+   */
   async #findLimitation(names: string[]): Promise<string | undefined> {
     const permitted = await findPermittedVhosts(this.client, names).catch(ignoreError(ToolError))
     if (!permitted) return 'its permissions in them are unknown'

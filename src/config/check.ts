@@ -39,9 +39,9 @@ export interface ConfigFinding {
   profile?: string
   setting?: string
   status: 'ok' | 'warning' | 'failed'
-  /** One sentence, or '' if the status is `ok`. */
+  /** A sentence that describes the problem, or '' if `status` is `ok`. */
   message: string
-  /** Whether the value is invalid on any machine, not only on this one. */
+  /** Whether the setting's value would be invalid on every machine, as a wrong type would, but a missing file would not. */
   isMalformed?: boolean
   /** The keys of the profile that exclude each other, such as `password` and `token`, if that is the problem. */
   contradictingKeys?: string[]
@@ -74,7 +74,9 @@ function checkCurrentProfile({current: profile, tables}: Profiles): ConfigFindin
   return [{profile, setting: currentProfileKey, status: 'failed', message}]
 }
 
-/** Returns one finding per key of a profile, and an additional one if the keys are inconsistent. */
+/**
+ * Validates a profile. Returns one `ConfigFinding` for each of its settings, and another if settings contradict each other.
+ */
 export async function checkProfile(
   context: Context,
   table: TomlTable,

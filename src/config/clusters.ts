@@ -5,7 +5,10 @@ import {resolveSettings, type Settings} from './resolve.js'
 import {readLayers} from './sources.js'
 import {hasAddress, isAddressKey} from './target.js'
 
-/** The environment variables that specify neither an address nor credentials. */
+/**
+ * The RMQCTL_* variables that still apply when a command addresses several clusters, because they specify neither an address
+ * nor credentials.
+ */
 const clusterIndependentVariables = new Set([
   'RMQCTL_CONFIG',
   'RMQCTL_KEEP_CREATOR_PERMISSIONS',

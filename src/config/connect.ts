@@ -15,15 +15,18 @@ export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionL
 }
 
 /**
- * Checks every request that can change a user, whichever command sends it, so that rmqctl does not lock itself out. The
- * check is loaded on demand, because it needs `node:crypto`.
+ * Rejects a request that would lock rmqctl's own user out if it is the last administrator. It inspects every write to a user
+ * and every import of definitions. Its code is loaded on demand, because it needs `node:crypto`.
  */
 const preventLockout: ChangeCheck = async (client, request) =>
   /^\/(users\/[^/]+|definitions|all-configuration)$/.test(request.path)
     ? (await import('../client/api/users/lockout.js')).checkRequest(client, request)
     : undefined
 
-/** Creates the hooks that print a client's progress, HTTP traces and warnings, and that end a dry run. */
+/**
+ * Creates the hooks that print an API client's progress, HTTP traces and warnings. In a dry run, they also throw DryRunEnd
+ * before the first write.
+ */
 export const createHooks = (io: Io, {traceHttp, isDryRun}: Settings): ClientHooks => ({
   onRequest: (describe, send) => io.withProgress({kind: 'response', describe}, send),
   onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),

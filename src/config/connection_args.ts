@@ -1,6 +1,9 @@
 import {stripUserinfo} from '../lib/redact.js'
 
-/** The connection flags, except for passwords, tokens and headers. */
+/**
+ * The connection flags that rmqctl repeats in the commands it suggests. Those for passwords, tokens and headers are left
+ * out.
+ */
 const names = [
   'config',
   'profile',

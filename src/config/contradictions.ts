@@ -6,10 +6,11 @@ import {findUrls, hasAddress, restrictToTarget} from './target.js'
 import type {TomlTable} from './toml.js'
 
 /**
- * Checks that the settings of a profile fit together. It reads no file, so the result is the same on every machine. An
- * incomplete profile passes, because options and environment variables can add the rest.
+ * Checks that the settings of a profile do not contradict each other, as `password` and `token` do. It reads no file, so the
+ * result is the same on every machine. An incomplete profile passes, because options and environment variables can add the
+ * rest.
  *
- * @param table must have no malformed value
+ * @param table the profile's TOML table, whose values the caller has already validated one by one
  * @throws ConfigError (78) that names the settings
  */
 export function assertConsistentProfile(table: TomlTable, profile: string, file: string): void {

@@ -10,7 +10,7 @@ import {findKubernetesTarget, type UrlSource} from './target.js'
 type Username = {value: string; source?: string}
 
 interface Secret {
-  /** What the secret is. A `kubernetes` Secret has a username as well as a password. */
+  /** The type of credential. `kubernetes` means that both the username and the password are read from a Kubernetes Secret. */
   kind: 'password' | 'token' | 'kubernetes'
   source: string
   createLogin: (username: Username) => Login | Promise<Login>
@@ -68,7 +68,7 @@ export class CredentialResolver {
   /**
    * Selects a username and a matching secret from the layers of settings (flags, variables and profiles). A layer's password
    * is skipped if that layer sets a different username. A token is skipped if a layer with higher precedence sets a
-   * username. In Kubernetes, the default user of the cluster takes the place of `guest`.
+   * username. With --kubernetes, the default credentials are those in the cluster's Secret instead of `guest`.
    *
    * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or `password_command` or
    *   `token_command` uses shell syntax or is in a config file that other users can modify

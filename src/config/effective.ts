@@ -25,8 +25,8 @@ export interface EffectiveSetting {
 }
 
 /**
- * Lists the effective settings and their sources without prompting, running a command or connecting. Settings that
- * apply to other URLs are omitted.
+ * Lists the effective settings and their sources without prompting, running a command or connecting. Settings that belong to
+ * another cluster than the selected one are omitted.
  *
  * @throws the same errors as `resolveSettings`
  */

@@ -36,8 +36,9 @@ function shuffle<T>(targets: readonly T[]): T[] {
 }
 
 /**
- * Increments a counter stored in the user's cache directory. It starts at a random value, so that many hosts do not all
- * begin with the same endpoint. Returns a random value if the file cannot be written or is writable by other users.
+ * Increments and returns the counter that rotates the API URLs for `round-robin`. It is stored in the user's cache
+ * directory, and starts at a random value, so that many hosts do not all begin with the same endpoint. Returns a random
+ * value if the file cannot be written or is writable by other users.
  */
 async function incrementRunCounter(env: NodeJS.ProcessEnv): Promise<number> {
   const file = join(locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache'), 'rmqctl', 'turn')

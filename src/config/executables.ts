@@ -12,16 +12,17 @@ export const isProgramPath = (program: string): boolean => (process.platform ===
 /**
  * Checks that a program can be run. A name without a slash is looked up in PATH.
  *
- * @param program the name for the message
- * @param source the setting that names it
- * @throws ConfigError (78)
+ * @param program how the error message refers to the program
+ * @param source the setting that requires the program, such as `--ssh`
+ * @throws ConfigError (78) if `path` is not found or is not executable
  */
 export function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: string, source: string): void {
   if (!findExecutable(env, path)) throw new ConfigError(`${program} of ${source} was not found or is not executable.`)
 }
 
 /**
- * Starts a program without interpreting its arguments. On Windows it may be a `.cmd` or `.bat` file, which Node.js refuses.
+ * Starts a program, without shell expansion of its arguments. Unlike `spawn` of Node.js, it can also start a `.cmd` or
+ * `.bat` file on Windows.
  *
  * @throws Error with a `code` such as ENOENT; the child process may emit such an error instead
  */

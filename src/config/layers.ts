@@ -14,7 +14,10 @@ import type {TomlTable} from './toml.js'
  */
 export type SettingScope = 'general' | 'trust' | 'credentials' | 'node'
 
-/** The keys of a profile, with the kind of value that each takes and its scope. */
+/**
+ * All settings by their key in a profile, each with its type of value (`kind`) and the clusters it applies to
+ * (`SettingScope`).
+ */
 export const settingSpecs = {
   url: {kind: 'texts', scope: 'node'},
   kubernetes: {kind: 'text', scope: 'node'},
@@ -124,7 +127,7 @@ export function findSetting<K extends SettingKey>(
   return undefined
 }
 
-/** Creates the error (78) for an invalid setting in an environment variable or a profile. */
+/** Creates the error (exit code 78) for an invalid setting in an environment variable or a profile. */
 export const configError = (message: string) => new ConfigError(message)
 
 export function createFlagLayer(flags: Readonly<Record<string, unknown>>): SettingsLayer {
@@ -139,8 +142,8 @@ export function createFlagLayer(flags: Readonly<Record<string, unknown>>): Setti
 }
 
 /**
- * Reads the settings in the environment variables. An empty variable counts as unset, except for the password and the
- * OAuth client secret, which must not fall back to the password of `guest` or to the device flow.
+ * Reads the settings in the environment variables. An empty variable counts as unset, except for the password and the OAuth
+ * client secret. Ignoring those would silently switch to the default password of `guest` or to an interactive login.
  */
 export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   const toVariableName = (key: SettingKey) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
@@ -176,7 +179,8 @@ export function createProfileLayer(table: TomlTable, name: string, file: string)
 }
 
 /**
- * Parses the values of the `key=value` arguments for one key. Several values form a list.
+ * Parses the values given for one setting in the `key=value` arguments of a command such as `config add`. If the key is
+ * repeated, its values form a list.
  *
  * @throws ConfigError (78) if a value is invalid, or the key does not accept a list
  */

@@ -26,8 +26,8 @@ export function qualifyNodeName(node: string): string {
 /**
  * Resolves a node name that is specified together with a URL, and so must not be completed with this machine's hostname.
  *
- * @returns the name, with a host only if it had one, or `undefined` for `rabbit`. That is Ansible's default, and stands
- *   for the serving node whatever its name is.
+ * @returns the name, with a host only if it had one, or `undefined` for `rabbit`. Ansible passes that name by default, so it
+ *   is taken to mean whichever node responds at the URL.
  * @throws ToolError (65) if the name is invalid
  */
 export function resolveNodeNameWithUrl(node: string): string | undefined {

@@ -8,9 +8,9 @@ export const isSocksProxy = (url = ''): boolean => /^socks5h?:\/\//i.test(url)
 
 /**
  * Returns the proxy for a URL, or `undefined` for a direct connection. The `proxy` setting takes precedence over
- * `http_proxy`, HTTP_PROXY, `https_proxy` and HTTPS_PROXY. An empty value disables the proxy. Loopback addresses bypass
- * it, as do the entries of NO_PROXY: hosts, parent domains or `*`, each with an optional port. Nothing bypasses a SOCKS5
- * proxy in the setting, since `localhost` then means the proxy's machine.
+ * `http_proxy`, HTTP_PROXY, `https_proxy` and HTTPS_PROXY. An empty value disables the proxy. Loopback addresses bypass it,
+ * as do the entries of NO_PROXY: hosts, parent domains or `*`, each with an optional port. Nothing bypasses a SOCKS5 proxy
+ * given by the `proxy` setting, since `localhost` then means the proxy's machine.
  *
  * @throws UsageError (64) or ConfigError (78) if the proxy URL is invalid. The message omits its userinfo.
  */

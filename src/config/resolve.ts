@@ -23,13 +23,13 @@ import {
 /** The effective settings, merged from flags, environment variables and profiles. */
 export interface Settings extends ClientOptions {
   vhost: string
-  /** Whether the virtual host was specified explicitly. */
+  /** Whether a flag, an environment variable or a profile sets the virtual host, as opposed to the default `/`. */
   hasVhost?: true
   /** Whether a URL or a tunnel was specified explicitly. Otherwise the URL is derived from a node name or defaulted. */
   hasUrl: boolean
   /** The cluster of --kubernetes, whose nodes are reached with `kubectl exec`. */
   kubernetes?: KubernetesTarget
-  /** The profile that supplied the URLs. */
+  /** The name of the profile that supplied the management API URLs, if any did. */
   profile?: string
   /** The node that the command acts on (--node). If absent, it is the node that responds to the API requests. */
   node?: TargetNode
@@ -132,8 +132,8 @@ function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}:
 }
 
 /**
- * Resolves the `node` setting (--node) to the node that a command targets. Returns `undefined` if no node is specified, or
- * for the bare name `rabbit` together with a URL, which means whichever node responds at that URL.
+ * Resolves the `node` setting (--node) to the node that a command targets. Returns `undefined` if no node is specified. It
+ * also does so if the name is just `rabbit` and a URL is set: the command then targets whichever node responds at that URL.
  *
  * @throws ToolError (65) if the name is invalid
  */

@@ -3,7 +3,7 @@ import {delimiter, join} from 'node:path'
 import tls from 'node:tls'
 import {getOrCompute} from '../lib/collections.js'
 
-/** The CA bundles of Debian and Alpine, Fedora and RHEL (two), SUSE, and macOS and the BSDs. */
+/** The paths of the system's CA bundle on Debian and Alpine, Fedora and RHEL (two paths), SUSE, and macOS and the BSDs. */
 const bundleFiles = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
@@ -15,13 +15,13 @@ const bundleFiles = [
 const cache = new Map<string, string[]>()
 
 /**
- * Reads the CA certificates that the system trusts, and those of NODE_EXTRA_CA_CERTS. SSL_CERT_FILE replaces the
- * system's bundle, and SSL_CERT_DIR its directory. Files that cannot be read are skipped.
+ * Reads the CA certificates that the system trusts, and those of NODE_EXTRA_CA_CERTS. SSL_CERT_FILE replaces the system's
+ * bundle, and SSL_CERT_DIR its directory. Files that cannot be read are skipped.
  *
- * Node.js's built-in certificates are used if the system has none, and on Windows and macOS, whose stores do not list
- * all public CAs.
+ * Node.js's built-in certificates are used if the system has none, and on Windows and macOS, whose stores do not list all
+ * public CAs.
  *
- * @returns one PEM block for each certificate; the same array for the same variables
+ * @returns one PEM block for each certificate. The result is cached by the values of these environment variables.
  * @see https://docs.openssl.org/3.0/man3/SSL_CTX_load_verify_locations/
  */
 export function readSystemCa(env: NodeJS.ProcessEnv): string[] {

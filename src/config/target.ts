@@ -29,8 +29,8 @@ const defaultUrl = 'http://localhost:15672'
 export const isAddressKey = (key: string): boolean => key === 'url' || key === 'kubernetes' || key === 'ssh'
 
 /**
- * Whether a source of settings, such as a profile, says where the broker is. A profile with `ssh` but no URL means the
- * default URL on that host.
+ * Whether a source of settings, such as a profile, says where the broker is: with `url` or `kubernetes`. In a profile, `ssh`
+ * alone counts too, and means `localhost` as seen from the SSH host.
  */
 export const hasAddress = ({kind, values: {url, kubernetes, ssh}}: SettingsLayer): boolean =>
   (url ?? kubernetes) !== undefined || (kind === 'profile' && ssh !== undefined)
@@ -75,7 +75,7 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
 
 /**
  * Returns the source of settings that says where the broker is, if any. --ssh or RMQCTL_SSH without a URL counts too,
- * because it selects the broker on the SSH host, to which the settings of a profile do not apply.
+ * because it selects the broker on the SSH host. That broker must not get the credentials of a profile.
  */
 function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | undefined {
   const targetLayer = layers.find(namesCluster)
@@ -101,9 +101,9 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Rejects a tunnel that would send the credentials and commands of a profile, or of the environment, to another broker. That
- * can happen with a loopback URL or a Kubernetes Service, which mean a different broker behind each tunnel. If the
- * environment sets an address but no tunnel, a flag such as --ssh may add a tunnel.
+ * Rejects an overriding tunnel, such as --ssh on top of a profile, that would send the credentials of the profile or the
+ * environment to another broker. That can happen with a loopback URL or a Kubernetes Service, which mean a different broker
+ * behind each tunnel. Adding a tunnel is allowed if the address comes from environment variables that set none.
  */
 function assertSameBroker(layers: readonly SettingsLayer[]): void {
   const owner = layers.find(hasAddress)
@@ -122,9 +122,9 @@ function assertSameBroker(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Rejects settings with which API requests, which use the tunnel, and `via` commands, which do not, would reach different
- * brokers, as when --ssh overrides the `ssh` of a profile with `via`. --via is always accepted. RMQCTL_VIA is assumed to
- * match the tunnel set in the environment or the default profile.
+ * Checks that the tunnel for API requests and the `via` command for CLI tools lead to the same broker. They may not if, for
+ * example, --ssh overrides the `ssh` of a profile that also sets `via`. The flag --via is always accepted. RMQCTL_VIA is
+ * assumed to match the tunnel set in the environment or the default profile.
  */
 function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')
@@ -152,8 +152,8 @@ function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
 const ownHostPattern = /^(0\.0\.0\.0|\[::\]|\[::ffff:7f\w\w:\w+\])$/
 
 /**
- * Whether the management API URL leads to a different broker depending on the tunnel, as `localhost` or a Kubernetes Service
- * does.
+ * Whether the management API URL is one that means a different broker behind each tunnel: an address of the local host, such
+ * as `localhost`, or a Kubernetes Service.
  */
 function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
   if (findSetting(layers, 'kubernetes')) return true
@@ -166,8 +166,8 @@ function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
  * Returns the management API URLs to use: those of the first source of settings that has any, or else that of a Kubernetes
  * Service, or else a URL derived from the host of --node, or else the default URL.
  *
- * @throws ConfigError (78) if a profile sets `via` or `node` but no URL, and so does not inherit the address that a source
- *   with lower precedence sets
+ * @throws ConfigError (78) if a profile sets `via` or `node` but no URL, while a source with lower precedence sets an
+ *   address. The profile does not inherit that address, which may be another cluster's.
  */
 export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
   const urls = findSetting(layers, 'url')

@@ -7,8 +7,8 @@ import {readSettingFile} from './profiles.js'
 import {readSystemCa, splitCertificates} from './system_ca.js'
 
 /**
- * Reads and validates the CA certificates, client certificate and private key. Without a CA file, the system's CAs
- * are trusted, unless nothing is verified.
+ * Reads and validates the CA certificates, client certificate and private key. Without a CA file, the system's CAs are
+ * trusted. They are not loaded with --insecure, which verifies no certificate.
  *
  * @throws ConfigError (78) if a file is unreadable or invalid, or the key does not match the certificate
  */

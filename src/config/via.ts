@@ -17,7 +17,8 @@ import {
 
 export interface ViaSettings {
   /**
-   * The command line that runs a CLI tool on the node. It is empty for `local`, where rmqctl starts the tool directly.
+   * The command line that runs a CLI tool on the node. It is empty for `via = "local"`, where rmqctl starts the tool
+   * directly.
    */
   template: ViaTemplate
   isLocal: boolean

@@ -94,8 +94,8 @@ export const hasNodePlaceholder = (template: ViaTemplate): boolean =>
   findPlaceholders(template).some((name) => nodePlaceholderNames.includes(name))
 
 /**
- * Substitutes the placeholders. {command} becomes a shell-quoted command line. Without it, the command's arguments are
- * appended.
+ * Builds the command line to run from a --via template, by substituting placeholders such as {host}. {command} becomes
+ * `argv` as one shell-quoted string. If the template has no {command}, `argv` is appended.
  */
 export function fillTemplate(
   template: ViaTemplate,

@@ -1,6 +1,6 @@
 import {toClause} from './text.js'
 
-/** The exit codes, named after sysexits.h where possible. No other module uses the numbers. */
+/** The exit codes, named after sysexits.h where possible. Other modules refer to them only by name. */
 export const exitCodes = {
   success: 0,
   /** Nothing was changed: a comparison such as `diff` has found differences, or a change was refused or not confirmed. */
@@ -34,21 +34,21 @@ export const toExitName = (code: number): ExitName =>
 export type ErrorLayout = 'inline' | 'block' | 'bare'
 
 /**
- * What the broker has refused: the login, or access to a virtual host or its objects. For policies and parameters, it gives
- * the same reason for a missing permission and for a missing `policymaker` tag.
+ * What the broker has refused: the login, or access to a virtual host or its objects. `tagOrPermission` is for policies and
+ * parameters, where the broker's reply does not distinguish a missing permission from a missing `policymaker` tag.
  */
 export type Denial = 'login' | 'permission' | 'tagOrPermission'
 
 interface ToolErrorOptions extends ErrorOptions {
   denial?: Denial | undefined
   layout?: ErrorLayout
-  /** The numeric exit code, instead of the one that `exitCodes` has for the error's `exit` name. */
+  /** Overrides the exit code, which is otherwise looked up in `exitCodes` by the constructor's `exit` argument. */
   exitCode?: number
   /** The lines that follow the message, such as advice. A newline within a line of rmqctl's own prose is escaped. */
   notes?: readonly string[]
 }
 
-/** A message whose parts are also used separately. It is printed as `summary: detail`, or as `summary.` */
+/** An error message in two parts, so that callers can reuse either. It is printed as `summary: detail`, or as `summary.` */
 export interface Explanation {
   /** What has failed, as a clause. */
   summary: string
@@ -76,8 +76,8 @@ export class ToolError extends Error implements Explanation {
   /** Whether the message suggests the command that grants the user permissions in a virtual host. */
   suggestsGrant: boolean
   /**
-   * What the broker has refused, such as the login or a permission. It is unset if only a user tag is missing, or if
-   * something other than the broker has refused. It is inherited from `cause`.
+   * What the broker has refused, such as the login or a permission. It is unset if only a user tag is missing, or if the
+   * refusal came from elsewhere, such as ssh or an OAuth issuer. It is inherited from `cause`.
    */
   denial: Denial | undefined
 
@@ -86,7 +86,7 @@ export class ToolError extends Error implements Explanation {
   /** Creates an error that is printed without `Error:`. */
   static bare = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'bare'})
 
-  /** @param message one sentence, without secrets */
+  /** @param message the text for the user: one sentence, which must not contain secrets such as passwords */
   constructor(message: string | Explanation, exit: ExitName, options: ToolErrorOptions = {}) {
     const isText = typeof message === 'string'
     const lines = [isText ? message : formatExplanation(message), ...(options.notes ?? [])]
@@ -133,7 +133,7 @@ export const isForbidden = (error: unknown): boolean => isAccessDenied(error) &&
 /** Whether a value was invalid, or an object is missing. */
 export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataError')
 
-/** Whether some changes were made before the error. */
+/** Whether an error reports that the command failed after making some of its changes (exit code 3). */
 export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'partial')
 
 /**
@@ -168,14 +168,16 @@ export class UsageError extends ToolError {
   }
 }
 
-/** Thrown for requested columns that a list does not have (64). */
+/** Thrown for requested columns that a list does not have (exit code 64). */
 export class UnknownColumns extends UsageError {
   constructor(readonly names: readonly string[]) {
     super(`Info key(s) ${names.join(',')} are not supported`)
   }
 }
 
-/** Thrown when the first connection to a broker, without a proxy, was refused (69). The URL may be wrong. */
+/**
+ * Thrown for ECONNREFUSED on a direct connection to a URL that has not responded before, and so may be wrong (exit code 69).
+ */
 export class ConnectionRefused extends ToolError {
   constructor(
     readonly url: string,
@@ -187,8 +189,8 @@ export class ConnectionRefused extends ToolError {
 }
 
 /**
- * Thrown when the broker has refused the credentials, and the client sends no more requests with them (77). It is not an
- * HttpError, so that code that tolerates a missing permission does not ignore it.
+ * Thrown when the broker has refused the credentials, and the client sends no more requests with them (exit code 77). It is
+ * not an HttpError, so that code that tolerates a missing permission does not ignore it.
  */
 export class LoginRefused extends ToolError {
   constructor(message: string | Explanation, denial?: Denial) {
@@ -207,11 +209,14 @@ export class AlreadyReported extends ToolError {
   }
 }
 
-/** Thrown for an operation that the management API does not support, but RabbitMQ's CLI tools do through --via (69). */
+/**
+ * Thrown for an operation that the management API does not support (exit code 69). The user can run it with --via, which
+ * delegates to RabbitMQ's CLI tools.
+ */
 export class MissingFromApi extends ToolError {
   /**
    * @param limitation a clause that says what the API cannot do
-   * @param advice what the user can do without --via
+   * @param advice a workaround other than running RabbitMQ's CLI tools through --via
    */
   constructor(
     readonly limitation: string,
@@ -221,7 +226,7 @@ export class MissingFromApi extends ToolError {
   }
 }
 
-/** Thrown when the broker's version lacks a feature (69). */
+/** Thrown when the broker's version lacks a feature (exit code 69). */
 export class UnsupportedFeature extends ToolError {
   /** @param reason a clause that names the version that has the feature */
   constructor(reason: string) {
@@ -236,22 +241,22 @@ export class UnsupportedFeature extends ToolError {
 export const statisticsDisabledReason =
   'statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats'
 
-/** Thrown when a command needs the management statistics, which the broker's configuration disables (69). */
+/** Thrown when a command needs the management statistics, which the broker's configuration disables (exit code 69). */
 export class StatisticsDisabled extends MissingFromApi {
-  /** @param subject a noun phrase, such as `consumers` */
+  /** @param subject what the API cannot report without statistics, such as `consumers` */
   constructor(subject: string) {
     super(`the management API does not report ${subject}, because ${statisticsDisabledReason}`)
   }
 }
 
-/** An invalid or unusable setting, profile or file (78). */
+/** An invalid or unusable setting, profile or file (exit code 78). */
 export class ConfigError extends ToolError {
   constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'config', options)
   }
 }
 
-/** Thrown when the profile to change or check does not exist (65). */
+/** Thrown when the profile to change or check does not exist (exit code 65). */
 export class NoProfile extends ToolError {
   constructor(profile: string, file: string) {
     super(`There is no profile ${JSON.stringify(profile)} in ${file}.`, 'dataError')
@@ -259,12 +264,12 @@ export class NoProfile extends ToolError {
 }
 
 /**
- * The error for a missing object, such as a queue, if the command chooses the message and exit code itself. --if-exists
- * turns it into success.
+ * Thrown for a missing object, such as a queue. Unlike `QueueNotFound` and similar errors, it takes any message and exit
+ * code. --if-exists turns it into success.
  */
 export class NoSuchObject extends ToolError {}
 
-/** A name that cannot be used as a segment of an API path (65). Thrown before any request is sent. */
+/** A name that cannot be used as a segment of an API path (exit code 65). Thrown before any request is sent. */
 export class InvalidName extends ToolError {
   constructor(name: string, reason = 'the server would interpret it as part of the path') {
     super(
@@ -274,14 +279,14 @@ export class InvalidName extends ToolError {
   }
 }
 
-/** A response with valid JSON in a shape that RabbitMQ does not send (69). */
+/** A response with valid JSON in a shape that RabbitMQ does not send (exit code 69). */
 export class UnexpectedResponse extends ToolError {
   constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'unavailable', options)
   }
 }
 
-/** A response that exceeds the size limit (69). Requesting less data may succeed. */
+/** A response that exceeds the size limit (exit code 69). Requesting less data may succeed. */
 export class TooLarge extends ToolError {
   constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'unavailable', options)
@@ -294,7 +299,7 @@ export class TooLarge extends ToolError {
  */
 export type TimeoutKind = 'deadline' | 'connect' | 'idle'
 
-/** Thrown when the broker does not respond in time (75). */
+/** Thrown when the broker does not respond in time (exit code 75). */
 export class TimedOut extends ToolError {
   constructor(
     readonly limit: TimeoutKind,
@@ -306,8 +311,8 @@ export class TimedOut extends ToolError {
 }
 
 /**
- * Thrown when a response does not begin within the time set with `HttpClient.withResponseTimeout` (75). It is neither
- * retried nor failed over.
+ * Thrown when a response does not begin within the time set with `HttpClient.withResponseTimeout` (exit code 75). It is
+ * neither retried nor failed over.
  */
 export class NoResponse extends ToolError {
   constructor(message: string) {
@@ -316,8 +321,8 @@ export class NoResponse extends ToolError {
 }
 
 /**
- * Thrown when a request gets no response within the broker's own limit of 60 seconds (75). The broker may still be working
- * on it.
+ * Thrown when a request gets no response within the broker's own limit of 60 seconds (exit code 75). The broker may still be
+ * working on it.
  */
 export class ResponseOverdue extends TimedOut {
   constructor(message: Explanation) {
@@ -331,7 +336,8 @@ export class UnknownOutcome extends ToolError {
 
   /**
    * @param description a sentence that identifies the change
-   * @param isSettled whether the change can no longer take effect if it has not already. After a timeout, it still can.
+   * @param isSettled whether the outcome, although unknown, is final. False after a timeout, because the broker may still
+   *   apply the change later.
    */
   constructor(
     override readonly cause: ToolError,
@@ -409,8 +415,8 @@ function statusToExit(status: number): ExitName {
 }
 
 /**
- * An error that an API function has recognised, such as UserNotFound. Commands can override the message with
- * `errorTexts`, because rabbitmqctl's text differs from command to command.
+ * The base class of the specific errors, such as UserNotFound, to which `client/api/` converts the broker's responses.
+ * Commands can override the message with `errorTexts`, because rabbitmqctl's text differs from command to command.
  */
 export abstract class BrokerError extends ToolError {
   /** @param subject the name of the affected resource, such as a user or virtual host */

@@ -70,7 +70,10 @@ export async function assertTrusted(file: string, messagePrefix: string): Promis
   if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${problem.remedy}.`)
 }
 
-/** Returns the remedy for a path that others can write to. Only its owner can change the mode of a file. */
+/**
+ * Returns advice for a path that other users can write to: `chmod go-w` if the user `uid` owns it, or else to use another
+ * file.
+ */
 const suggestProtection = (path: string, stats: Stats, uid: number) =>
   stats.uid === uid ? `run chmod go-w ${shellJoin([path])}` : 'use a file in a directory that you own'
 

@@ -8,7 +8,7 @@ export interface JsonObject {
   readonly [key: string]: Json
 }
 
-/** JSON in which some scalars are replaced with a `T`. */
+/** A JSON value that may also contain values of type `T` at any depth. */
 export type JsonWith<T> = T | Json | readonly JsonWith<T>[] | JsonObjectWith<T>
 export interface JsonObjectWith<T> {
   readonly [key: string]: JsonWith<T>
@@ -20,7 +20,7 @@ export interface JsonObjectWith<T> {
  */
 const lossyNumberPattern = /(?:^|[[:,])\s*-?(?:\d{16,}|\d+(?:\.\d+)?[eE]|\d+\.0+(?!\d))/
 
-/** The length in characters up to which any JSON text is cheap to parse. */
+/** The length in characters above which a JSON text needs precautions against high memory use, such as `parseLargeText`. */
 export const smallJsonLength = 1_000_000
 
 /** The maximum nesting of arrays and objects. Much deeper nesting would overflow the stack in recursive functions. */

@@ -125,7 +125,10 @@ function tryTest(pattern: RegExp | undefined, name: string): boolean | undefined
   }
 }
 
-/** The script and the context of `runWithTimeout`. They are created on first use, because few commands need them. */
+/**
+ * The `node:vm` script and context with which `runWithTimeout` interrupts a slow regular expression. They are created on
+ * first use, because few commands need them.
+ */
 const sandboxCache: {script?: Script; context?: {task?: () => void}} = {}
 
 function runWithTimeout(task: () => void): void {
@@ -208,7 +211,10 @@ class GroupPaths {
   #beforeLastAtom = 1
   #lastAtom = 1
 
-  /** @param earlierAlternatives the number of backtracking paths through the part of the group before its last `|` */
+  /**
+   * @param earlierAlternatives the number of ways to backtrack through the alternatives already scanned, such as `a` and `b`
+   *   in `(a|b|c)`
+   */
   constructor(readonly earlierAlternatives = 0) {}
 
   get count(): number {
@@ -226,8 +232,9 @@ class GroupPaths {
 }
 
 /**
- * Detects a pattern that matches every name or requires no character. An unset shell variable causes that in patterns such
- * as `^$PREFIX`, `a|$B` or `^$PREFIX[a-z]*$`. The patterns `.*` and `^$` are accepted as deliberate.
+ * Detects a pattern that matches every name or the empty string, and so may select far more objects than intended. An unset
+ * shell variable causes that in patterns such as `^$PREFIX`, `a|$B` or `^$PREFIX[a-z]*$`. The patterns `.*` and `^$` are
+ * accepted as deliberate.
  *
  * @param compile returns the predicate for a pattern, in the dialect (PCRE or JavaScript) of the flag that has supplied it
  * @returns the problem and its remedy, to follow the pattern in a sentence. `undefined` if the pattern is acceptable, or
@@ -253,6 +260,11 @@ export function findCatchAllProblem(
   }
 }
 
-/** Compiles a JavaScript pattern, the dialect of definitions files and `--only`. @throws SyntaxError */
+/**
+ * Compiles a regular expression in JavaScript syntax, as used by definitions files and `--only`, to a function that tests
+ * names.
+ *
+ * @throws SyntaxError if the pattern is invalid
+ */
 export const compileUnicodePattern = (pattern: string): ((name: string) => boolean) =>
   createMatcher(new RegExp(pattern, 'u'), `the pattern ${JSON.stringify(pattern)}`)

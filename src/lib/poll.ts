@@ -2,9 +2,9 @@ import {type Clock, clock as systemClock} from './clock.js'
 
 interface PollOptions<T> {
   until: (value: T) => boolean
-  /** The pause between two attempts, or a function of the number of pauses so far. */
+  /** The pause between two attempts, or a function that computes it from the number of pauses so far, for a backoff. */
   intervalMs: number | ((pauseCount: number) => number)
-  /** The time after which no further attempt is scheduled. Unlimited by default. */
+  /** How long to keep polling. An attempt that is running when the time expires is not cancelled. Unlimited by default. */
   timeoutMs?: number
   /** The result of the first attempt, if the caller has just made one. */
   initial?: T

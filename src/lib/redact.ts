@@ -67,7 +67,7 @@ export function redactSecrets(text: string, name = '', replacer = defaultReplace
   return redacted.replace(/[^\s"'<>?&;,]+/g, (part) => redactAssignment(part, replacer))
 }
 
-/** The name that a SecretReplacer receives for the userinfo of a URL. */
+/** The `name` argument that a `SecretReplacer` receives when the secret is the credentials before the `@` of a URL. */
 export const userinfoSecretName = 'user:password'
 
 /** Redacts the userinfo of a URL, even if its password contains an unencoded slash. */
@@ -98,7 +98,7 @@ const jsonTokenPattern = /(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s"'[\]{},:]+(?::\/\/
 /** The field that a JSON value belongs to. */
 interface JsonField {
   name: string
-  /** The name of this field or of an enclosing one, if that name indicates a secret. */
+  /** The name, such as `password`, that marks the value as a secret: that of its own field or of an enclosing one. */
   secretName: string | undefined
 }
 
@@ -127,7 +127,10 @@ class JsonFieldTracker {
   #field: JsonField = {name: '', secretName: undefined}
   #followsName = false
 
-  /** @param isJwk whether the text may have a JSON Web Key, whose secret fields have names such as `d` (RFC 7518) */
+  /**
+   * @param isJwk whether the text may contain a JSON Web Key (RFC 7518). The fields of a private key, such as `d`, then
+   *   count as secrets.
+   */
   constructor(readonly isJwk: boolean) {}
 
   /**

@@ -18,9 +18,10 @@ export const shellJoin = (argv: readonly string[]) =>
 const expansionPattern = /\$(?![|)]|$)|[%`\r\n\u201c-\u201e]|\\("|$)/
 
 /**
- * Quotes an argument on Windows. The shell may be cmd or PowerShell, and a name from the broker must not run a command
- * in either. Double quotes suit both. Single quotes suit PowerShell; cmd passes them on, and rmqctl then refuses them.
- * If neither is safe, this returns a placeholder.
+ * Quotes an argument on Windows, so that a name from the broker cannot run a command in either cmd or PowerShell. Uses
+ * double quotes, unless a shell would expand something inside them, such as `$` or `%`. It then uses single quotes, which
+ * work only in PowerShell: cmd leaves them in the argument, which rmqctl rejects. If the argument could also break out of
+ * those, as with `&` or `|`, returns `"<cannot be quoted>"`.
  */
 function windowsQuote(arg: string): string {
   if (!expansionPattern.test(arg)) return `"${arg.replaceAll('"', '""')}"`

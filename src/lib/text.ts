@@ -5,7 +5,7 @@ export const selectPlural = (items: number | readonly unknown[], singular: strin
 /**
  * Formats a count with a noun, such as `1 message` or `1200 messages`. For thousands separators, use `formatQuantity`.
  *
- * @param plural for an irregular noun or a verb, such as `queues are`
+ * @param plural the plural of `noun` if appending `s` is wrong, such as `queues are` for `queue is`
  */
 export const pluralize = (count: number, noun: string, plural?: string): string =>
   `${count} ${selectPlural(count, noun, plural)}`

@@ -16,9 +16,9 @@ interface CaptureOptions {
 
 const pipeCapabilities = {isTTY: false, isInteractive: false, canRedraw: false}
 
-/** Buffers the output of a nested command. */
+/** Buffers the output of a command that runs inside another one, such as a line of `batch` or a refresh of --watch. */
 export class Capture {
-  /** The context to run the command in. */
+  /** The `Context` to give the nested command, so that its output is captured. */
   readonly context: Context
   stderr = ''
   readonly #chunks: Uint8Array[] = []
@@ -55,7 +55,7 @@ export class Capture {
 
 /** Holds back the output of nested commands, so that it can be printed later exactly as they would have printed it. */
 export class DeferredOutput {
-  /** The context to run the commands in. */
+  /** The `Context` to give the nested commands, so that their output is held back. */
   readonly context: Context
   readonly #writes: {text: string; isStderr: boolean}[] = []
   readonly #io: Io
@@ -73,7 +73,7 @@ export class DeferredOutput {
   }
 
   /**
-   * Prints the output that was held back.
+   * Prints the buffered stdout and stderr of the nested commands, and empties the buffer.
    *
    * @param messages the texts already printed to stderr, which are not repeated. New texts are added to the set.
    */

@@ -9,7 +9,10 @@ export interface Column<R> {
   readonly read: (item: R) => Term
   /** The name of the column to suggest instead. Set only if the API cannot provide this one. */
   readonly nearest?: string
-  /** Whether rabbitmqctl prints process IDs here, which the API lacks, and rmqctl an equally useful substitute. */
+  /**
+   * Whether rabbitmqctl prints Erlang process IDs in this column. The API lacks them, so rmqctl prints another value, such
+   * as the name of the connection or the node.
+   */
   readonly isPidSubstitute?: true
   /** Whether the column is an rmqctl extension, which rabbitmqctl does not have. */
   readonly isExtension?: true
@@ -59,7 +62,10 @@ const getField = (value: unknown, name: string): unknown =>
 export const unavailable = <K extends string>(nearest: Record<K, string>): Record<K, Column<unknown>> =>
   buildRecord(Object.keys(nearest) as K[], (name) => ({requiredFields: [], read: () => null, nearest: nearest[name]}))
 
-/** Defines a column in which rabbitmqctl prints process IDs, and rmqctl a substitute. */
+/**
+ * Defines a column in which rabbitmqctl prints Erlang process IDs. The API lacks them, so `read` supplies another value,
+ * such as the name of the connection or the node.
+ */
 export const pidSubstitute: typeof column = (requiredFields, read) => ({requiredFields, read, isPidSubstitute: true})
 
 /** Marks columns as rmqctl extensions, which rabbitmqctl does not have. */
@@ -84,7 +90,7 @@ export function parseColumnNames(columns: Readonly<Record<string, unknown>>, arg
   return names
 }
 
-/** Splits lines of column names that are separated by spaces. */
+/** Converts strings of space-separated column names to one array: `('a b', 'c')` gives `['a', 'b', 'c']`. */
 export const splitNames = (...lines: string[]): string[] => lines.flatMap((line) => line.split(' ').filter(Boolean))
 
 /**
@@ -115,8 +121,8 @@ const buildRecord = <K extends string, V>(names: readonly K[], createValue: (nam
   Object.fromEntries(names.map((name) => [name, createValue(name)])) as Record<K, V>
 
 /**
- * Defines a column for Erlang process IDs, which the API lacks, with `<node>` for each process. An empty value would
- * shift the columns for awk and `read`.
+ * Defines a column in which rabbitmqctl prints Erlang process IDs. The API lacks them, so each is printed as its node, such
+ * as `<rabbit@mq1>`. An empty value would shift the columns for awk and `read`.
  *
  * @param findNodes returns the node of the process, a list for several, or `undefined` if there is none
  */

@@ -10,7 +10,10 @@ import {Shutdown} from './signals.js'
 export interface Context {
   readonly io: Io
   readonly env: NodeJS.ProcessEnv
-  /** Aborted by SIGINT or SIGTERM during `shutdown.defer`. Its reason is the name of the signal. */
+  /**
+   * Aborted by SIGINT or SIGTERM if the command has called `shutdown.defer` to finish its work before exiting.
+   * `signal.reason` is then `SIGINT` or `SIGTERM`.
+   */
   readonly signal: AbortSignal
   readonly shutdown: Shutdown
 }

@@ -11,7 +11,10 @@ export const formatParagraph = (text: string, width: number, indent = 0): string
 
 export type DescriptionListItem = readonly [term: string, meaning: string]
 
-/** Formats lines with terms on the left and their descriptions on the right. A long term gets a separate line. */
+/**
+ * Formats a two-column list, as in help pages: labels such as flag names on the left, and their descriptions on the right. A
+ * label that is too wide for its column gets a line of its own.
+ */
 export function formatDescriptionList(
   items: readonly DescriptionListItem[],
   width: number,

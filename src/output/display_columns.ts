@@ -55,7 +55,10 @@ function formatForDisplay(term: Term, displayFormat: DisplayFormat | undefined):
   return isInteger(term) ? formatCount(term) : formatNumber(term)
 }
 
-/** Lets a long heading break after a `_` or `.` near its middle. */
+/**
+ * Returns the column with a newline in its heading, after a `_` or `.` near the middle, if the heading exceeds 12
+ * characters.
+ */
 export function foldHeading(column: DisplayColumn): DisplayColumn {
   const firstLine = new RegExp(`^(?=.{13}).{0,${Math.floor(column.heading.length * 0.7)}}[_.]`)
   return {...column, heading: column.heading.replace(firstLine, '$&\n')}
@@ -65,10 +68,11 @@ export function foldHeading(column: DisplayColumn): DisplayColumn {
 const minTruncatedWidth = 10
 
 /**
- * Chooses column widths so that a line fits the terminal. The widest column is truncated first, and key columns last.
+ * Chooses column widths so that a line fits the terminal. The widest column is truncated first, and the columns that
+ * identify a row, such as `name`, last.
  *
- * @returns `undefined` if too much would be lost: part of a heading or a number, more than half of a typical row, or
- *   the difference between two keys
+ * @returns `undefined` if too much would be lost: part of a heading or a number, more than half of a typical row, or the
+ *   difference between two values of an identifying column
  */
 export function fitColumns(columns: readonly DisplayColumn[], maxLineWidth: number): number[] | undefined {
   const layouts = columns.map(({heading, texts, isTruncatable, isKey}) => {

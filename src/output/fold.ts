@@ -84,7 +84,10 @@ function startsCommand(words: readonly string[], index: number): boolean {
   return commandStarts.some((pattern) => pattern.test(text)) || (followsRun && commandAfterRun.test(text))
 }
 
-/** Returns the index after the last word of a command. In doubt, the command extends to the end of the line. */
+/**
+ * Returns the index after the last word of a shell command that a message suggests. If its end cannot be recognised, the
+ * command extends to the end of the line.
+ */
 function findCommandEnd(words: readonly string[], start: number): number {
   for (let end = start + 1; end + 1 < words.length; end++) {
     const text = words.slice(end - 1, end + 2).join(' ')

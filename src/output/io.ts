@@ -16,7 +16,7 @@ const waitLogRepeatMs = 29_000
 /** Standard output or standard error, with its display capabilities. */
 export interface Output {
   readonly isTTY: boolean
-  /** The size of a terminal. Some terminals do not report it. */
+  /** The width of the terminal in characters, or `undefined` if it does not report its size. */
   readonly columns?: number | undefined
   readonly rows?: number | undefined
   /** The file descriptor, unless the stream is in memory. */
@@ -61,7 +61,10 @@ interface IoOptions {
   /** Whether the locale of the terminal lacks UTF-8. */
   isAscii: boolean
   showsProgress: boolean
-  /** Whether long waits are written to stderr as lines, because it is not a terminal. */
+  /**
+   * Whether a long wait is reported in ordinary lines on stderr, because stderr cannot redraw a progress line, as in a CI
+   * log.
+   */
   logsWaits: boolean
 }
 
@@ -74,20 +77,26 @@ export class Io {
   readonly stderr: Output
   /** Redacts the secrets of this command from its output. Each line of a batch and each profile has a separate redactor. */
   readonly redactor: Redactor
-  /** Redacts the secrets that can appear only in the broker's reasons for rejecting a request. */
+  /**
+   * Redacts all secrets of a definitions file from the broker's error messages, which may quote a rejected request. It is
+   * separate from `redactor`, so that a file cannot hide one of rmqctl's own warnings by using its text as a password.
+   */
   readonly requestRedactor: Redactor
   /**
-   * Whether messages may quote untrusted text, such as a definitions file or another user's shovel. Each message is then
-   * escaped as one line, also in a log.
+   * Whether error messages may quote untrusted text, such as a definitions file or another user's shovel. `errorVerbatim`
+   * then escapes newlines and other control characters even if stderr is not a terminal.
    */
   hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
   readonly root: Io
-  /** The output that is being redrawn in place, if any. Set on `root`. */
+  /** The view that is being redrawn in place, as with `top` or --watch, if any. Only the outermost `Io` (`root`) holds it. */
   liveView: LiveView | undefined
   readonly #streams: Streams
   readonly #warnings = new Set<string>()
-  /** When each wait was last logged. Concurrent waits for the same thing share a line. */
+  /**
+   * When each progress message of a long wait was last written to stderr, by its text. Concurrent waits with the same text
+   * are therefore logged once.
+   */
   readonly #waitLogTimes = new Map<string, number>()
   #progress: ProgressLine | undefined
   #deferredLine: string | undefined
@@ -126,7 +135,10 @@ export class Io {
     this.#write(this.stdout, this.stdout.isTTY ? escapeStyledForTerminal(text) : text)
   }
 
-  /** Waits until the reader of stdout has taken the output so far, which is held in memory until then. */
+  /**
+   * Waits at most `timeoutMs` for pending writes to stdout to complete, so that output for a slow pipe does not pile up in
+   * memory.
+   */
   async drain(timeoutMs: number): Promise<void> {
     if (this.stdout.isBuffered) return
     let cancelTimer = () => {}
@@ -144,7 +156,10 @@ export class Io {
     else this.#write(this.stdout, bytes)
   }
 
-  /** Writes one line of prose to stdout. It is escaped, so that a name cannot forge another line, and wrapped on a terminal. */
+  /**
+   * Writes one line of prose to stdout. It is escaped, so that a newline in an object's name cannot forge another line, and
+   * wrapped on a terminal.
+   */
   log(line: string): void {
     this.printRedacted(foldFor(this.stdout, joinLines([this.redactor.text(line)])))
   }
@@ -188,8 +203,8 @@ export class Io {
   }
 
   /**
-   * Writes prose to stderr, even if rmqctl runs under the name of one of RabbitMQ's CLI tools. Each line is escaped, so
-   * that a name cannot forge another.
+   * Writes a message to stderr. Unlike `warn`, it is never suppressed when rmqctl runs under a name such as `rabbitmqctl`.
+   * Each line is escaped, so that a newline in an object's name cannot forge a line of output.
    */
   alert(...lines: string[]): void {
     this.#writeError(lines.map((line) => escapeLineForTerminal(this.redactor.text(line))).join('\n'))
@@ -218,7 +233,10 @@ export class Io {
     if (!this.options.isCompatibilityMode) this.alert(line)
   }
 
-  /** Writes a warning to stderr, only once for the whole process, or for the command that `scope` belongs to. */
+  /**
+   * Writes a warning to stderr, unless the same text has already been written for `scope`. By default, that means once per
+   * rmqctl process. Pass a command's own `Io` to warn once per command, as for each line of a batch.
+   */
   warnOnce(message: string, scope: Io = this.root): void {
     if (!scope.#warnings.has(message)) this.warn(message)
     scope.#warnings.add(message)
@@ -256,7 +274,7 @@ export class Io {
     return this.root.#progress.track({kind, describe: () => this.redactor.text(describe())}, task)
   }
 
-  /** Ends the progress line for good, before another view takes over the terminal. */
+  /** Clears the progress line and shows no further progress. Called before a full-screen view, such as `top`, opens. */
   stopProgress(): void {
     this.options.showsProgress = false
     this.root.#progress?.dismiss()

@@ -41,7 +41,8 @@ export function alignColumns(rows: CellGrid, options: LayoutOptions = {}): strin
 /**
  * Truncates the cells of a column. Texts that would look alike keep the parts in which they differ, as far as they fit.
  *
- * @param keepsEnd whether to truncate the middle, because names often differ only in their last characters
+ * @param keepsEnd whether to cut out the middle of a text instead of its end, because names often differ only in their last
+ *   characters
  */
 export function truncateCells(texts: readonly string[], width: number, ellipsis: string, keepsEnd: boolean): string[] {
   const truncated = new Map<string, string>()
@@ -82,9 +83,9 @@ function truncateAround(characters: readonly string[], anchors: number[], width:
 }
 
 /**
- * Chooses the `count` characters that a truncated text keeps, and returns their indexes. It expands in both directions from
- * each of `anchors`, the indexes that must stay visible. Leftwards it stops at the start of the anchor's word, unless the
- * anchor is the last character of the text.
+ * Chooses the `count` characters that a truncated text keeps, and returns their indexes. `anchors` are the indexes that must
+ * stay visible, and the characters nearest to them are chosen first. To the left of an anchor, only characters of the same
+ * word are chosen, unless the anchor is the last character of the text.
  */
 function listNearestIndexes(characters: readonly string[], anchors: number[], count: number): number[] {
   const last = characters.length - 1

@@ -21,7 +21,7 @@ export interface Metric {
 
 export interface PluginResult {
   status: keyof typeof nagiosExitCodes
-  /** What the check has found, in one or more lines. */
+  /** What the health check has found, in one or more lines. */
   summary: string
   metrics?: readonly Metric[]
 }

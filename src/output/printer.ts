@@ -15,7 +15,7 @@ interface OutputFlags {
   'pad-to-header': boolean
 }
 
-/** A result in every form that a formatter may need. */
+/** The result of a command as text, as an object and as rows. `printResult` picks the form that --formatter needs. */
 interface Result {
   /** The human-readable text. A newline within a line is escaped. */
   lines: readonly string[]
@@ -23,7 +23,7 @@ interface Result {
   markdown?: string
   object: Term
   rows: Row[]
-  /** Whether the values were redacted before rendering, so that nothing must be replaced in the output. */
+  /** Whether the caller has already redacted the secrets in this result, so that the printer does not redact it again. */
   isRedacted?: boolean
 }
 
@@ -135,8 +135,8 @@ export class Printer {
   }
 
   /**
-   * Whether the formatter is `erlang` or `string`. rabbitmqctl streams some lists in groups of rows, and only these
-   * formatters show that nesting.
+   * Whether the formatter is `erlang` or `string`. rabbitmqctl groups the rows of some lists, such as consumers by queue,
+   * and only these two formatters show the groups.
    */
   get showsGroups(): boolean {
     return this.formatterName === 'erlang' || this.formatterName === 'string'
@@ -187,9 +187,10 @@ export class Printer {
   }
 
   /**
-   * Prints the result of a health check. With -s, only the exit code reports it.
+   * Prints the result of a health check. --silent suppresses the plain-text output, unless `ignoresSilent` is set.
    *
-   * @throws ToolError (69) if the check has failed; for Nagios, AlreadyReported (1 to 3) unless it is OK
+   * @throws ToolError (69) if the check has failed; with `--formatter nagios`, AlreadyReported (1 to 3) for any status but
+   *   OK
    */
   async printCheck({status, summary, metrics = [], ...result}: CheckResult): Promise<void> {
     if (this.isNagios) {

@@ -8,9 +8,12 @@ const delayMs = {work: 1000, wait: 1000, response: 3000}
 
 const refreshMs = 200
 
-/** An operation that may take long. */
+/** An operation, such as a request or a wait, that the progress line shows if it takes long. */
 export interface Activity {
-  /** Whether rmqctl is working, waiting for a condition, or waiting for a response. A log shows only the waits. */
+  /**
+   * Whether rmqctl is working, waiting for a condition, or waiting for an HTTP response. If stderr is not a terminal, only
+   * `wait` and `response` are reported.
+   */
   kind: 'work' | 'wait' | 'response'
   /** Describes the progress, or what is being waited for. An empty string is not shown. */
   describe: () => string
@@ -26,7 +29,10 @@ export class ProgressLine {
   #isVisible = false
   /** Whether a prompt occupies the last line. */
   #isLineOpen = false
-  /** Whether another program reads stdout. It may write to the same terminal at any time. */
+  /**
+   * Whether output has been piped to another program. The progress line is then hidden, because that program may write to
+   * the same terminal at any time.
+   */
   #isPiped = false
   readonly #stream: {readonly columns?: number | undefined; write(text: string): unknown}
 
@@ -99,7 +105,7 @@ export class ProgressLine {
     return undefined
   }
 
-  /** Clears the line before the signal terminates the process, or before other listeners write output. */
+  /** Clears the progress line when a signal arrives. If nothing else listens for the signal, raises it again to end rmqctl. */
   readonly #onSignal = (signal: NodeJS.Signals): void => {
     this.#clear()
     if (process.listenerCount(signal) === 0) raiseSignal(signal)

@@ -8,8 +8,8 @@ import {escapePattern} from '../lib/text.js'
 export const minSecretLength = 4
 
 /**
- * Fields whose values are keywords that scripts depend on. They never contain input, so they are not redacted even if a
- * password is `create`.
+ * The output fields whose values are rmqctl's own keywords, such as `"action": "create"`. Scripts depend on them and they
+ * never contain user input, so they are not redacted even if a password happens to equal the keyword.
  */
 const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'category', 'status'])
 
@@ -20,8 +20,8 @@ export class Redactor {
   readonly #parent: Redactor | undefined
 
   /**
-   * @param parent the redactor of the command that runs this one. It receives the secrets too, since it reports on this
-   *   command.
+   * @param parent the redactor of the enclosing command, such as `batch`. Each secret is registered there too, since the
+   *   enclosing command prints the errors of the nested one.
    */
   constructor(parent?: Redactor) {
     this.#parent = parent

@@ -4,7 +4,7 @@ export type Field = readonly [label: string, value: string | number | undefined]
 /** Text, or fields that are printed as `label: value, label: value`. */
 export type Line = string | readonly Field[]
 
-/** Creates a line with one field. */
+/** Creates a line of a report that is printed as `label: value`. */
 export const field = (...labelAndValue: Field): Line => [labelAndValue]
 
 export const isUnknown = ([, value]: Field): boolean => (value ?? '') === ''

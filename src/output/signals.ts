@@ -16,8 +16,8 @@ const outputErrorReasons: Record<string, string> = {
 }
 
 /**
- * Terminates the process early: after a signal, or when stdout cannot be written. It listens for signals only while
- * needed, because a listener prevents Ctrl-C from interrupting a busy event loop.
+ * Terminates the process early: after a signal, or when stdout cannot be written. It listens for signals only while a hook
+ * is registered or `defer` is in effect, because a listener prevents Ctrl-C from interrupting a busy event loop.
  */
 export class Shutdown {
   readonly #hooks = new Set<ShutdownHook>()
@@ -29,8 +29,8 @@ export class Shutdown {
   readonly #parent: Shutdown | undefined
 
   /**
-   * @param parent the `Shutdown` of the command that runs this one, such as a batch. Hooks are registered there. A nested
-   *   command has its own `signal`, so that interrupting a batch lets its current line finish.
+   * @param parent the `Shutdown` of the command that runs this one, such as a batch. `addHook` passes its hooks to `parent`.
+   *   A nested command has its own `signal`, so that interrupting a batch lets its current line finish.
    */
   constructor(parent?: Shutdown) {
     this.#parent = parent
@@ -53,10 +53,10 @@ export class Shutdown {
   }
 
   /**
-   * Registers a function that releases a resource when the command has ended. Unlike a hook, it does not run before the
-   * process terminates early, since hooks may still need the resource.
+   * Registers a function that releases a resource, such as an SSH tunnel, when the command has ended. It does not run when a
+   * signal terminates rmqctl, because the functions registered with `addHook` run then and may still need the resource.
    *
-   * @returns a function that removes it
+   * @returns a function that unregisters `cleanup`
    */
   addCleanup(cleanup: ShutdownHook): () => void {
     const removeFromParent = this.#parent?.addCleanup(cleanup)
@@ -91,7 +91,10 @@ export class Shutdown {
     return cancel
   }
 
-  /** Terminates the process with the deferred signal, if any, so that the shell sees the cause. */
+  /**
+   * If `defer` has intercepted a SIGINT or SIGTERM, raises it again, so that the shell sees that this signal has ended
+   * rmqctl.
+   */
   reraise(): void {
     if (this.signal.aborted) raiseSignal(this.signal.reason)
   }
@@ -135,8 +138,8 @@ export class Shutdown {
   }
 
   /**
-   * Writes a whole chunk to a stdout that is a file. Node.js itself would report success after a partial write. After
-   * an error, the stream blocks until the process exits.
+   * Writes a whole chunk to stdout when that is redirected to a file. Node.js itself would report success after a partial
+   * write, as on a full disk. An error starts the shutdown, and `done` is never called, so nothing more is written.
    */
   readonly #writeFully: NodeJS.WriteStream['_write'] = (chunk, _encoding, done) => {
     try {
@@ -157,8 +160,9 @@ export function isStdoutPiped(): boolean {
 }
 
 /**
- * Sends a signal to this process. On Windows, `process.kill` would throw, or exit with 1 and skip the shutdown hooks. There it
- * calls the listeners, or without any exits with the code that a POSIX shell reports.
+ * Sends a signal to this process. On Windows, `process.kill` would throw, or exit with 1 and skip the shutdown hooks. So on
+ * Windows this function calls the signal's listeners directly. If there are none, it exits with 128 plus the signal's
+ * number, as a POSIX shell would report.
  */
 export function raiseSignal(name: NodeJS.Signals): void {
   if (process.platform !== 'win32') process.kill(process.pid, name)

@@ -33,7 +33,8 @@ export const escapeStyledForTerminal = (text: string) =>
   })
 
 /**
- * Joins the lines of rmqctl's own prose. Each is escaped, also for a pipe, so that no value in it can forge another line.
+ * Joins the lines of a message that rmqctl has worded. Control characters are escaped even if the output is piped, so that a
+ * newline in a queue name, for example, cannot forge a line of output.
  *
  * @param hasColor whether to preserve the styles that rmqctl uses
  */

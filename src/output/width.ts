@@ -33,7 +33,7 @@ export function wrapText(text: string, width: number, {indent = 0, keepsWords = 
   return lines
 }
 
-/** Returns the number of characters before the line break. */
+/** Chooses where to wrap a text of which `fittingCount` characters fit on a line. Returns the length of the first line. */
 function findBreak(characters: readonly string[], fittingCount: number, keepsWords: boolean): number {
   if (characters.length <= fittingCount) return characters.length
   const isBreak = (character: string, index: number) =>

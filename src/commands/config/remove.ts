@@ -53,8 +53,8 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   }
 
   /**
-   * Resolves the single sign-on of a profile. That fails if the profile is no longer valid, which must not prevent its
-   * removal.
+   * Returns the `SingleSignOn` of the profile to be removed, so that its stored tokens can be deleted too. Throws if the
+   * profile's settings are invalid; the caller must then still remove the profile.
    */
   async #resolveSignOn(profile: string) {
     const {SingleSignOn} = await import('../../config/oauth/single_sign_on.js')

@@ -30,14 +30,14 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   static override defaultTimeout = 30
 
   /**
-   * Whether to omit the connection attempts and the words "using hostname resolution", as rabbitmq-diagnostics does up to
-   * 3.11.
+   * Whether to print the shorter output of rabbitmq-diagnostics up to 3.11, which has no line for each connection attempt
+   * and lacks the words "using hostname resolution".
    */
   #isTerse = false
 
   /**
-   * Whether to avoid delegating to rabbitmq-diagnostics through --via. True for output such as JSON, which that tool
-   * precedes with plain text, unless rmqctl was called by the tool's name and so must print the same.
+   * Whether to avoid delegating to rabbitmq-diagnostics through --via. True for JSON or YAML output, which that tool would
+   * corrupt with leading plain text. False if rmqctl was invoked under the tool's name, since it must then print the same.
    */
   protected override get avoidsVia() {
     return this.printer.isObjectFormat && !this.invocation.tool.isCompatibilityMode

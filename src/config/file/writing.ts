@@ -19,9 +19,9 @@ const staleLockMs = 5000
 /**
  * Replaces a file atomically. The new file is readable only by its owner. Concurrent writers are serialised.
  *
- * A writer acquires the lock by creating the directory `FILE.lock`, writes the new content to a uniquely named file in
- * it, and renames that file over the target. A writer that finds a stale file removes it. If its owner is in fact still
- * alive, the owner's rename fails and it starts over, so no update is lost.
+ * A writer acquires the lock by creating the directory `FILE.lock`, writes the new content to a uniquely named file in it,
+ * and renames that file over the target. If a file in that directory seems abandoned (`isStale`), the next writer removes
+ * it. If the earlier writer is in fact still alive, its rename fails and it starts over, so no update is lost.
  *
  * @param edit computes the new content from the old, which is '' for a new file. May be called several times.
  * @param lockTimeoutMs how long to wait for other writers
@@ -121,8 +121,8 @@ async function removeStaleLock(lockDirectory: string): Promise<void> {
 }
 
 /**
- * Whether the writer of a file in the lock directory is dead. The process ID alone is not enough: it may have been
- * reused, or belong to another container.
+ * Whether a file in a `FILE.lock` directory is abandoned: the process that wrote it has exited, or has not touched it for
+ * `staleLockMs`. The process ID alone is not enough, because it may have been reused or belong to another container.
  */
 async function isStale(file: string, name: string): Promise<boolean> {
   const [pid, host] = name.split('@')

@@ -140,8 +140,8 @@ export class Issuer {
   }
 
   /**
-   * Creates the error (77) for a request that the issuer has refused. It shows the reply to each way of sending the client
-   * secret (HTTP Basic, form body), because only the way that the issuer expects yields the real reason.
+   * Creates the error (exit code 77) for a request that the issuer has refused. It shows the reply to each way of sending
+   * the client secret (HTTP Basic, form body), because only the way that the issuer expects yields the real reason.
    */
   #createRefusal(subject: string, replies: readonly ErrorReply[]): LoginRefused {
     const join = (texts: string[]) => [...new Set(texts)].join('; ')
@@ -244,5 +244,8 @@ function listSecretMethods({token_endpoint_auth_methods_supported: advertised}: 
   return Array.isArray(advertised) && advertised.includes('client_secret_post') ? methods.toReversed() : methods
 }
 
-/** Returns the ToolError that the custom `fetch` has thrown, which openid-client may have wrapped. */
+/**
+ * Returns the ToolError that `Issuer.#fetch` has thrown, if any: `error` itself, or its cause if openid-client has wrapped
+ * it.
+ */
 const findToolError = (error: Error) => [error, error.cause].find((each) => each instanceof ToolError)

@@ -14,7 +14,10 @@ export interface OAuthSettings {
   parameters: Record<string, string>
 }
 
-/** The default scope of the device flow. Most issuers return a refresh token only for `offline_access`. */
+/**
+ * The OAuth 2 scopes that the device flow requests if `oauth_scope` is not set. Most issuers return a refresh token only if
+ * `offline_access` is requested.
+ */
 const defaultDeviceScope = 'openid offline_access'
 
 /**
@@ -30,8 +33,8 @@ export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
 }
 
 /**
- * Collects the OAuth settings. A source of settings, such as a profile, that names another issuer is skipped, so that a
- * secret reaches only its own issuer.
+ * Collects the OAuth settings for the `oauth_issuer` with the highest precedence. A source of settings, such as a profile,
+ * that names a different issuer is skipped, so that a client secret is sent only to its own issuer.
  *
  * @returns `undefined` if no issuer is set
  * @throws ConfigError (78) if the issuer is invalid, or the client ID is missing

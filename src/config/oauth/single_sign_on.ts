@@ -21,7 +21,7 @@ export class SingleSignOn {
   readonly #context: Context
   readonly #layers: readonly SettingsLayer[]
   readonly #binding: string
-  /** Tells the user how to get a new token, as a clause. */
+  /** The advice in errors about a missing or expired token, such as `run rmqctl --profile prod login`. */
   readonly #advice: string
   #issuer: Issuer | undefined
 

@@ -37,7 +37,10 @@ export async function listTokenFiles(env: NodeJS.ProcessEnv): Promise<string[]> 
   return (await readdir(directory).catch(() => [])).map((name) => join(directory, name))
 }
 
-/** The file with the login of one profile, which only its owner can read. Its methods throw ConfigError (78). */
+/**
+ * The file with the OAuth tokens of one profile. Only its owner can read it. Its methods throw ConfigError (78) if the file
+ * is unusable.
+ */
 export class TokenFile {
   readonly path: string
   readonly #context: Context

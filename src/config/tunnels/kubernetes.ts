@@ -32,15 +32,15 @@ const describeKubectl = (source: string, timeout: number | undefined): TunnelPro
 })
 
 /**
- * The cache of kubectl's current context. A process keeps the context that it has read first, so that
- * `kubectl config use-context` cannot redirect it.
+ * The cache of kubectl's current context. rmqctl reads the context only once, so that `kubectl config use-context` cannot
+ * redirect a running command to another cluster.
  */
 const currentContexts = new WeakMap<Io, Promise<string | undefined>>()
 
 /**
  * Returns the name of kubectl's current context, or `undefined` if there is none, as in a pod with a service account.
  *
- * @param source the setting that requires kubectl
+ * @param source the setting to name in errors, such as `--kubernetes`
  * @param timeout in seconds
  * @throws ConfigError (78) if kubectl is not installed
  */
@@ -62,7 +62,7 @@ export function readCurrentContext(context: Context, source: string, timeout?: n
  * https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
  *
  * @param contextName `undefined` for the current context
- * @param source the setting that requires kubectl
+ * @param source the setting to name in errors, such as `--kubernetes`
  * @param timeout in seconds
  * @throws ConfigError (78) if kubectl is not installed, or does not know the context
  */
@@ -100,7 +100,10 @@ export class KubernetesCluster {
   readonly #context: Context
   readonly #target: KubernetesTarget
   readonly #program: TunnelProgram
-  /** The `kube_cluster` settings, which name the Kubernetes cluster to which kubectl's context must lead. */
+  /**
+   * The value of `kube_cluster` from each source that sets it. kubectl's context must point to the Kubernetes cluster they
+   * name.
+   */
   readonly #pins: readonly SourcedValue<string>[]
 
   private constructor(
@@ -137,9 +140,9 @@ export class KubernetesCluster {
   }
 
   /**
-   * Checks that kubectl's context still leads to the pinned Kubernetes cluster.
+   * Checks that kubectl's context still points to the Kubernetes cluster recorded in the `kube_cluster` setting, if any.
    *
-   * @throws ConfigError (78) if the context leads to another cluster than `kube_cluster`, as in another kubeconfig file
+   * @throws ConfigError (78) if the context points elsewhere, for example because another kubeconfig file reuses its name
    */
   async #assertPinnedCluster(): Promise<void> {
     if (this.#pins.length === 0) return
@@ -195,7 +198,8 @@ export class KubernetesCluster {
 
   /**
    * Returns the `kubectl exec` command line for the pod of a node, up to the `--` that precedes the program to run there.
-   * Only the pods of the Service qualify, because a namespace may hold other clusters.
+   * Only the pods behind the RabbitMQ cluster's Kubernetes Service are considered, because a namespace may hold other
+   * clusters.
    *
    * @param node the name of a pod, or of the node on it. It may be omitted if the Service has only one pod.
    * @throws UsageError (64) if `node` does not identify a pod
@@ -216,7 +220,10 @@ export class KubernetesCluster {
     return ['kubectl', ...this.#toArgs('exec', '--stdin', pod.metadata.name, ...container, '--')]
   }
 
-  /** Returns the full name of the node for `POD` or `rabbit@POD`, or the same name if the Service has no such pod. */
+  /**
+   * Converts `POD` or `rabbit@POD` to the full name of the RabbitMQ node on that pod. Returns `node` unchanged if the
+   * cluster's Service has no such pod.
+   */
   async qualifyPodName(node: string): Promise<string> {
     const pod = (await this.#listPods()).find(({metadata}) => metadata.name === toPodName(node))
     return pod ? readNodeName(pod) : node

@@ -7,10 +7,10 @@ import {pluralize, toClause} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
 import {checkExecutable, spawnProgram, withoutOwnVariables} from '../executables.js'
 
-/** A program that reaches the broker for rmqctl, and the meaning of the lines that it writes to stderr. */
+/** Describes ssh or kubectl: its name, its timeout, and the patterns that classify its error messages. */
 export interface TunnelProgram {
   name: string
-  /** The setting that requires the program, such as `--ssh`. */
+  /** The flag, variable or profile key that makes rmqctl run ssh or kubectl, such as `--ssh`. Error messages name it. */
   source: string
   /**
    * How long to wait for ssh or kubectl to finish or to open its tunnel, in seconds. Default and maximum: 60, which leaves
@@ -38,14 +38,16 @@ export interface RunOptions {
 const maxTimeout = 60
 /** How long a program runs before its stderr is shown on a terminal. By then, it may be waiting for the user. */
 const showOutputAfterMs = 2000
-/** How long a program gets to exit after SIGTERM, and its own children to close its pipes. */
+/**
+ * How long to wait for ssh or kubectl to exit after SIGTERM, and for its child processes to close the pipes they inherited.
+ */
 const graceMs = 1000
 
 /**
- * A shell script that replaces itself with the program, after starting a process that terminates the program when
- * rmqctl's end of stdin is closed. That also covers SIGKILL and crashes, and the children of a wrapper script or of
- * ProxyCommand. ssh keeps SIGINT ignored, so that rmqctl can finish the work in flight after Ctrl-C. Windows needs none
- * of this, because Node.js puts child processes into a job object.
+ * A shell script that runs ssh or kubectl so that it cannot outlive rmqctl. A background process waits for the stdin pipe
+ * from rmqctl to close, which happens even after SIGKILL or a crash. It then terminates the program and its children, such
+ * as a ProxyCommand. The script ignores SIGINT and ssh inherits that, so the tunnel stays open while rmqctl finishes its
+ * work after Ctrl-C. Windows needs no script, because Node.js puts child processes into a job object.
  */
 const launcher = `trap '' INT QUIT
 exec 3<&0 </dev/null
@@ -183,7 +185,7 @@ export class ProgramRun {
   }
 
   /**
-   * Creates the error for a failed run from the lines on stderr.
+   * Creates the error for a failure of ssh or kubectl from the lines that it has written to stderr.
    *
    * @param seconds the timeout, if it has expired
    */

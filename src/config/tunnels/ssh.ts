@@ -29,10 +29,10 @@ const sshOptions = [
 ]
 
 /**
- * Converts `[USER@]HOST[:PORT]` to arguments for ssh. Its characters are restricted, because ssh may pass it to a shell
- * in ProxyCommand.
+ * Converts `[USER@]HOST[:PORT]` to arguments for ssh. Shell metacharacters are rejected, because ssh may pass the user and
+ * the host to a shell in ProxyCommand.
  *
- * @throws UsageError (64) or ConfigError (78)
+ * @throws UsageError (64) or ConfigError (78) if the value does not have that form
  */
 export function parseDestination({value, source, layer}: SourcedValue<string>): string[] {
   const [, user = '', host, address, port] =

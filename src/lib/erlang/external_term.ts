@@ -157,7 +157,10 @@ class TermReader {
   #readPairs = (count: number) =>
     Array.from({length: this.#validateCount(count)}, (): readonly [Term, Term] => [this.readTerm(), this.readTerm()])
 
-  /** Rejects a count that exceeds the remaining input, before memory is allocated for it. */
+  /**
+   * Returns the number of elements that an encoded term claims to have. Throws RangeError if fewer bytes remain, so that
+   * corrupt input cannot cause a huge allocation.
+   */
   #validateCount(count: number): number {
     if (count > this.bytes.length - this.#offset) throw new RangeError('incomplete Erlang term')
     return count

@@ -11,7 +11,10 @@ export type LayoutNode =
   | {kind: 'group'; isTagged: boolean; open: string; items: LayoutNode[]; close: string; width: number}
 
 const lineWidth = 80
-/** Stands in for the column at which a list or tuple element ends, to force the next element onto a new line. */
+/**
+ * A column beyond the end of any line. When a list or tuple element is recorded as ending here, the next element does not
+ * fit and starts a new line.
+ */
 const endOfLine = Number.POSITIVE_INFINITY
 
 class TooDeep extends Error {}
@@ -53,7 +56,10 @@ const isShort = (node: LayoutNode): boolean =>
 class WrappingRenderer {
   readonly #indentStep: number | undefined
 
-  /** @param indentStep the indent of a tagged tuple's elements; by default the width of its tag */
+  /**
+   * @param indentStep how far to indent the elements of a tuple that starts with an atom, such as `{error,…}`; by default,
+   *   by the width of that atom
+   */
   constructor(indentStep: number | undefined) {
     this.#indentStep = indentStep
   }
@@ -93,7 +99,8 @@ class WrappingRenderer {
   }
 
   /**
-   * Renders the items after the first: on the same line if they are short and fit, otherwise on a new line at `column`.
+   * Renders the elements of an Erlang list or tuple that follow the first. Each stays on the current line if it satisfies
+   * `isShort` and fits; otherwise it starts a new line at `column`.
    */
   #renderRemainingItems(items: LayoutNode[], column: number, startColumn: number, closerCount: number): string {
     let endColumn = startColumn

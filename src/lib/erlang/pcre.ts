@@ -73,8 +73,8 @@ const characterClasses: Partial<Record<string, string>> = {
 }
 
 /**
- * Returns an escape sequence if it means the same in PCRE and JavaScript, and otherwise throws UnsupportedPattern. Other
- * letters, and all digits, have a different meaning in JavaScript, or none.
+ * Returns an escape sequence, such as `\d`, unchanged if it means the same in PCRE and JavaScript. Throws UnsupportedPattern
+ * for any other, such as `\K` or `\1`.
  */
 function validateEscape(text: string): string {
   if (/^\\(?:[\W_bBdDfnrtw]|x.+)$/s.test(text)) return text

@@ -3,7 +3,7 @@ import type {Columns} from '../columns.js'
 
 /** The position of a batch of rows in a list that is printed in several parts. */
 export interface ListPart {
-  /** Whether rows have been printed before. */
+  /** Whether earlier rows of the same list have already been printed. */
   isContinued?: boolean
   /** Whether more rows follow. */
   isUnfinished?: boolean

@@ -4,8 +4,8 @@ import type {FormatOptions} from './formatter.js'
 import {formatValue as formatJsonValue} from './json.js'
 
 /**
- * Formats one result as a line of JSON. An empty string marks the end of a stream. rabbitmqctl fails for any other
- * string; rmqctl prints it.
+ * Formats one result as a line of JSON. An empty string gives an empty line. rabbitmqctl fails for any other string, whereas
+ * rmqctl prints it as JSON.
  */
 export const formatValue = (term: Term, options: FormatOptions) => (term === '' ? '\n' : formatJsonValue(term, options))
 

@@ -23,8 +23,8 @@ function toNode(term: Term): Node {
 }
 
 /**
- * Converts a tuple to a sequence. The type and value pairs of an AMQP array stay a sequence too: as a map, which they
- * are in JSON, they would have duplicate keys.
+ * Converts an Erlang tuple to a YAML sequence. The `{Type, Value}` elements of an AMQP array also become sequences. The JSON
+ * formatter makes them a map, but in YAML two elements of the same type would then be duplicate keys.
  */
 function toTupleNode(elements: readonly Term[]): Node {
   const last = elements.at(-1)

@@ -9,7 +9,7 @@ export type TextSpan = string | {text: string; style?: TextStyle | undefined}
 /** One line of a screen, which is truncated at the right edge. */
 export type ScreenLine = readonly TextSpan[]
 
-/** Renders a line with escape sequences, or as plain text without colour. */
+/** Converts a screen line to a string at most `columns` wide. Its styles become ANSI sequences only if `hasColor` is true. */
 export function renderLine(line: ScreenLine, columns: number, hasColor: boolean): string {
   let remainingWidth = columns
   let text = ''

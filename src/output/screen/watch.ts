@@ -9,8 +9,8 @@ import {getScreenSize} from './frame.js'
 import {renderLine, type ScreenLine, type TextSpan} from './lines.js'
 
 /**
- * Runs a task repeatedly and prints its output: in place on a terminal, otherwise sequentially. After the first run it
- * continues even if the broker does not respond.
+ * Implements --watch: runs `task` repeatedly and prints its output. On a terminal, each output replaces the previous one;
+ * elsewhere it is appended. After the first run, it continues even if the broker does not respond.
  *
  * @param interval the pause between runs, in seconds
  * @param isJson whether to print each result on one line
@@ -66,9 +66,9 @@ class LiveRegion implements LiveView {
   }
 
   /**
-   * Redraws the region with the output of a run, and highlights what has changed.
+   * Redraws the region with the output of the latest refresh of --watch, and highlights what has changed.
    *
-   * @param errorMessage '' if the run has succeeded. Otherwise it is shown below the previous output.
+   * @param errorMessage '' if the refresh has succeeded. Otherwise it is shown below the previous output.
    */
   update(text: string, errorMessage: string): void {
     const {rows} = getScreenSize(this.#io.stdout)
