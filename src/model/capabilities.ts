@@ -331,7 +331,10 @@ const capabilities = {
   cowlibInCore: {since: '4.1', source: 'deps/rabbit/Makefile'},
   /** A policy with `single-active-consumer` applies to quorum queues and streams. */
   singleActiveConsumerPolicies: {since: '4.2', source: 'rabbit_quorum_queue.erl'},
-  /** A default queue type that is the string `undefined` is not added to declarations. */
+  /**
+   * The broker ignores a virtual host's default queue type if it is the string `undefined`. Earlier versions copy it into
+   * `x-queue-type` when a client declares a queue without a type.
+   */
   ignoredUndefinedQueueType: {since: ['4.1.8', '4.2.3'], source: 'rabbit_amqqueue.erl'},
   /** A passive declare needs a permission on its queue or exchange. */
   authorizedPassiveDeclares: {since: '4.2.6', source: 'rabbit_channel.erl'},

@@ -71,8 +71,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * The name of a given flag, such as `match`, that the node's CLI tool would reject or ignore. It keeps the command on the
-   * API.
+   * The name of a flag on the command line, such as `match`, that the node's CLI tool would reject or ignore. If there is
+   * one, the command uses the HTTP API or, with --via-always, fails with a usage error.
    */
   get #ownFlag(): string | undefined {
     if (this.explicitVhost !== undefined && this.extendsVhostFlag) return 'vhost'

@@ -34,7 +34,10 @@ export function parseShellLine(text: string): ParsedShellLine {
   return {tokens: [...tokens, token ?? ''], quote, isRedirected}
 }
 
-/** The named groups of a match of `segmentPattern`. */
+/**
+ * One piece of a bash command line, as the named groups of `segmentPattern`: whitespace, a redirection operator, an
+ * escaped character, a quoted string or plain text.
+ */
 type Segment = Record<string, string | undefined>
 
 function findOpenQuote({singleEnd, doubleEnd}: Segment): OpenQuote {

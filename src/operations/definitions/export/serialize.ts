@@ -41,7 +41,10 @@ function toYaml(value: Json): string {
   return escapeControlCharacters(document.toString({lineWidth: 0, flowCollectionPadding: false}))
 }
 
-/** Escapes `${` as `$${`. The replacement is a function because `$$` in a replacement string yields a single `$`. */
+/**
+ * Escapes `${` as `$${`, so that exported text is not taken for a `${env:NAME}` or `${file:PATH}` reference when the file
+ * is loaded. JavaScript would read `$$` in a replacement string as one `$`.
+ */
 export const escapeReferences = (text: string) => text.replaceAll('${', () => '$${')
 
 function toPlainJson(value: JsonWith<InterpolatedString>, escapeText: (text: string) => string): Json {

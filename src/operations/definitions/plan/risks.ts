@@ -83,7 +83,10 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
   return [...groupValues(changeRisks, toRiskKey).map(([first]) => first), ...replacementRisks, ...displacementRisks]
 }
 
-/** The states through which the changes of a plan take one virtual host. */
+/**
+ * A virtual host's current state, and its predicted states during and after a plan. They are compared to find changes that
+ * may lose messages.
+ */
 interface Forecast {
   before: VhostState
   /** The predicted states of the virtual host while the plan is partly applied. */

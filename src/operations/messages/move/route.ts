@@ -247,9 +247,9 @@ export class TemporaryRoute {
   }
 
   /**
-   * Returns a fanout exchange bound only to `queue`, and declares it on first use. Before 3.13, the binding vanishes while
-   * the queue's node is down. An alternate exchange then routes the messages to queues that reject them, so that the shovel
-   * leaves them in the source queue.
+   * Returns a fanout exchange, declared on first use, that forwards to `queue` and prevents message loss while the queue's
+   * node is down. Before 3.13, the queue's bindings vanish during such an outage. The fanout's alternate exchange then
+   * routes to queues that reject every publish, so that the shovel requeues the messages in the source.
    */
   #ensureGuard(queue: BindingDestination): Promise<string> {
     const addGuard = async (suffix: string) => {
