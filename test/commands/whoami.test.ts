@@ -53,6 +53,13 @@ Credentials:   RMQCTL_PASSWORD
     expect((await run('whoami')).stdout).toContain('v28, v29 and 5 more\n')
     mockUser(names, 'administrator')
     mockPermitted(grantsPath, ['v10'])
+    management()
+      .get('/api/vhosts')
+      .query(true)
+      .reply(
+        200,
+        names.map((name) => ({name})),
+      )
     expect(JSON.parse((await run('whoami', '--formatter', 'json')).stdout)).toEqual({
       url: origin,
       tunnel: '',
