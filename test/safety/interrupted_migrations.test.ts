@@ -106,8 +106,11 @@ describe('migrate', {timeout: 600_000}, () => {
       ['green', green, clusters[1]],
     ] as [string, Broker, Cluster][]) {
       const pid = await findPid(broker)
-      await fillQueue(blue, 'crash', name, count)
-      await expect.poll(() => countOn(blue, 'crash', name)).toBeLessThan(count)
+      // The shovel runs on green, and could otherwise keep pace with the publisher.
+      const greenPid = await findPid(green)
+      process.kill(greenPid, 'SIGSTOP')
+      await fillQueue(blue, 'crash', name, count).finally(() => process.kill(greenPid, 'SIGCONT'))
+      await expect.poll(() => countOn(blue, 'crash', name), {interval: 20}).toBeLessThan(count)
       expect(await countOn(blue, 'crash', name)).toBeGreaterThan(0)
       process.kill(pid, 'SIGKILL')
       await cluster.restart(broker)
