@@ -98,6 +98,8 @@ describe.concurrent('doctor', () => {
     const sendTask = await frameworks.symfony('quorum', 60_000)(channel)
     const countDelivered = async () => (await channel.checkQueue('work')).messageCount
     await sendTask()
+    // A quorum queue reports its length on another timer than its counters.
+    await waitForStatistics<{messages?: number}>('/queues/expiry/delay', ({messages}) => messages === 1)
     await waitForCounter('/queues/expiry/delay', 'publish', 1)
     expect(await waitForFinding(broker, 'expiring-queue', 'expiry')).toMatchObject({severity: 'error'})
     await vi.waitUntil(countDelivered, {...pollOptions, interval: 200})
