@@ -258,8 +258,8 @@ describe.each([
     const location = `location / { limit_req zone=api ${burst}; limit_req_status 429; ${header} proxy_pass ${behind}; }`
     const url = await proxies.start('nginx', location, `limit_req_zone $server_port zone=api:1m ${rate};`)
     const options = {link: createToolLink('rmqctl'), stdin: inputs[command]}
-    const {exitCode, stderr} = await runRmqctl({...broker, url}, [command, '-', ...flags], options)
-    expect(exitCode, stderr).toBe(0)
+    const {exitCode, stdout, stderr} = await runRmqctl({...broker, url}, [command, '-', ...flags], options)
+    expect(exitCode, stdout + stderr).toBe(0)
     for (const name of names) expect((await callApi(broker, 'DELETE', `/policies/${vhost}/${name}`)).status).toBe(204)
   })
 })
