@@ -93,7 +93,7 @@ describe('a profile that would contradict itself', () => {
     [{url: 'https://alice@mq.example'}, 'token=hunter2', 'url contains credentials'],
     [{url: 'https://alice@mq.example'}, 'username=bob', 'username would be ignored'],
     [{url, ssh: 'bastion'}, 'proxy=http://proxy', 'ssh and proxy'],
-    [{url}, 'kube_service=mq', 'kube_service applies only'],
+    [{url}, 'kube_service=mq', 'kube_service requires --kubernetes'],
     [{url, tls_server_name: 'mq'}, 'url=http://mq', 'requires an https:// URL'],
   ])('is not saved: %j with %s', async (prod, line, reason) => {
     config.write(stringify({prod}))
