@@ -61,7 +61,7 @@ export function createCommand(scope: Scope): Runnable {
 
 /**
  * Returns the `Scope` (parsed command line and `Context`) that rmqctl has registered for a command. A command started by a
- * plugin, a hook or `@oclif/test` has none, and gets a new one with the real standard streams and `process.env`.
+ * plugin, a hook or `@oclif/test` has none, and gets a new one with the real standard streams and the real environment.
  */
 export async function enterScope({id = '', argv, config}: Command): Promise<Scope> {
   removeOclifVariables()
