@@ -15,7 +15,8 @@ export type Guard = (hasWritten: boolean) => Promise<void> | void
  * client calls `repeat` to check the precondition again, and then tries the write again.
  */
 export class OutdatedCheck extends Error {
-  constructor(readonly repeat: () => Promise<void>) {
+  /** @param repeat is told whether this is the last repetition before the client gives up on the write */
+  constructor(readonly repeat: (isLast: boolean) => Promise<void>) {
     super()
   }
 }
@@ -57,13 +58,14 @@ export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string,
           // Another write may have repeated the check in the meantime.
           continue
         }
-        if (repeated.filter((each) => each === error.repeat).length === maxRepetitions)
+        repeated.push(error.repeat)
+        const repetitionNumber = repeated.filter((each) => each === error.repeat).length
+        if (repetitionNumber > maxRepetitions)
           throw new ToolError(
             `requests to ${url} are rate limited or retried too often to check the change right before it is sent: raise the rate limit, or make fewer changes at once.`,
             'temporary',
           )
-        repeated.push(error.repeat)
-        await error.repeat()
+        await error.repeat(repetitionNumber === maxRepetitions)
       }
     }
   } finally {

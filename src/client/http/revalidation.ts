@@ -54,7 +54,12 @@ export function repeatAfterDelay(client: Client, check: () => Promise<unknown>, 
     // The check may use up exactly what the limiter admits after each wait. Only running it twice in a row shows that.
     if (++repetitionCount === 2 && !isLimited) await measureCheck()
   }
-  const repeat = () => (repetition ??= checkAgain().finally(() => (repetition = undefined)))
+  const repeat = (isLast: boolean) => {
+    // A write that is delayed after every repetition also shows a rate limiter, even if the checks were never delayed.
+    isLimited ||= isLast
+    repetition ??= checkAgain().finally(() => (repetition = undefined))
+    return repetition
+  }
   return () => {
     if (client.delays.sumSince(startedAt) > toleranceMs) throw new OutdatedCheck(repeat)
   }

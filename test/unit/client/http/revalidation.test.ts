@@ -171,6 +171,23 @@ describe('behind a steady rate limiter', () => {
   })
 })
 
+describe('behind a rate limiter that admits every check, but not the write that follows it', () => {
+  const withLimitedWrites = (retryAfter: string) =>
+    connect((line) => (line.startsWith('DELETE') && accepted.at(-1)?.at === clock.now() ? {retryAfter} : undefined))
+
+  it.each(['', '1'])('the write is sent after a short wait (Retry-After: %s)', async (retryAfter) => {
+    await checkAndDelete(await withLimitedWrites(retryAfter))
+    const [read, write] = accepted.slice(-2)
+    expect(write?.line).toBe('DELETE /a')
+    expect(Number(write?.at) - Number(read?.at)).toBeLessThanOrEqual(1500)
+  })
+
+  it('the write is not sent after a long wait', async () => {
+    expect(await expectToolError(checkAndDelete(await withLimitedWrites('2')))).toMatchObject({exit: 'temporary'})
+    expect(listAccepted()).not.toContain('DELETE /a')
+  })
+})
+
 describe('a write that waits for its retry', () => {
   it.each<[Fault, number]>([
     [{retryAfter: '4'}, 0],
