@@ -45,9 +45,10 @@ export interface VhostFacts {
   volumes?: ReadonlyMap<string, Volume>
   /**
    * Whether each quorum queue, by name, had traffic while its messages were counted: `idle` (no, so the count is exact),
-   * `active` (yes, so it may be wrong) or `unchecked` (the test for traffic was skipped).
+   * `active` (yes, so it may be wrong), `unreadable` (the broker does not report the Raft log, which would show it) or
+   * `unchecked` (the test for traffic was skipped).
    */
-  activity?: ReadonlyMap<string, 'idle' | 'active' | 'unchecked'>
+  activity?: ReadonlyMap<string, 'idle' | 'active' | 'unreadable' | 'unchecked'>
   /** The runtime parameters that define federation upstreams and their sets. */
   upstreams?: readonly JsonObject[] | 'unknown' | undefined
 }
@@ -198,9 +199,10 @@ export class VhostState {
     return this.lastCount(name) || (this.isEmpty(name) ? 0 : 'unknown')
   }
 
-  /** Whether a queue is known to have no messages. A quorum queue that is in use may have more than it reports. */
+  /** Whether a queue is known to have no messages. A quorum queue that may be in use can have more than it reports. */
   isEmpty(name: string): boolean {
-    return this.volume(name).messages === 0 && this.facts.activity?.get(name) !== 'active'
+    const activity = this.facts.activity?.get(name)
+    return this.volume(name).messages === 0 && activity !== 'active' && activity !== 'unreadable'
   }
 
   /** Returns the loaded number of consumers of a queue. The broker takes up to five seconds to report a new consumer. */

@@ -90,7 +90,8 @@ export async function measureChangeRisks(
   const start = clock.now() < since + quorumRefreshMs ? lastChange : Math.min(since, lastChange)
   const counted = await withVolumes(client, state, requests, start)
   const current = findPeriods(deleted).length > 0 ? await withCurrentConsumers(client, counted, deleted) : counted
-  const measured = await withActivity(client, current, periods, start)
+  const unreadable = selectQuorum(possiblyEmpty).filter((name) => !findIdlePeriod(client, toRef(name)))
+  const measured = await withActivity(client, withUnreadableLogs(current, unreadable), periods, start)
   return {state: measured, risks: findRisks(measured)}
 }
 
@@ -157,6 +158,13 @@ async function withCurrentConsumers(client: HttpClient, state: VhostState, names
   for (const queue of await consumers.listQueuesWithCounts(client, state.facts.vhost, ['consumers']))
     if (selected.has(queue.name)) counts.set(queue.name, countOf(queue, 'consumers'))
   return state.withFacts({consumers: counts})
+}
+
+/** Marks the named quorum queues as `unreadable`, so that a count of 0 does not prove them empty. */
+function withUnreadableLogs(state: VhostState, names: readonly string[]): VhostState {
+  const activity = new Map(state.facts.activity)
+  for (const name of names) activity.set(name, 'unreadable')
+  return state.withFacts({activity})
 }
 
 /**

@@ -189,6 +189,20 @@ describe('a plan', () => {
   })
 
   it.each([
+    ['ends dead-lettering', '4.2.5', 0, {'max-length': 5}],
+    ['ends dead-lettering', '3.12.13', 2, {'max-length': 5}],
+    ['keeps dead-lettering', '3.12.13', 0, {...atLeastOnce, 'max-length': 5}],
+  ])(
+    'that limits a quorum queue with a count of 0 and %s on %s exits with %i',
+    async (_, version, exitCode, definition) => {
+      broker = new FakeBroker(version)
+      broker.addQueue('q', [], quorum)
+      broker.policies.set('p', createPolicy(atLeastOnce))
+      expect(await apply({policies: [createPolicy(definition)]})).toMatchObject({exitCode})
+    },
+  )
+
+  it.each([
     [0, 0],
     [1, 2],
   ])(
