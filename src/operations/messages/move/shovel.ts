@@ -300,7 +300,10 @@ async function removeIdleShovel(
   await removeShovel(client, shovel)
   if (depth.messages_ready === 0) return {isStarved: true}
   // A rare crash of the shovel's connection (seen on 3.10.8). It may have published messages without acknowledging them.
-  if (shovels.parseTermination(reason).cause === 'connectionCrashed') return {wasDisrupted: true}
+  if (shovels.parseTermination(reason).cause === 'connectionCrashed') {
+    client.warn(`the connection of the shovel out of '${source.name}' crashed inside the broker: ${reason}`)
+    return {wasDisrupted: true}
+  }
   // No status proves that it never ran: it shows only the last attempt, and the user may not see it.
   throw new IdleShovelError(
     `the shovel is not moving messages out of '${source.name}'${reason && `: ${reason}`}. If it failed after it had started, some messages may have been moved or duplicated.`,

@@ -94,7 +94,9 @@ describe('the loop that polls a shovel', () => {
   it('reports possible duplicates if the connection crashes before the first acknowledgement', async () => {
     const reason = '{shutdown,{internal_error,541,<<"<0.3072.0>:noproc">>}}'
     broker.on(/^GET \/shovels/, () => [200, [{name: 'shovel', vhost: '/', node: 'rabbit@one', reason}]])
+    const warn = vi.spyOn(client, 'warn')
     expect(await followShovel()).toEqual({isStarved: false, wasDisrupted: true})
+    expect(warn).toHaveBeenCalledWith(expect.stringMatching(/out of 'source' crashed inside the broker: .*noproc/))
     expect(broker.shovels.size).toBe(0)
   })
 
