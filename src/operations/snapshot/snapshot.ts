@@ -260,7 +260,7 @@ export async function addObjects(
   const areNodesRunning = base.nodes.every(({running}) => running)
   const [consumers, queues, connections, exchanges, policies, operatorPolicies] = await Promise.all([
     list.consumers(),
-    listIfVisible('queues', areNodesRunning ? listSettledQueues(listQueues) : listQueues(), hidden),
+    listIfVisible('queues', areNodesRunning ? listSettledQueues(client, listQueues) : listQueues(), hidden),
     list.connections(),
     list.exchanges(recentRatesQuery),
     list.policies(),

@@ -1,3 +1,6 @@
+import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {hasNoReplica, replicaStartMs} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
@@ -5,21 +8,29 @@ import type {QueueSnapshot} from './history.js'
 
 /**
  * Lists queues, and checks those without a running replica again for up to two seconds. A healthy quorum queue looks like
- * that while it is being declared or deleted (seen on 4.2.5).
+ * that while it is being declared or deleted (seen on 4.2.5). The wait is shortened or skipped if the command's timeout is
+ * near. If a later listing fails, the previous one stands.
  *
  * @returns the queues of the first listing. A rechecked queue has its latest state, or is omitted if it has been deleted.
  */
-export async function listSettledQueues(list: () => Promise<QueueSnapshot[]>): Promise<QueueSnapshot[]> {
+export async function listSettledQueues(
+  client: Pick<HttpClient, 'remainingMs'>,
+  list: () => Promise<QueueSnapshot[]>,
+): Promise<QueueSnapshot[]> {
+  const startedAt = clock.now()
   let queues = await list()
+  const spareMs = client.remainingMs / 4 - (clock.now() - startedAt)
+  if (spareMs <= 0) return queues
   const recheck = async () => {
     const latest = new Map((await list()).map((queue) => [keyOf(queue), queue]))
     queues = queues.flatMap((queue) => (hasNoReplica(queue) ? (latest.get(keyOf(queue)) ?? []) : queue))
     return queues
   }
-  return poll(recheck, {
+  await poll(recheck, {
     initial: queues,
     until: (listed) => !listed.some(hasNoReplica),
     intervalMs: 500,
-    timeoutMs: replicaStartMs,
-  })
+    timeoutMs: Math.min(replicaStartMs, spareMs),
+  }).catch(ignoreError(ToolError))
+  return queues
 }
