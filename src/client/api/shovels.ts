@@ -20,7 +20,7 @@ export interface Shovel {
   vhost?: string
   type: 'static' | 'dynamic'
   node: string
-  /** The state of the shovel: `starting`, `running`, `terminated`; from 4.0 on also `blocked`, `flow`. */
+  /** The state of the shovel: `starting`, `running`, `terminated`; on 3.12.13 and later also `blocked`, `flow`. */
   state: string
   /** When the state changed. The hour may have only one digit. */
   timestamp: string

@@ -64,8 +64,9 @@ function hasSecretNames({item, redactedItem = item}: Change): boolean {
 }
 
 /**
- * Finds how the destination of a planned shovel may lose the messages that are already in its source queue. Future messages
- * are not considered, because the definitions files send them there deliberately.
+ * Finds how the destination of a planned shovel may lose the messages that are already in its source queue. A length limit
+ * counts even if they fit, because the shovel keeps running and later messages can push them out. The loss of those later
+ * messages is no risk, because the definitions files send them there deliberately.
  */
 async function fetchBacklogRisks(
   client: HttpClient,
