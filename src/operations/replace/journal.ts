@@ -79,7 +79,7 @@ export async function readJournals(
       unusable.push({
         name,
         command: ['clear_global_parameter', name],
-        problem: `the global parameter ${quoteName(name)} is not a valid journal, and is ignored`,
+        problem: `the global parameter ${quoteName(name)} is not a valid journal`,
       })
   }
   return {journals, unusable}

@@ -14,6 +14,7 @@ import {
   checksumOf,
   checksumStoreOf,
   describeJournal,
+  describeUnknownFormat,
   findVerified,
   isEmptyJournal,
   type Journal,
@@ -75,8 +76,9 @@ export class ReplacementRun {
     const name = generateTemporaryName(journalPurpose)
     for (const other of await listConflicts(client, {name, journal})) {
       await waitForLeaseRelease(client, {vhost: other.journal.vhost, name: other.name})
-      if (await findJournal(client, other.name))
-        throw new ToolError(`${describeJournal(other.journal)} is unfinished: resume or abort it first.`, 'differs')
+      if (!(await findJournal(client, other.name))) continue
+      if (other.hasUnknownFormat) throw new ToolError(`${describeUnknownFormat(other.name)}.`, 'differs')
+      throw new ToolError(`${describeJournal(other.journal)} is unfinished: resume or abort it first.`, 'differs')
     }
     const lease = await acquireLease(client, journal.vhost, name)
     if (!lease) throw new LeaseLostError()

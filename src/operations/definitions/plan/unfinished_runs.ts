@@ -12,7 +12,7 @@ import {
   type UnfinishedRun,
 } from '../../replace/recovery.js'
 import {usesItem} from '../../replace/shovels.js'
-import {binding, exchange, parameter, permission, queue, user, vhost} from '../kinds/index.js'
+import {binding, exchange, parameter, permission, queue, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import {selectMatching} from './affected_state.js'
 import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
@@ -63,7 +63,7 @@ export async function planRecoveries(
  */
 function mayDisturbRun({kind, item, action}: Change, vhostName: string): boolean {
   if (kind === vhost) return action === 'delete' && item.name === vhostName
-  return kind !== permission && item.vhost === vhostName
+  return kind !== permission && kind !== topicPermission && item.vhost === vhostName
 }
 
 function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery {

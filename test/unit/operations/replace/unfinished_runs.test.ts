@@ -8,6 +8,7 @@ import {
   permission,
   policy,
   queue,
+  topicPermission,
   user,
   vhost,
 } from '../../../../src/operations/definitions/kinds/index.js'
@@ -547,6 +548,7 @@ describe('with an interrupted run', () => {
     it.each([
       ['a user', 'undefined', {kind: user, item: {name: 'tenant'}}, 0],
       ['permissions', '/', {kind: permission, item: {vhost: '/', user: 'tenant'}}, 0],
+      ['topic permissions', '/', {kind: topicPermission, item: {vhost: '/', user: 'tenant', exchange: 'x'}}, 0],
       ['its virtual host', '/', {kind: vhost, item: {name: '/'}}, 1],
     ])(
       'an unknown format stops the deletion of %s only if messages are at stake',
@@ -572,6 +574,7 @@ describe('with an interrupted run', () => {
       if (!hasChecksumUser) broker.users.clear()
       const {stdout} = await rerun()
       expect(broker.queues.get('orders')?.type, stdout).toBe(type)
+      expect(stdout.includes('with the version of rmqctl that wrote it')).toBe(hasChecksumUser)
     })
 
     it('an unknown format is not taken for a missing journal', async () => {
