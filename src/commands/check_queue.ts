@@ -25,9 +25,9 @@ const fail = (summary: string): CheckResult => ({
 })
 
 /**
- * Whether a classic queue may be unresponsive. True if some unresponsive queue has blocked the listing of live counts, so
- * that the counts of `queue` come from the statistics. Before 3.13.1, the API cannot query a single classic queue to find
- * out which one is blocking.
+ * Whether `queue` is a classic queue that may be unresponsive. One unresponsive queue blocks the listing of current
+ * counts for all queues, so rmqctl falls back to the statistics. Before 3.13.1, the API cannot query a single classic
+ * queue, so every classic queue in that listing is a suspect.
  */
 const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
 

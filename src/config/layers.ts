@@ -4,13 +4,16 @@ import {isSecretName} from '../lib/redact.js'
 import type {TomlTable} from './toml.js'
 
 /**
- * The clusters that a setting applies to. A `general` setting applies to all. Any other belongs to the URLs of its own layer
- * (the flags, the environment variables or a profile). The scopes differ for a layer without a URL:
+ * Determines whether a setting still applies if the broker's URL comes from another layer than the setting. A layer is
+ * the flags, the environment variables or a profile. For example, a profile's password is not sent to a --url.
  *
- * - `trust` applies to every URL, as the CA of an organisation does.
+ * A `general` setting always applies. Any other setting is ignored if its layer has a URL that is overridden. If its
+ * layer has no URL, the scope decides:
+ *
+ * - `trust`, such as a CA certificate, applies to every URL.
  * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
- * - `node` settings, such as `via`, identify a cluster without a URL, so they are ignored if a URL has higher precedence. A
- *   profile with `via` or `node` does not inherit a URL either.
+ * - `node` settings, such as `via`, identify a cluster by themselves, so they are ignored if a URL has higher
+ *   precedence. A profile with `via` or `node` does not inherit a URL either.
  */
 export type SettingScope = 'general' | 'trust' | 'credentials' | 'node'
 

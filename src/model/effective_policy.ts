@@ -43,16 +43,17 @@ export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules)
 }
 
 /**
- * Returns a policy or operator policy of which rmqctl cannot tell whether it applies to a queue or an exchange, or
- * `undefined`. That happens if the policy's pattern has no JavaScript equivalent or takes too long to match.
+ * Finds a policy or operator policy that might apply to a queue or an exchange, but whose pattern rmqctl cannot
+ * evaluate: it has no JavaScript equivalent, or takes too long to match. Returns `undefined` if there is none.
  */
 export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
   findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
   findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
 
 /**
- * How many policy patterns that rmqctl cannot evaluate are tolerated for one queue or exchange, before it throws. Each adds
- * a policy that may apply, and the risk analysis compares every possible old policy with every possible new one.
+ * The maximum number of policies per queue or exchange whose pattern rmqctl cannot evaluate. With more,
+ * `resolvePossiblePolicies` throws. The limit bounds the cost of the risk analysis, which must assume that any of them
+ * may apply, and compares every possible old policy with every possible new one.
  */
 const maxUnknownPolicies = 5
 

@@ -18,7 +18,10 @@ interface Variable {
   valueFrom?: {fieldRef?: {fieldPath: string}}
 }
 
-/** Whether a value of -n has the form `POD` or `rabbit@POD`. `rabbit` alone stands for the serving node. */
+/**
+ * Whether the value of -n may be the name of a Kubernetes pod: `POD` or `rabbit@POD`. Plain `rabbit` is excluded,
+ * because it means whichever node serves the HTTP requests.
+ */
 export const mayNamePod = (node: string): boolean => node !== 'rabbit' && /^(rabbit@)?[^@.]+$/.test(node)
 
 /** Extracts the pod name from a node name: `mq-0` for `mq-0`, `rabbit@mq-0` and `rabbit@mq-0.mq-headless.prod`. */

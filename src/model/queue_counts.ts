@@ -39,13 +39,16 @@ const hasLostQuorum = ({type, members, online}: Availability): boolean =>
 export const isElecting = (queue: Availability): boolean =>
   queue.type === 'quorum' && queue.state === 'down' && queue.online !== undefined && !hasLostQuorum(queue)
 
-/** Whether no replica of a quorum queue is running. A declaration whose connection closes can leave it so (seen on 4.2.5). */
+/**
+ * Whether a quorum queue has no running replica. This can happen if a client's connection closes while it is declaring
+ * the queue (seen on 4.2.5).
+ */
 export const hasNoReplica = ({type, state, online}: Availability): boolean =>
   type === 'quorum' && state === 'down' && online?.length === 0
 
 /**
- * The advice for a quorum queue without a running replica, without a full stop. The API does not tell a half-declared
- * queue, which can be deleted, from one that holds messages, so the advice covers both cases.
+ * The advice for a quorum queue without a running replica, without a full stop. Such a queue is safe to delete if its
+ * declaration was interrupted, but may otherwise hold messages. The API does not show which, so both are covered.
  */
 export const noReplicaAdvice =
   'If its declaration was interrupted, delete it and declare it again; otherwise restart its nodes'

@@ -75,8 +75,8 @@ function walk(left: Words, right: Words, listSteps: (left?: string, right?: stri
 }
 
 /**
- * The most words of a routing key or topic pattern that `TopicTrie` indexes. The rest counts as `#`, which bounds the cost
- * of a search.
+ * How many leading words of a routing key or topic pattern `TopicTrie` indexes. Any further words are treated as one
+ * `#` wildcard, to limit the cost of a search.
  */
 const maxIndexedWords = 8
 

@@ -23,8 +23,8 @@ const commandStarts = [
 const commandAfterRun = new RegExp(`^(?:${commandName}|(?:rabbitmqctl|chmod|docker|kubectl|sudo)\\b)`)
 
 /**
- * The patterns that detect where a suggested command ends and prose resumes. They are tested against three words: the
- * possible last word of the command and the next two.
+ * The patterns that detect where a shell command in a message ends and prose resumes. Each is tested against three
+ * consecutive words, and matches if the first is the last word of the command, as in `doctor to check`.
  */
 const commandEnds = [
   /^[^-].* (?:again|and|diagnoses|on|or|then|to|unless|which) [a-z]\S*$/,
@@ -33,9 +33,10 @@ const commandEnds = [
 ]
 
 /**
- * Wraps long lines between words, since a terminal would break them mid-word. A suggested command never gets a newline,
- * which would run a part of it when it is pasted. If it is wider than the terminal, it has a line of its own. Lines of
- * JSON are unchanged.
+ * Wraps long lines between words, since a terminal would break them mid-word. Lines of JSON are unchanged.
+ *
+ * A shell command in the text is never wrapped, because pasting it would then run an incomplete command. A command that
+ * is wider than the terminal gets a line of its own.
  *
  * @param indent the indentation of continuation lines, limited to half of the width
  */

@@ -13,7 +13,7 @@ interface LayoutOptions {
   /** The width of each column. By default, that of its widest cell. */
   widths?: readonly number[]
   isRightAligned?: (column: number) => boolean
-  /** Adds colours, after the cell was measured. */
+  /** Adds colours to a cell's text. Widths are measured without them, so they do not affect the alignment. */
   style?: (text: string, row: number, column: number) => string
 }
 
@@ -60,7 +60,8 @@ export function truncateCells(texts: readonly string[], width: number, ellipsis:
 }
 
 /**
- * For each text, finds the indexes at which it first differs from each of the other texts. The texts must be distinct.
+ * Pairs each text, an array of characters, with the indexes that tell it apart from the other texts. Among `cat`, `car`
+ * and `dog`, `cat` gets 0 (where it first differs from `dog`) and 2 (from `car`). The texts must be distinct.
  */
 function findDifferences(texts: [string[], ...string[][]], found: number[] = []): [string[], number[]][] {
   const [first] = texts
@@ -83,9 +84,9 @@ function truncateAround(characters: readonly string[], anchors: number[], width:
 }
 
 /**
- * Chooses the `count` characters that a truncated text keeps, and returns their indexes. `anchors` are the indexes that must
- * stay visible, and the characters nearest to them are chosen first. To the left of an anchor, only characters of the same
- * word are chosen, unless the anchor is the last character of the text.
+ * Returns the indexes of the `count` characters to keep when a text is truncated. The selection starts at `anchors`,
+ * the indexes that must stay visible, and grows in both directions. Leftwards, it stops at the start of the anchor's
+ * word. An anchor on the text's last character has no such limit.
  */
 function listNearestIndexes(characters: readonly string[], anchors: number[], count: number): number[] {
   const last = characters.length - 1

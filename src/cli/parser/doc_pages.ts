@@ -26,7 +26,10 @@ export interface DocPage {
 
 type Program = Pick<Invocation, 'manifest' | 'tool'>
 
-/** Lists the guides, and then the reference. It returns none if `docs` was removed, as in some container images. */
+/**
+ * Lists the documentation pages that `rmqctl help` can show: first the guides, then the reference pages. The list is
+ * empty if the `docs` directory was removed, as in some container images.
+ */
 export function listDocPages({manifest, tool}: Program): DocPage[] {
   const takenNames = new Set([...manifest.commands.keys(), ...tool.subtopics, ...helpPages, ...docSections])
   const docs = join(manifest.config.root, 'docs')

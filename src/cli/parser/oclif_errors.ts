@@ -29,8 +29,10 @@ const isOclifError = (error: unknown): error is Error & {oclif: {exit?: number};
   error instanceof Error && 'oclif' in error
 
 /**
- * Converts an error of oclif's parser to a UsageError (64) about the first problem, and that of `this.error` or
- * `this.exit` in a hook or a plugin to a ToolError with its exit code. Any other error is returned unchanged.
+ * Converts an oclif error to an rmqctl error, and returns any other error unchanged.
+ *
+ * - A parser error becomes a UsageError (64) about the first problem.
+ * - An error from `this.error` or `this.exit` in a hook or a plugin becomes a ToolError with the same exit code.
  */
 export function fromOclifError(error: unknown): unknown {
   if (!isOclifError(error)) return error

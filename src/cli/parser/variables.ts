@@ -36,8 +36,9 @@ export const isDryRunByVariable = (Class: CommandClass, options: Options, env: N
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 
 /**
- * Prints `Dry run: nothing was changed.`, because the banner alone would suggest a real change. This applies to commands
- * that write or that exist only in rmqctl. In compatibility mode it prints nothing, like rabbitmqctl.
+ * Prints `Dry run: nothing was changed.` for a command that writes, or that exists only in rmqctl. A dry run still
+ * prints the command's banner, such as `Adding user …`, which alone would suggest a real change. In compatibility mode
+ * the notice is omitted, as in rabbitmqctl.
  */
 export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInvocation): void {
   const isReported = Class.effect === 'write' || Class.writesFile || entry.isExtension

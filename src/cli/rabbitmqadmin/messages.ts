@@ -112,9 +112,11 @@ const withQueue = (messages: readonly JsonObject[], queue: string) =>
 type FetchMessages = () => Promise<JsonObject[]>
 
 /**
- * Removes messages from a queue and prints them. If printing fails or is interrupted, they are saved to a recovery file. One
- * request both reads and removes them, unlike in `get_messages`, because scripts that share a queue must never get the same
- * message.
+ * Removes messages from a queue and prints them. If printing fails or is interrupted, they are saved to a recovery
+ * file.
+ *
+ * Unlike `get_messages`, this does not peek at messages before removing them. It reads and removes them in one request,
+ * so that two scripts that share a queue never get the same message.
  */
 async function withRecoveryFile(
   context: Context,

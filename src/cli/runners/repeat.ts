@@ -61,8 +61,8 @@ export async function repeatUntilPassed(
 }
 
 /**
- * Runs the command that `rmqctl await` repeats once, and captures its output. A transient error or a missing object is
- * returned as `failure`, since a later attempt may succeed.
+ * Makes one attempt of `rmqctl await`: runs the awaited command and captures its output. A transient error or a missing
+ * object is returned as `failure`, since a later attempt may succeed.
  *
  * @throws any other error of the command
  */

@@ -15,8 +15,8 @@ export interface NodeReport {
   /** The values missing from the report, as phrases that complete "the management API does not report …". */
   unreported: string[]
   /**
-   * The entries of `unreported` that may hide a problem, such as network partitions; by default, all. The other entries
-   * cause a warning only if rmqctl is invoked under the name of a RabbitMQ CLI tool.
+   * The missing values (`unreported`) that matter for health, such as network partitions. rmqctl warns only of these.
+   * It warns of all missing values if this field is absent, or in compatibility mode.
    */
   unreportedHealth?: string[]
 }

@@ -90,10 +90,11 @@ interface FoundListeners<K extends 'port' | 'protocol'> {
 }
 
 /**
- * Looks for a listener of a node by its port or protocol. The serving node is asked with
- * `GET /api/health/checks/{field}-listener/{value}`, whose failure lists the node's ports or protocols. Only for other
- * nodes, or if the version lacks that check, does it rely on `listListeners`, which makes a large broker add up all its
- * statistics.
+ * Looks for a listener of a node by its port or protocol.
+ *
+ * For the node that serves the requests, it sends `GET /api/health/checks/{field}-listener/{value}`. If that check
+ * fails, the response lists the node's ports or protocols. For other nodes, and on versions without the check, it uses
+ * `listListeners`, which is slow on a large broker.
  *
  * @param needsDetails whether to return all the node's `listeners` too if none matches, which needs statistics
  * @throws the errors of `listListeners`

@@ -49,8 +49,9 @@ export interface HttpRequest {
   /** The number of retries after a 429. By default there are none. */
   retries?: number | undefined
   /**
-   * The URLs that have refused the login for this write. A refused write is resent only once per URL, and this set upholds
-   * that limit even if the write starts over to check its precondition again (`OutdatedCheck`).
+   * The URLs that have already refused the login for this write request. After a refused login, a write is resent at
+   * most once per URL. The set is kept with the request, so that this limit also holds if the write is restarted after
+   * an `OutdatedCheck` error.
    */
   refusingUrls?: ReadonlySet<string>
   /**

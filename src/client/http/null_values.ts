@@ -21,8 +21,10 @@ const toKey = (table: Json, owner: JsonObject) =>
 
 /**
  * Restores the nulls in the arguments and other AMQP tables of a JSON response. The API's JSON shows null as the text
- * `undefined`, so the true values are taken from `bert`. If a table is missing there, null is assumed, with a warning.
- * rmqctl refuses to write nulls, so a wrong guess cannot lead to an altered copy.
+ * `undefined`, so the true values are taken from `bert`.
+ *
+ * If `bert` lacks a table, that table's `undefined` values are taken to be null, with a warning. This is the safe
+ * guess: rmqctl refuses to write nulls, so it cannot write a wrongly guessed value back to a broker.
  *
  * @param bert the same resource as `application/bert`, in which null is an atom and text a binary
  */

@@ -156,7 +156,10 @@ export class KubernetesCluster {
       })
   }
 
-  /** Creates the tunnel to the port of a URL on the Service. kubectl chooses one of its pods each time it starts. */
+  /**
+   * Creates a `kubectl port-forward` tunnel to the cluster's Service, on the port of `url`. kubectl chooses one of the
+   * Service's pods each time the tunnel is opened.
+   */
   createTunnel(url: URL): Tunnel {
     const {namespace, service} = this.#target
     const label = this.contextName === undefined ? 'kubectl' : `kubectl, context ${this.contextName}`

@@ -25,8 +25,11 @@ export function formatAtom(name: string, encoding: TermEncoding): string {
 }
 
 /**
- * The characters that are printed as text. `wide` corresponds to an Erlang node started with all of Unicode as its
- * printable range, as the broker is.
+ * How characters beyond Latin-1 are printed in Erlang terms:
+ *
+ * - `latin1`: they are escaped, as in `\x{20AC}`.
+ * - `unicode`: they are not escaped, but do not count as printable when deciding whether a value is text.
+ * - `wide`: they are not escaped, and count as printable, as on the broker.
  */
 export type TermEncoding = 'latin1' | 'unicode' | 'wide'
 

@@ -9,6 +9,9 @@ export interface BehaviourChange {
    * - `notice`: any other difference.
    */
   impact: 'clients' | 'notice'
-  /** Describes the change, as a clause that fits one queue or several. */
+  /**
+   * Describes the change, such as `messages are no longer replicated`. The wording must suit both one queue and a group
+   * of queues.
+   */
   message: string
 }

@@ -32,8 +32,9 @@ const hourMs = 3_600_000
 const weekMs = 7 * 24 * hourMs
 
 /**
- * Waives `--allow-data-loss` for messages that expire only after a week or more, which counts as routine clean-up. If the
- * operation itself changes the setting that causes the loss, this applies only to messages that are dead-lettered.
+ * Waives `--allow-data-loss` for messages that expire only after a week or more, which counts as routine clean-up.
+ * There is one exception: the operation itself changes the setting that causes the loss, and the messages are dropped
+ * instead of dead-lettered.
  */
 const longTimeLimit: Exemption = ({delayMs = 0, fields, isDeadLettered}) =>
   delayMs >= weekMs && (fields.length === 0 || isDeadLettered)
@@ -74,9 +75,9 @@ const emptyQueue: Exemption = ({cause}, {isEmpty}) => isEmpty && backlogCauses.i
 const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
 
 /**
- * Waives `--allow-data-loss` in a migration for the messages that a queue with at-least-once dead-lettering holds until a
- * dead-letter queue confirms them. They cannot be moved, but are not lost: they stay on the old cluster, and the migration
- * does not finish while they do.
+ * Waives `--allow-data-loss` for unconfirmed dead letters in a migration. With at-least-once dead-lettering, a queue
+ * holds such messages until the dead-letter queue confirms them. They cannot be moved, but are not lost: the migration
+ * does not finish while the old cluster still holds any.
  */
 const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-strategy' && fields.length === 0
 
@@ -105,7 +106,10 @@ export const isExempt = (operation: Operation, risk: Risk, circumstances: Circum
 export const dependsOnBacklog = (risk: Risk): boolean =>
   isExempt('update', risk, {isEmpty: true}) && !isExempt('update', risk)
 
-/** Describes the first risk for which an operation needs `--allow-data-loss`, as a clause, if there is one. */
+/**
+ * Returns why an operation is refused without `--allow-data-loss`: a clause that describes the first of `risks` that is
+ * not exempt. Returns `undefined` if all are exempt.
+ */
 export function findRefusal(
   operation: Operation,
   risks: readonly Risk[],

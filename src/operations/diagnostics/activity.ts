@@ -7,9 +7,11 @@ import type {Snapshot} from '../snapshot/snapshot.js'
 import {ClusterView} from './cluster_view.js'
 
 /**
- * Adds recent statistics samples to a snapshot, for the `doctor` rules: those of stalled channels, of queues that have
- * messages or may lose them, and of their dead-letter queues. A queue that turns out to have been deleted is dropped from the
- * snapshot, where it would seem to have lost its consumers and bindings.
+ * Adds recent statistics samples to a snapshot, for the `doctor` rules. Samples are fetched for stalled channels, for
+ * queues that have messages or may lose them, and for the dead-letter queues of those queues.
+ *
+ * A queue that has been deleted meanwhile is removed from the snapshot. Otherwise the rules would take it for a queue
+ * without consumers and bindings.
  *
  * @param queueName restricts the queues to this one and its dead-letter queues
  */
@@ -61,8 +63,8 @@ export const isSustained = (increases: readonly number[]): boolean =>
   increases.filter((increase) => increase > 0).length >= 3
 
 /**
- * The longest message TTL that suggests a delay queue. With a longer TTL, a work queue that discards old messages is as
- * likely.
+ * The longest `message-ttl` at which a queue is assumed to be a delay queue, whose messages are meant to expire and be
+ * dead-lettered. A queue with a longer TTL may just as well be a work queue that discards old messages.
  */
 export const maxUsualDelayMs = 3_600_000
 

@@ -97,8 +97,10 @@ export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
   }
 
 /**
- * Builds one `RuleFinding` about several objects with `describe`. If `--ignore` names only some of the objects, `runRules`
- * calls `describe` again to split the finding into an ignored and a reported one.
+ * Builds a finding about several objects that can be split if `--ignore` names only some of them.
+ *
+ * @param describe builds the finding for any subset of `items`. To split the finding, `runRules` calls it once for the
+ *   ignored objects and once for the others.
  */
 export const divisibleFinding = <T extends {name: string}>(
   items: T[],

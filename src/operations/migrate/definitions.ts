@@ -50,8 +50,8 @@ interface MigrationTarget {
   /** Whether the new cluster rejects transient non-exclusive queues. */
   rejectsTransientQueues: boolean
   /**
-   * The type for durable queues. By default they keep their type, unless the default queue type of the virtual host is
-   * `quorum`.
+   * The value of `--queue-type`: the type that durable queues get on the new cluster. Without it, they keep their type,
+   * but become quorum queues if that is the default of their virtual host on the new cluster.
    */
   queueType?: string | undefined
 }
@@ -65,8 +65,8 @@ export interface TranslatedDefinitions {
   /** What is omitted or changed for the new cluster, as sentences without a full stop. */
   notes: string[]
   /**
-   * The notes that still matter when the migration ends: the exchanges, parameters and messages that only the old
-   * cluster has.
+   * Notes about the exchanges, parameters and messages that are not migrated and stay on the old cluster. They are
+   * shown again when the migration ends.
    */
   leftBehind: string[]
   /**
@@ -183,8 +183,8 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
 }
 
 /**
- * Returns notes about users who may consume migrated messages, but may not write to the exchange `QUEUE.rmqctl`, through
- * which those arrive. A consumer that retries a message by republishing it to its exchange would be refused.
+ * Returns notes about users whose consumers could not retry a migrated message by republishing it to its exchange.
+ * Migrated messages arrive through the exchange `QUEUE.rmqctl`, on which these users lack write permission.
  */
 function listPermissionNotes({items}: TranslatedVhost, deliveries: readonly Delivery[]): string[] {
   const grants = items.filter(({kind}) => kind === permission).map(({item}) => item as Grant)
@@ -192,8 +192,10 @@ function listPermissionNotes({items}: TranslatedVhost, deliveries: readonly Deli
 }
 
 /**
- * Returns notes about streams, whose messages stay on the old cluster, and about queues that reject publishes when full,
- * whose back pressure does not immediately reach publishers on the other cluster.
+ * Returns a note for the user about each queue for which a migration shovel has a limitation:
+ *
+ * - The messages of a stream stay on the old cluster.
+ * - If a full queue rejects publishes, publishers on the other cluster do not notice immediately.
  */
 function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): string[] {
   return vhosts.flatMap(({items}) => {

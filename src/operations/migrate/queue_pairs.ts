@@ -64,9 +64,11 @@ function toPairedQueues(loaded: VhostState, receivers: Map<string, QueueClient[]
 }
 
 /**
- * Whether a queue only delays messages (by a TTL and dead-lettering), has no consumers, and expires unless publishers
- * redeclare it. Such a queue gets no migration shovel: publishers redeclare it only on their own cluster, so the queue on
- * the other cluster would expire with the shovelled messages. Each cluster dead-letters its own messages instead.
+ * Whether a queue is a delay queue (message TTL and dead-lettering) that has `expires` set and no consumers.
+ *
+ * Such a queue gets no migration shovel, and each cluster dead-letters its own messages. Publishers keep the queue
+ * alive by redeclaring it, but only on their own cluster. Its copy on the other cluster would expire, and lose any
+ * messages shovelled into it.
  */
 export function isExpiringDelayQueue({name, old: {state}}: QueuePair): boolean {
   const retention = state.retention(name)
@@ -74,8 +76,8 @@ export function isExpiringDelayQueue({name, old: {state}}: QueuePair): boolean {
 }
 
 /**
- * Finds how a queue's migration shovel may lose messages. It requeues them whenever it restarts, and while its target is
- * full or down.
+ * Finds the risks of message loss that a queue's migration shovel causes. The shovel requeues messages whenever it
+ * restarts, and while its target is full or down. This can, for example, exceed the source queue's delivery limit.
  */
 export function findShovelRisks(source: VhostState, target: VhostState, name: string): Risk[] {
   const arrivals = findArrivalRisks(target, name, {...unknownVolume, ifRejected: 'retried'})

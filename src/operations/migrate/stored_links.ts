@@ -109,10 +109,12 @@ export async function fetchStoredLinks(
 }
 
 /**
- * Returns a predicate for whether a migration shovel connects to the cluster of `oldClient`, rather than to a third cluster.
- * Normally, the shovel must log in as a user that `migrate` generated there for its virtual host. If the shovel's user is
- * not generated, or there are no such users, it is enough that the cluster marks the virtual host as migrating
- * (`markerName`).
+ * Returns a function that tests whether a migration shovel connects to the old cluster (`oldClient`), and not to some
+ * other cluster.
+ *
+ * The test compares the username in the shovel's URI with the users that `migrate` has generated on the old cluster for
+ * the shovel's virtual host. If the username is not a generated one, or there are no such users, it checks only that
+ * the old cluster marks the virtual host as migrating (`markerName`).
  */
 async function fetchLinkPredicate(
   oldClient: HttpClient,
@@ -146,9 +148,10 @@ const listPreparedVhosts = async (client: HttpClient, onlyVhost?: string) =>
   new Set((await listMigrationExchanges(client, onlyVhost)).map(({vhost}) => vhost))
 
 /**
- * Lists the virtual hosts that may be migrating to a third cluster: they have the exchange `rmqctl-migrate-marker` on the
- * old cluster, but neither it nor a migration shovel on the new one. An interrupted `migrate finish` cannot leave this
- * state, because it deletes the new cluster's exchanges last.
+ * Lists the virtual hosts of the old cluster that seem to be migrating to another cluster than `clusters.new`. The old
+ * cluster marks them as migrating, with the exchange `rmqctl-migrate-marker`, but the new cluster has no marker and no
+ * migration shovel for them. An interrupted `migrate finish` cannot be the cause, because it deletes the new cluster's
+ * markers last.
  */
 export async function listVhostsLinkedElsewhere(
   clusters: ClusterClients,

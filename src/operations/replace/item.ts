@@ -39,8 +39,9 @@ export type ReplacementItem = {
   /** The bindings of an unavailable queue that is deleted with its messages, kept until the new queue has them. */
   bindings?: BindingIdentity[]
   /**
-   * A request to declare or delete this queue or its temporary queue, recorded before it is sent. While it is set, rmqctl
-   * moves no message into the queue that it names, so that a queue left broken by a crash can be deleted.
+   * A declaration or deletion of this queue, or of its temporary queue, that may be in progress. It is recorded before
+   * the request is sent, because an interrupted request can leave the queue broken. No message is moved into that queue
+   * while this is set, so a recovery can safely delete it.
    */
   pending?: PendingRequest
 }

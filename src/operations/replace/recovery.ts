@@ -26,15 +26,15 @@ import {comparedFields, isReplaced} from './queues/definition.js'
 export interface RunSelection {
   includes(item: ItemRef): boolean
   /**
-   * Whether the command line names a virtual host. This selects its interrupted replacements whose journals list no queues
-   * or exchanges.
+   * Whether the command line names this virtual host. An interrupted replacement is selected by its virtual host only
+   * if its journal lists no queues or exchanges.
    */
   includesVhost(name: string): boolean
 }
 
 /**
- * Whether the command line names a queue or exchange in a replacement's journal or, if the journal has none, its virtual
- * host.
+ * Whether the command line selects an interrupted replacement for recovery. It must name one of the queues or exchanges
+ * that the replacement's journal lists. If the journal lists none, it must name the journal's virtual host.
  */
 export const selectsRun = ({includes, includesVhost}: RunSelection, {vhost, items}: Journal): boolean =>
   items.length === 0 ? includesVhost(vhost) : items.some(includes)
@@ -48,7 +48,10 @@ interface InspectedObject {
   hasTemporaryObject: boolean
 }
 
-/** A replacement that has not finished: its journal, checked against the broker and the command line. */
+/**
+ * An unfinished replacement of queues or exchanges: its stored progress (journal), whether that can be trusted, and the
+ * current state of its objects on the broker.
+ */
 export interface UnfinishedRun extends StoredJournal {
   checksum: string
   /**
@@ -132,10 +135,11 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
 }
 
 /**
- * Describes the changes that recovering an interrupted replacement would make, as clauses without control characters, such
- * as `deletes the journal and its temporary objects`.
+ * Describes the changes that recovering an interrupted replacement would make, as clauses without control characters,
+ * such as `deletes the journal and its temporary objects`.
  *
- * @param isPlanned whether the current command's plan declares a given queue or exchange, so that the recovery need not
+ * @param isPlanned whether the current command's plan declares a given queue or exchange. If so, the recovery declares
+ *   that object only if the planned change fails.
  */
 export function listRecoverySteps(run: UnfinishedRun, isPlanned: (item: ItemRef) => boolean = () => false): string[] {
   if (run.hasUnknownFormat) return ['is refused, because the journal has an unknown format']

@@ -61,9 +61,9 @@ function countTransient(queue: ObservedQueue): Count {
 }
 
 /**
- * Whether the statistics of a queue prove that it has transient messages. It avoids `messages`, which the broker collects at
- * other times than `messages_persistent`. It compares byte totals instead, and `messages_ram` to detect messages with an
- * empty body.
+ * Whether the statistics of a queue prove that it has transient messages. Either its total and persistent byte counts
+ * differ, or it has more messages in RAM than persistent ones, which also detects messages with an empty body.
+ * Comparing `messages` with `messages_persistent` would be unreliable, because they are collected at different times.
  */
 const reportsTransient = ({statistics}: ObservedQueue): boolean =>
   statistics.message_bytes !== statistics.message_bytes_persistent ||

@@ -49,8 +49,8 @@ const syncRetryMs = 15_000
  */
 export class ReplicaMonitor {
   /**
-   * The Raft log index that the members of each quorum queue must reach: the leader's when it was first read. Under load,
-   * they would never reach its current index.
+   * For each quorum queue, the Raft log index at which a member counts as caught up. It is fixed at the first index
+   * read from the leader, because under load the members would always trail the leader's latest index.
    */
   readonly #targets = new Map<string, number>()
   readonly #caughtUp = new Set<string>()
@@ -131,8 +131,9 @@ export class ReplicaMonitor {
   }
 
   /**
-   * Says, as a clause, which member of a quorum queue has not caught up with its Raft log. The queue's `online` field
-   * also lists members that are drained or still recovering, and the broker's health checks ignore lag.
+   * Returns why the members of a quorum queue have not all caught up with the leader's Raft log, as a clause, or
+   * `undefined` if they have. It reads the quorum status, because nothing else shows lag: the queue's `online` field
+   * includes drained and recovering members, and the broker's health checks ignore lag.
    */
   async #findLag(client: HttpClient, queue: ObservedQueue, nodeNames: readonly string[]): Promise<string | undefined> {
     const {replicas, isPartial} = await quorumStatus.get(client, queue.vhost, queue.name)

@@ -22,7 +22,10 @@ export type ChannelSnapshot = Channel & {
    * they are fetched for at most 50 channels.
    */
   lacksHistory?: true
-  /** Why a channel has no message counts: `true` if the wait for them timed out, `false` if it was opened during that wait. */
+  /**
+   * Set only on a channel that still has no message counts after `awaitChannelCounts`. It is `true` if the counts did
+   * not arrive in time, and `false` if the channel was opened too late to be waited for.
+   */
   isOverdue?: boolean
 }
 
@@ -96,8 +99,9 @@ export const isStalled = (channel: ChannelSnapshot) =>
 export const lacksCounts = (channel: Channel) => countOf(channel, 'messages_unacknowledged') === 'unknown'
 
 /**
- * Calls `list`, and waits until each channel in its first result reports its unacknowledged messages or has closed. Channels
- * opened later are not awaited, since a busy broker always has new ones.
+ * Lists channels with `list`, and waits up to `collectionDelayMs` for new channels to report how many unacknowledged
+ * messages they have. It does not wait for channels opened after the first listing, since a busy broker always has new
+ * ones.
  */
 export async function awaitChannelCounts(
   client: HttpClient,

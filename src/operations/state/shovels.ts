@@ -11,8 +11,8 @@ import type {Needs} from './load.js'
 type Shovel = {vhost?: Json; value?: Json}
 
 /**
- * Loads the queues and exchanges in `needs` as they will be when the shovel being checked starts, that is, after any planned
- * changes.
+ * A function that loads the state of a virtual host, for checking a shovel. `needs` selects the queues and exchanges to
+ * load. The state includes any planned changes, so it is what the shovel will find when it starts.
  */
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
@@ -23,7 +23,10 @@ export interface End {
    * cluster.
    */
   locations: {address: string; vhost: string}[]
-  /** The virtual host on this cluster, if a URI has no host. A URI with a host may lead to another cluster. */
+  /**
+   * The virtual host of this end of the shovel, if it is known to be on this cluster because one of its URIs has no
+   * host, as in `amqp:///orders`. Otherwise `undefined`, since a URI with a host may lead to another cluster.
+   */
   localVhost: string | undefined
   queue: string | undefined
   exchange: string | undefined

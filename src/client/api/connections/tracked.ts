@@ -27,18 +27,20 @@ export interface TrackedConnection {
 }
 
 /**
- * The most users whose connections are listed user by user. With more users, a request for each costs more than waiting
- * for the statistics.
+ * The maximum number of users for which `listTracked` sends one request each to list their connections. With more
+ * users, it is cheaper to wait until the connections appear in the statistics.
  */
 const maxUserCount = 24
 
 /**
- * Lists the open connections that the user may see: `GET /api/connections?disable_stats=true`. From 4.3 on that endpoint
- * reads the lagging statistics, so this function sends `GET /api/connections/username/{username}` for each user instead,
- * which omits direct connections inside the broker.
+ * Lists the open connections that the user may see, including those too new to have statistics.
  *
- * @param vhost restricts the list to one virtual host. To avoid the cluster-wide list, the requests per user may then be
- *   used before 4.3 too, if at most `maxUserCount` users have permissions in the virtual host.
+ * - Before 4.3, it sends `GET /api/connections?disable_stats=true`.
+ * - From 4.3 on, that endpoint lags like the statistics, so it sends `GET /api/connections/username/{username}` for
+ *   each user. This omits direct connections inside the broker.
+ *
+ * @param vhost restricts the list to one virtual host. If at most `maxUserCount` users have permissions in it, the
+ *   requests per user may be used before 4.3 too, to avoid the cluster-wide list.
  * @returns `undefined` from 4.3 on, if `listUsernames` cannot list the users or finds more than `maxUserCount`
  */
 export async function listTracked(client: HttpClient, vhost?: string): Promise<TrackedConnection[] | undefined> {
@@ -85,9 +87,9 @@ async function listUsernames(client: HttpClient, vhost: string | undefined): Pro
 }
 
 /**
- * Whether a connection is still open but has no statistics yet. It is looked up first in the statistics
- * (`GET /api/connections/{name}`), and then in the broker's connection tracking (see `listTracked`). The broker fails on the
- * first request if the user lacks the monitoring tag, so `GET /api/connections` is then filtered by name instead.
+ * Whether a connection is open but has no statistics yet: it is missing from `GET /api/connections/{name}`, but present
+ * in the broker's connection tracking (see `listTracked`). That endpoint fails for users without the monitoring tag, so
+ * for them `GET /api/connections` is filtered by name instead.
  */
 export async function lacksStatistics(client: HttpClient, {name, user}: TrackedConnection): Promise<boolean> {
   const isListed = async (listPath: string, query: object = {}) => {

@@ -21,8 +21,10 @@ export async function describeMissingAccess(client: HttpClient, vhost?: string):
 }
 
 /**
- * Whether the user can see the contents of a virtual host, or of any: `GET /api/exchanges[/{vhost}]`. Every virtual host
- * has built-in exchanges, so an empty list means that it cannot.
+ * Whether the user can see the contents of a virtual host: `GET /api/exchanges[/{vhost}]`. Every virtual host has
+ * built-in exchanges, so an empty list means that the user has no access.
+ *
+ * @param vhost `undefined` to test for access to at least one virtual host
  */
 export async function hasAccess(client: HttpClient, vhost: string | undefined): Promise<boolean> {
   const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`

@@ -44,13 +44,14 @@ export async function applyRecovery(
 const toKey = ({action, kind, item}: Change) => `${action} ${itemKeyOf(kind, item)}`
 
 /**
- * Checks the `plan` that was made after finishing interrupted queue replacements against the `initial` plan, made before
- * that. Returns `plan`, with the users whose clients must be blocked (`blockedUsers`) copied from `initial`. `plan` may
- * miss these users, because their clients have only just been unblocked and are not in the statistics yet.
+ * Checks the second plan of an `apply` run. If the first plan (`initial`) finds interrupted queue replacements, `apply`
+ * finishes them and plans again (`plan`).
  *
- * @param isReviewed whether the new plan may have only the changes and risks of `initial`, as with `--expect`
- * @throws NothingChanged, which is reported as a partial change (3), if the new plan has unreviewed changes or risks, or
- *   needs another recovery
+ * @param isReviewed whether `plan` may have only the changes and risks of `initial`, as with `--expect`
+ * @returns `plan`, with the `blockedUsers` of `initial` added. These users' clients must be disconnected during a
+ *   replacement, but `plan` may miss them: they have only just been unblocked, and are not in the statistics yet.
+ * @throws NothingChanged, which is reported as a partial change (3), if `plan` has unreviewed changes or risks, or
+ *   finds another interrupted replacement
  */
 export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewed: boolean}): Plan {
   const initialChanges = new Map(initial.changes.map((change) => [toKey(change), change]))

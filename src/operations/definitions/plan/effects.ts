@@ -80,8 +80,8 @@ export interface AnalysisOptions {
   /** The state and clients of every virtual host in the plan, by name, if the command has just read them. */
   loaded?: ReadonlyMap<string, LoadedVhost>
   /**
-   * Whether the command line accepts every risk. The analysis then waits for no message count or size, and keeps the
-   * risks that a measurement might rule out.
+   * Whether the command line accepts every risk of message loss. If so, planning does not wait for current message
+   * counts or sizes, and may therefore report risks that these would have ruled out.
    */
   acceptsAllRisks?: boolean
 }
@@ -236,7 +236,10 @@ async function analyseReturns(client: HttpClient, state: VhostState, changes: re
   }
 }
 
-/** Adds to the change of a virtual host what its new default queue type does to future queues and to unchanged queues. */
+/**
+ * If one of `changes` alters the default queue type of a virtual host, adds the consequences to its `effects`. They
+ * concern the queues declared in future, and the existing queues that keep their type.
+ */
 async function withDefaultTypeEffects(client: HttpClient, changes: readonly Change[], loaded: LoadedVhost | undefined) {
   const vhostChange = changes.find(changesDefaultType)
   if (!vhostChange) return changes
@@ -264,8 +267,8 @@ function describeExcess(before: VhostState, changes: readonly Change[]): string[
 }
 
 /**
- * Returns a state in which a quorum queue counts as available if it is down only because a replacement was interrupted while
- * deleting it. Such a queue need not block the plan, because resuming the replacement discards no messages.
+ * Returns `state` with half-deleted quorum queues marked as available. Such a queue is down only because a replacement
+ * was interrupted while deleting it. It need not block the plan, since resuming the replacement discards no messages.
  */
 async function ignorePendingDeletions(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(isAvailable)) return state

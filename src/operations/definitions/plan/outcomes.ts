@@ -12,8 +12,9 @@ export class Outcomes {
   /** The estimated share of the work that is done, from 0 to 1, for each queue whose replacement has begun. */
   readonly shares = new Map<Change, number>()
   /**
-   * `apply` changes the limits of a virtual host in two steps: it raises limits early, and lowers others later. This holds
-   * the limits after the first step, which the second step expects to find on the broker instead of `Change.live`.
+   * The limits of each virtual host whose change is half applied. `apply` raises limits in an early step, and lowers
+   * limits in a later one. The later step expects the broker to have these values, not the original ones
+   * (`Change.live`).
    */
   readonly interimItems = new Map<Change, JsonObject>()
   /**

@@ -84,8 +84,8 @@ export const unsynchronisedMirrorRule = healthRule('unsynchronised-mirror', 'rep
 )
 
 /**
- * Reports a queue that keeps delivering the same messages: its redeliveries go on, and are several times as many as its
- * first deliveries and its acknowledgements. The broker has no counters for single messages.
+ * Reports a queue that keeps delivering the same messages. The broker has no counters per message, so this is inferred
+ * from sustained redeliveries that outnumber both first deliveries and acknowledgements by more than two to one.
  */
 export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluster) =>
   cluster.queues.flatMap((queue) => {
@@ -110,8 +110,8 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
 )
 
 /**
- * Reports queues that lack the statistics for other rules, as new queues do for a few seconds. Exclusive queues are
- * omitted, because they come and go all the time.
+ * Reports queues that could not be fully checked because they have no statistics yet, as is normal for a few seconds
+ * after their declaration. Exclusive queues are omitted, because clients create and delete them all the time.
  */
 export const uncheckedQueuesRule = healthRule('unchecked-queues', 'unknown', (cluster) => {
   const {queues, snapshot} = cluster

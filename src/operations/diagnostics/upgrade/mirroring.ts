@@ -94,9 +94,11 @@ function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'co
 }
 
 /**
- * Finds a queue that could lose messages if mirroring were removed. A policy with only `ha-*` keys is deleted, so the
- * next matching policy applies. Any other policy starts to apply to quorum queues and streams, which ignored it because
- * of `ha-mode`.
+ * Returns the first risk of message loss from removing the `ha-*` keys from all policies, or `undefined`. The removal
+ * can put a queue under another policy in two ways:
+ *
+ * - A policy with only `ha-*` keys is deleted, so the next matching policy applies.
+ * - A policy with other keys too starts to apply to quorum queues and streams, which ignored it because of `ha-mode`.
  */
 function findLossWithoutMirroring(cluster: ClusterView): Risk | undefined {
   const risks = [...new Set(cluster.snapshot.queues.map(({vhost}) => vhost))].flatMap((vhost) => {

@@ -26,8 +26,8 @@ export interface DrainOptions {
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
   /**
-   * Whether messages may be removed before they are saved, if they cannot be read first, as in a queue that requeues at
-   * its tail.
+   * Whether --allow-data-loss is given. If so, messages that cannot be peeked at safely are removed first and saved
+   * afterwards. This can happen in a queue that puts requeued messages at its tail.
    */
   isLossAllowed: boolean
   plan: PeekPlan
@@ -154,8 +154,10 @@ export class Drain {
   }
 
   /**
-   * Selects the peeked messages to save and remove, normally all, in their original order. If `DrainOptions.findBlocker`
-   * says that one must stay in the queue, selects only those before it, or none if the peek has changed the queue's order.
+   * Selects the peeked messages to save and remove. Normally that is all of them, in their original order.
+   *
+   * If `DrainOptions.findBlocker` says that a message must stay in the queue, only the messages before it are selected.
+   * If peeking also reorders the queue, none are, because a removal might then take the message that must stay.
    *
    * @param firstSeen the original position of each reordered message, by fingerprint
    */
@@ -172,10 +174,12 @@ export class Drain {
   }
 
   /**
-   * Fetches and requeues the messages that a removal would take next. A quorum queue may reorder its redelivered messages on
-   * each peek, so the peek is then repeated with twice the count until it includes all redelivered messages.
+   * Peeks at the messages at the head of the queue, which the next removal will take.
    *
-   * @param firstSeen gets the original position of each reordered message, by fingerprint
+   * A quorum queue may reorder its redelivered messages on each peek, so a removal could take others than those just
+   * seen. In that case, the peek is repeated with twice the count until it covers all redelivered messages.
+   *
+   * @param firstSeen is filled with the original position of each reordered message, by fingerprint
    * @returns `undefined` if the queue has more redelivered messages than are to be removed, or than `plan.maxCount`
    */
   async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
@@ -208,8 +212,8 @@ export class Drain {
   }
 
   /**
-   * Peeks at messages, and returns those that are back in the queue. Messages that have exceeded its delivery limit
-   * count as removed.
+   * Fetches and requeues messages, and returns those that are back in the queue. Requeueing can push a message over the
+   * queue's delivery limit. Such a message leaves the queue, so it is recorded as removed instead of being returned.
    */
   async #fetchAndRequeue(maxCount: number): Promise<Received[]> {
     const {plan, peek, isChunked} = this.#options
@@ -230,8 +234,8 @@ export class Drain {
   }
 
   /**
-   * Saves `#unsaved`, which have already left the queue, and `chunk`, which is about to be removed. Skips the messages of
-   * `chunk` that were saved after an earlier peek.
+   * Saves the messages that have left the queue without being saved (`#unsaved`), and those about to be removed
+   * (`chunk`). A message of `chunk` that was saved after an earlier peek is not saved again.
    */
   async #save(chunk: readonly Received[]): Promise<void> {
     const alreadySaved = new Map(this.#pendingRemoval)

@@ -15,12 +15,14 @@ export interface Backlog extends QueueDepth {
 }
 
 /**
- * Counts the messages in the source queue of a move. A quorum queue refreshes its counts only every few seconds, so this
- * normally waits for a refresh.
+ * Counts the messages in the source queue of a move. A quorum queue refreshes its counts only every few seconds, so
+ * this normally waits for a refresh.
  *
- * A move that raises the delivery limit gets fresh counts at its end anyway. It skips the wait here if the last count is at
- * least `wanted`, or if that count is 1 and a peek confirms it. Larger counts are not confirmed by a peek, which would mark
- * the messages as redelivered.
+ * A move that temporarily raises the queue's delivery limit counts again when it ends. For such a move, the wait is
+ * skipped in two cases:
+ *
+ * - The queue already reports at least `wanted` ready messages.
+ * - It reports one message, and a peek finds one. Peeking marks messages as redelivered, so it is not used for more.
  *
  * @param wanted the number of messages to move; `Infinity` for all
  * @throws ToolError as `fetchDepth` does

@@ -65,7 +65,11 @@ const listOutgoing = (state: VhostState, exchange: string) =>
 const leadsToQueue = ({routing}: VhostState, {destination, destination_type: type}: Binding) =>
   type === 'queue' || routing.reachesQueue(destination) === 'certainly'
 
-/** Whether every message that an exchange gets, with the routing key if there is one, reaches a queue. */
+/**
+ * Whether every message published to `exchange` reaches a queue.
+ *
+ * @param routingKey if given, only messages with this routing key are considered
+ */
 function routesAll(state: VhostState, exchange: string, routingKey?: string): boolean {
   const {routing} = state
   if (routing.reachesQueue(exchange, {routingKey}, state.isLongLived) === 'certainly') return true
@@ -89,8 +93,8 @@ const loadRoutes = (client: HttpClient, {vhost, name}: ResourceRef, request: Mov
   loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
 
 /**
- * Whether the bindings that an exchange had before a move (`earlier`) all lead straight to queues and still exist. If so,
- * one request has proved that the exchange still routes the messages, and the caller need not reload the queues behind it.
+ * Whether an exchange still has all the bindings that it had before a move (`earlier`), and all of them lead straight
+ * to queues. This is a quick test, with one request, that the exchange still routes the moved messages.
  */
 async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef, earlier: readonly Binding[]) {
   const isToQueue = (binding: Binding) => binding.destination_type === 'queue'
@@ -101,11 +105,17 @@ async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef
 
 /**
  * Checks the destination exchange of a move, and opens a `TemporaryRoute` to it, which the caller must close.
- * --allow-data-loss permits the exchange to drop unroutable messages. They still return to the source queue if the exchange
- * is of a built-in type and in the source's virtual host, all its bindings lead to queues, and --routing-key is not given.
  *
- * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is unavailable, (2)
- *   if it or a queue behind it may drop messages
+ * Messages that the exchange cannot route return to the source queue if all of these hold:
+ *
+ * - The exchange is of a built-in type, and is in the source's virtual host.
+ * - All its bindings lead to queues.
+ * - --routing-key is not given.
+ *
+ * Otherwise the exchange drops them, which needs --allow-data-loss.
+ *
+ * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
+ *   unavailable, (2) if it or a queue behind it may drop messages
  */
 export async function openExchangeDestination(
   client: HttpClient,
@@ -257,8 +267,9 @@ async function openUnsortedDestination(
 }
 
 /**
- * Opens a `StagedRoute` that collects the messages which match a binding of the destination exchange in a staging queue, and
- * publishes them from there to that exchange, so that consumers see its name. Unmatched messages return to the source.
+ * Opens a route to an exchange that may be unable to route some of the moved messages. Messages that match none of its
+ * bindings return to the source queue. The others are collected in a staging queue, and then published to the exchange
+ * itself, so that consumers see its name instead of that of a temporary exchange.
  */
 async function openSortedDestination(
   client: HttpClient,

@@ -21,9 +21,10 @@ interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
   /**
-   * Asks the user whether messages may be sent to `queues`. Message headers, which can be forged, name these as the queues
-   * where the messages failed, but nothing else links them to the source queue (`Origins.isTrusted`). If `undefined`, the
-   * messages are sent without asking.
+   * Asks the user whether messages may be sent back to `queues`. If it is `undefined`, they are sent without asking.
+   *
+   * A message's headers name the queue in which it failed, but can be forged. So the user is asked about queues that
+   * have no known relation to the source queue, such as dead-lettering to it (see `Origins.isTrusted`).
    */
   confirm: ((queues: readonly string[]) => Promise<boolean>) | undefined
 }
@@ -108,8 +109,11 @@ class Requeue {
   }
 
   /**
-   * Selects the `queues` that messages may be sent back to, asking the user about those that fail `Origins.isTrusted`. Also
-   * warns of users who can consume from a selected queue, but lack write permission on its `QUEUE.rmqctl` exchange.
+   * Returns those of `queues` that messages may be sent back to. The user must confirm any queue that has no known
+   * relation to the source queue (see `Origins.isTrusted`).
+   *
+   * Messages return through an exchange named `QUEUE.rmqctl`. This method also warns of consumers that lack write
+   * permission on that exchange, and so could not retry a message by republishing it there.
    *
    * @throws ToolError (65) if other exchanges have taken `QUEUE.rmqctl` and all its fallback names
    */

@@ -102,11 +102,14 @@ export interface MoveDestination {
    * to that exchange, without a staging queue.
    */
   stillRoutes?: TransferTarget['stillRoutes']
-  /** Whether messages may return to the source, because they are rejected. */
+  /** Whether a receiving queue may reject messages, which the shovel then requeues in the source queue. */
   mayRequeue: boolean
   /** Returns how many unroutable messages have been returned to the source so far. */
   countUnroutable?: () => number
-  /** Corrects the result of a move with the numbers of messages that its staging queues have delivered and returned. */
+  /**
+   * Corrects the counts of a move that passes through temporary staging queues. The result says how many messages have
+   * really reached the destination, and how many went back to the source queue.
+   */
   recount?: (result: MoveResult) => MoveResult
   /** Adds to the error of a failed move how many messages were delivered before it. */
   explainFailure?: (error: unknown) => unknown
@@ -170,8 +173,8 @@ export async function openQueueDestination(
 }
 
 /**
- * Opens the destination of a move with --header. The selected messages first go to a temporary queue, so that the
- * destination can be checked for their actual number.
+ * Opens the destination of a move that selects messages with --header. The matching messages first go to a temporary
+ * queue. There they can be counted, to check that the destination can take that many.
  */
 export async function openFilteredDestination(
   client: HttpClient,
@@ -255,8 +258,8 @@ export async function assertNoLoss(
 }
 
 /**
- * Whether the routing key of a message decides if it survives expiry: the queue has a `message-ttl` and no dead-letter
- * routing key, and its dead-letter exchange routes only some keys.
+ * Whether the queue `name` may lose expired messages, depending on their routing keys. That is the case if it has a
+ * `message-ttl`, dead-letters messages with their own keys, and its dead-letter exchange routes only some keys.
  */
 function routesSomeKeys(state: VhostState, name: string): boolean {
   return state.possibleRetentions(name).some((retention) => {

@@ -18,8 +18,8 @@ import {deleteTemporaryQueues} from './temporary_queue.js'
 type Phase = (group: QueueGroup) => Promise<unknown>
 
 /**
- * The rollback phase that waits for the temporary shovels of the group's queues to end. They could otherwise move messages
- * into a temporary queue that was found empty and is about to be deleted.
+ * The rollback phase that waits for any shovels that are still moving messages of the queues being rolled back. Such a
+ * shovel could otherwise move messages into a temporary queue that was found empty and is about to be deleted.
  */
 const finishMoves: Phase = ({client, members}) =>
   finishPendingMoves(
