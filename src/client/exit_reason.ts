@@ -4,9 +4,9 @@
  */
 const plainText = /^"?[\w ]*"?$/
 /**
- * Matches the leading part of a shovel's or federation link's exit reason, up to where message data could begin. The part
- * consists of Erlang tuples of atoms and numbers. For an AMQP error, it also has the reply text or the atom with which the
- * channel has exited.
+ * Matches the start of a shovel's or federation link's exit reason that is safe to print, because it cannot contain
+ * message data. It covers Erlang tuples of atoms and numbers. For an AMQP error, it also covers the reply text
+ * (`NOT_FOUND - …`) or the atom that says why the channel exited.
  */
 const safeStart =
   /^[\w,.'{}]*(?:(?<=(?:_close,\d+|internal_error,541|auth_failure),)(?:<<)?"(?:[A-Z_]+ - [^"]*|<[\d.]+>:\{*\w+))?/

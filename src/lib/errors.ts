@@ -76,8 +76,9 @@ export class ToolError extends Error implements Explanation {
   /** Whether the message suggests the command that grants the user permissions in a virtual host. */
   suggestsGrant: boolean
   /**
-   * What the broker has refused, such as the login or a permission. It is unset if only a user tag is missing, or if the
-   * refusal came from elsewhere, such as ssh or an OAuth issuer. It is inherited from `cause`.
+   * What the broker has refused, if this is an access error: the login or a permission. Defaults to the `denial` of the
+   * error's `cause`. It is unset if the user only lacks a tag, or if the refusal came from elsewhere, such as ssh or an
+   * OAuth issuer.
    */
   denial: Denial | undefined
 
@@ -137,8 +138,8 @@ export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataErr
 export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'partial')
 
 /**
- * The error of a command that has stopped before its first change. Use it for every message that says "nothing was changed":
- * `explainError` corrects that claim if the client has in fact sent a write.
+ * Thrown when a command stops before its first change. The message begins with "nothing was changed". Use this class
+ * instead of writing that phrase yourself, so that `explainError` can correct it if a write was in fact sent.
  */
 export class NothingChanged extends ToolError {
   /** @param reason one or more sentences, starting in lower case */

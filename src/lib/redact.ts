@@ -134,10 +134,10 @@ class JsonFieldTracker {
   constructor(readonly isJwk: boolean) {}
 
   /**
-   * Reads the next token.
+   * Advances by one JSON token. If the token is a value, returns the field that it belongs to. Returns `undefined` for
+   * a bracket or a field name.
    *
-   * @param colon the colon at the end of the token, with any whitespace before it
-   * @returns the field of a value, or `undefined` for a bracket or a field name
+   * @param colon the token's trailing colon with any whitespace before it, as in `"name" :`; `undefined` if it has none
    */
   read(token: string, colon: string | undefined): JsonField | undefined {
     const isName = colon !== undefined && !this.#followsName

@@ -28,8 +28,8 @@ export const isModelledType = (type: string): boolean =>
   ['direct', 'topic', 'headers', ...broadcastTypes].includes(type)
 
 /**
- * Describes the messages that match the binding key `key` on an exchange of `type`, by their routing key or topic pattern.
- * For types other than direct and topic, it returns `{}`, which stands for any message.
+ * Describes the messages that a binding key matches: `{routingKey: 'a.b'}` for a literal key, or `{keyPattern: 'a.*'}`
+ * for a topic key with wildcards. If the exchange `type` is neither direct nor topic, returns `{}` (any message).
  */
 export function toBoundMessages(type: string | undefined, key: string): Messages {
   if (type !== 'direct' && type !== 'topic') return {}
@@ -46,8 +46,8 @@ export const createTopicBudget = () => ({pairs: 2_000_000})
 type TopicBudget = ReturnType<typeof createTopicBudget>
 
 /**
- * Deducts from `budget` the pairs of words that matching two topic keys would compare. Returns `false` if that exceeds the
- * budget. Keys that need at most 200 comparisons cost nothing.
+ * Deducts the cost of matching two topic keys from `budget`, and returns whether the budget covered it. The cost is the
+ * number of word pairs to compare. Short keys, with at most 200 pairs, are free.
  */
 function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
   const pairs = (left.length + 1) * (right.length + 1)

@@ -96,14 +96,17 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Whether the command waits for the API to come up, as `await_startup` does. If so, `prepare` skips the test request that
-   * would hand the command to the node's CLI tool while the API is unreachable.
+   * Whether the command waits for the API to come up, as `await_startup` does. Normally, `prepare` tests the API and
+   * falls back to the node's CLI tool (--via) if it is unreachable. A command that waits skips this test.
    */
   protected get waitsForApi(): boolean {
     return false
   }
 
-  /** Whether rmqctl stands in for a CLI tool on this machine: it was called by the tool's name, and `via` is `local`. */
+  /**
+   * Whether rmqctl was invoked under the name of a RabbitMQ CLI tool, such as `rabbitmqctl`, while the real tool is on
+   * the same machine (`via = "local"`). File paths then mean the same to both programs.
+   */
   protected get hidesLocalTool(): boolean {
     return this.invocation.tool.isCompatibilityMode && this.connection.settings.via?.isLocal === true
   }
@@ -218,9 +221,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Performs the dry run of a write command. An extension (`isExtension`) runs `work` until the HTTP client throws
-   * `DryRunEnd` in place of the first write request. Any other command only checks its JSON arguments, since rabbitmqctl's
-   * dry run needs no broker. Commands that print a plan override this method.
+   * Performs the dry run of a write command. Commands that print a plan override this method.
+   *
+   * A command that exists only in rmqctl (`isExtension`) runs up to its first write request, where the HTTP client
+   * throws `DryRunEnd`. Any other command only checks its JSON arguments, since rabbitmqctl's dry run needs no broker.
    */
   protected override async preview(): Promise<void> {
     const {effect, isExtension} = this.statics

@@ -21,7 +21,10 @@ import {ApiCommand, type ApiFlags} from './api.js'
 /** The -V flag, which prints all columns in the list commands of RabbitMQ's plugins, such as `list_mqtt_connections`. */
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 
-/** The columns of a plugin's list command on one RabbitMQ version: `all` are printed with -V, and `defaults` without it. */
+/**
+ * The columns of a plugin's list command, such as `list_mqtt_connections`, on one RabbitMQ version. The command prints
+ * `all` with -V, and `defaults` without it.
+ */
 interface ColumnSet {
   all: readonly string[]
   defaults: readonly string[]
@@ -154,7 +157,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   /**
-   * Whether --vhost filters a list that spans all virtual hosts. The node's CLI tool accepts the flag there, but ignores it.
+   * Whether --vhost restricts a normally cluster-wide list to one virtual host. Only rmqctl does this: RabbitMQ's CLI
+   * tools ignore the flag for such lists.
    */
   protected override get extendsVhostFlag(): boolean {
     return this.query.vhostFilter !== undefined && !this.invocation.tool.isCompatibilityMode

@@ -15,7 +15,10 @@ export abstract class ViaCommand<T extends typeof Command> extends BaseCommand<T
   static override viaReason: string
   static columns: Record<string, true> = {}
 
-  /** Only validates and delegates, because the node's CLI tool prints the banner and does the rest. */
+  /**
+   * Validates the command line, and runs the command with the node's CLI tool. That tool prints the banner and the
+   * result.
+   */
   override async run(): Promise<void> {
     this.validate()
     await this.work()

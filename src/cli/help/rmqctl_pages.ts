@@ -96,8 +96,8 @@ export const rmqctlPages: HelpPages = {
 }
 
 /**
- * Formats the page of `rmqctl help`. It must fit two screens of 80×24, even after `formatOverview` has added which broker
- * commands would connect to.
+ * Formats the main page of `rmqctl help`. `formatOverview` adds a description of the configured broker to it, and both
+ * together must fit two screens of 80×24.
  */
 function formatMainPage({manifest, tool}: HelpTopic, stream: Output): string {
   const width = getWrapWidth(stream)

@@ -23,7 +23,10 @@ import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface AbortOptions {
   selection: RunSelection
-  /** The virtual host in which to look for temporary queues whose journal, the record of their replacement, was deleted. */
+  /**
+   * The virtual host to search for temporary queues of an interrupted replacement. This lets --abort roll back a
+   * replacement even if its progress record (journal) was deleted.
+   */
   vhost: string | undefined
   flags: {'dry-run': boolean; 'trust-journal': string[] | undefined}
 }

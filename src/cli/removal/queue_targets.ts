@@ -36,7 +36,9 @@ export async function suggestQueue(client: HttpClient, io: Io, vhost: string, na
   if (error) io.warn(`Note: ${error.message}`)
 }
 
-/** Whether a condition excludes queues that are in use, such as messages=0 or consumers<2. */
+/**
+ * Whether a --where condition tests a message or consumer count and accepts 0, as `messages=0` and `consumers<2` do.
+ */
 const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
   countColumns.test(column) && findViolation(0) === undefined
 
@@ -58,8 +60,9 @@ function createLister(client: HttpClient, vhost: string, selection: Selection | 
 }
 
 /**
- * Waits until the API, whose counts lag, reports current values for the quorum queues that `periods` observes.
+ * Waits until the API's counts for some quorum queues are up to date, so that a deletion or purge can rely on them.
  *
+ * @param periods one observation for each queue, from `observeQueues`
  * @param columns the columns that --where tests. If one comes from the management statistics, the wait is longer by
  *   `collectionDelayMs`.
  */
@@ -69,9 +72,9 @@ async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: 
 }
 
 /**
- * Deletes a quorum queue under --if-empty or --if-unused, which the broker does not support for that queue type. rmqctl
- * checks the counts itself, and proves by the Raft log that the queue was idle meanwhile. A queue with unacknowledged
- * messages is not empty.
+ * Deletes a quorum queue with --if-empty or --if-unused. The broker does not support these conditions for quorum
+ * queues, so rmqctl checks the counts itself. Because the counts lag, it also checks in the queue's Raft log that no
+ * client has used the queue meanwhile. A queue with unacknowledged messages is not empty.
  *
  * @returns the queue as last read, or `undefined` if it was not deleted because its Raft state is unknown
  * @throws QueueNotFound (64), or ToolError (69) if it is unavailable, not empty or in use
@@ -103,9 +106,11 @@ export async function removeQuorumQueue(
 }
 
 /**
- * Returns the functions with which a bulk deletion or purge lists and removes queues. The counts of a quorum queue lag, so
- * under a condition such as `--where messages=0`, it is removed only if its Raft log proves that it has been idle, or with
- * --allow-data-loss.
+ * Returns the functions with which a bulk deletion or purge lists and removes queues.
+ *
+ * The counts of a quorum queue lag, so a condition such as `--where messages=0` could select a queue that is in use.
+ * Under such a condition, a quorum queue is removed only if its Raft log shows no activity during the check.
+ * --allow-data-loss skips this safeguard.
  */
 export function createQueueTargets(
   client: HttpClient,

@@ -102,9 +102,10 @@ export async function listQueuesWithCounts(client: HttpClient, vhost: string, fi
 }
 
 /**
- * Fetches a few named queues with the freshest message and consumer counts available, to decide which are empty or unused
- * and may be deleted: `GET /api/queues/{vhost}/{name}` for each. Returns `undefined` if only a listing of the virtual host
- * has reliable counts for them; see `listNamed`.
+ * Fetches the named queues with the freshest message and consumer counts available, to decide which are empty or
+ * unused: `GET /api/queues/{vhost}/{name}` for each.
+ *
+ * @returns `undefined` if the queues cannot be counted one by one (see `listNamed`). Use `listQueuesWithCounts` then.
  */
 export const listNamedQueuesWithCounts = (
   client: HttpClient,

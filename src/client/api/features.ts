@@ -25,8 +25,8 @@ export const listFlags = (client: HttpClient) =>
   emptyIfUnsupported(client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'}))
 
 /**
- * The feature flag that makes Khepri the metadata store. It must not be enabled while nodes run different versions: a 4.2.5
- * node allows that, because 3.13 nodes have a flag of the same name, but some nodes then reject every login.
+ * The feature flag that makes Khepri the metadata store. Never enable it while nodes run different versions. A cluster
+ * of 4.2.5 and 3.13 nodes accepts the request, since both know the flag, but some nodes then reject every login.
  */
 const khepriFlag = 'khepri_db'
 

@@ -4,11 +4,14 @@ import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
 /** The first wait after a 429. It doubles with each further one. */
 const minWaitMs = 100
-/** A wait after a 429 counts against the request's --retries only if it lasts at least this long. */
+/**
+ * The shortest wait after a 429 that uses up one of the request's --retries. Retries after shorter waits are not
+ * counted.
+ */
 const countedWaitMs = 1000
 /**
- * After a 429, requests are sent one at a time. This is how long the next request waits for the response to the current one.
- * A rate limiter rejects at once, so a request that takes longer must have passed it.
+ * The longest time that a request in flight holds up the next one, while requests are sent one at a time after a 429. A
+ * rate limiter rejects at once, so a request with no response after this time is assumed to have been admitted.
  */
 const admissionMs = 1000
 

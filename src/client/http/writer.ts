@@ -12,8 +12,9 @@ export interface ChangeOptions {
   /** Additional request headers. Values are sent as Latin-1, one byte per character. */
   headers?: Record<string, string>
   /**
-   * The outcome to assume if the response to the write is lost, or a function that finds it out. Default: `undone` (send it
-   * again) for PUT and DELETE, and `unknown` (fail) for POST.
+   * What to assume if a write was sent but its response was lost. With `undone` (not applied; the default for PUT and
+   * DELETE), the write is sent again. With `unknown` (the default for POST), it fails. Pass a function to look up the
+   * real outcome instead.
    */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
 }

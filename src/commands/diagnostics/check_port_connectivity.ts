@@ -36,8 +36,9 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   #isTerse = false
 
   /**
-   * Whether to avoid delegating to rabbitmq-diagnostics through --via. True for JSON or YAML output, which that tool would
-   * corrupt with leading plain text. False if rmqctl was invoked under the tool's name, since it must then print the same.
+   * Whether to disable the fallback to the node's rabbitmq-diagnostics (--via). True for JSON or YAML output, which
+   * that tool corrupts by printing plain text first. Always false in compatibility mode, where rmqctl's output must
+   * match the tool's.
    */
   protected override get avoidsVia() {
     return this.printer.isObjectFormat && !this.invocation.tool.isCompatibilityMode
@@ -91,8 +92,9 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
 
   /**
-   * Chooses the host to connect to: that of the node or, for a single node whose name does not resolve, as in a container,
-   * that of the URL. In a cluster, the URL may lead to another node.
+   * Chooses the host whose ports are checked, normally the host in the node name. If that does not resolve, as for a
+   * container, the host of the management URL is used instead. This fallback is only for single-node brokers, because a
+   * cluster's URL may lead to another node.
    */
   async #chooseHost(node: string): Promise<string> {
     const host = node.slice(node.indexOf('@') + 1)
@@ -117,9 +119,9 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
 }
 
 /**
- * Whether the unreachable ports suggest a healthy container that does not publish them all. That is so if some listener is
- * reachable, the inter-node port is not, and any other unreachable port is that of Prometheus (enabled in the official
- * image) or of the management API (which may be published under another number).
+ * Whether the unreachable ports are probably just ports that a healthy container does not publish. True if some
+ * listener is reachable, but the inter-node port is not. Only two other kinds of port may be unreachable too:
+ * Prometheus (enabled in the official image) and the management API (which may be published under another number).
  */
 function areUnpublishedPorts(closedPorts: readonly number[], listeners: readonly cluster.Listener[]): boolean {
   const protocols = closedPorts.map((port) => listeners.find((each) => each.port === port)?.protocol ?? 'unknown')

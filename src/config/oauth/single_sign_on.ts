@@ -98,8 +98,10 @@ export class SingleSignOn {
   }
 
   /**
-   * Returns the stored tokens, after renewing them if `renewAt` has passed or the access token is still `usedToken`, the one
-   * that the caller wants replaced. With a client secret and no stored login, new tokens are returned without being stored.
+   * Returns the stored tokens, and renews them first if their `renewAt` time has passed. If none are stored but a
+   * client secret is set, it gets new tokens and does not store them.
+   *
+   * @param usedToken an access token to replace even if its renewal is not yet due
    */
   async #renew(usedToken: string | undefined): Promise<StoredLogin> {
     const isFresh = (login: StoredLogin) => login.accessToken !== usedToken && Date.now() < login.renewAt

@@ -39,7 +39,7 @@ function formatIpv6(groups: readonly number[]): string {
   return firstNonZero === 6 || (firstNonZero === 7 && low > 1) ? `::${ipv4}` : compressIpv6(groups)
 }
 
-/** Replaces the first longest run of zero groups with `::`, which the URL parser does. */
+/** Formats an IPv6 address in its short form, such as `fe80::1`, by passing it through the URL parser. */
 function compressIpv6(groups: readonly number[]): string {
   const address = groups.map((group) => group.toString(16)).join(':')
   return new URL(`http://[${address}]`).hostname.slice(1, -1)

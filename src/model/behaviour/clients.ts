@@ -28,7 +28,10 @@ export interface QueueActivity {
 
 /** The facts that decide whether clients can still redeclare a queue after it is replaced or migrated. */
 export interface DeclarationRules {
-  /** The queue type that the broker adds to a declaration without `x-queue-type`, before and after the change. */
+  /**
+   * The queue type that the broker adds to a declaration without `x-queue-type`, before and after the queue is replaced
+   * or migrated.
+   */
   defaultType: {before: string | undefined; after: string | undefined}
   /**
    * Whether the broker that will host the new queue sets
@@ -50,8 +53,9 @@ export const withDefaultType = (rules: DeclarationRules, after: string | undefin
 })
 
 /**
- * Returns the queue type that the broker adds to a declaration without `x-queue-type`, or `undefined` if it adds none. In
- * that case the queue is classic, but `relaxed_checks_on_redeclaration` does not apply (seen on 3.13.7).
+ * Returns the queue type that the broker adds to a declaration without `x-queue-type`, or `undefined` if it adds none.
+ * `undefined` also yields a classic queue, but differs from `classic` in one way: the broker's setting
+ * `relaxed_checks_on_redeclaration` does not apply to a declaration with no type (seen on 3.13.7).
  *
  * @param reported the `default_queue_type` of the virtual host
  */

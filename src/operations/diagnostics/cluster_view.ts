@@ -116,7 +116,8 @@ export class ClusterView {
   }
 
   /**
-   * Returns the queues that the expired messages of a delay queue can reach only through the routing keys in a `CC` header.
+   * Returns the queues that get the expired messages of a delay queue only if the publisher has added routing keys in a
+   * `CC` header. Empty if `queue` is not a delay queue.
    */
   findCcQueues(queue: QueueSnapshot): QueueSnapshot[] {
     const names = this.retention(queue).isDelayQueue ? this.deadLetterRoute(queue)?.ccQueues : undefined
@@ -129,8 +130,8 @@ export class ClusterView {
   }
 
   /**
-   * Returns the queues, policies and routing of one virtual host in the snapshot. It prefers the effective policies that
-   * the queues report, since the user may be unable to list policies.
+   * Returns the queues, policies and routing of one virtual host in the snapshot. Each queue's policy comes from its
+   * `effective_policy_definition` if present, because the user may not be allowed to list policies.
    */
   state(vhost: string): VhostState {
     return getOrCompute(this.#states, vhost, () => {

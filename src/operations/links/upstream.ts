@@ -2,7 +2,12 @@ import {describeRisk} from '../../model/risks/risk.js'
 import {fetchUpstreamRisks} from '../state/risks.js'
 import type {LinkKind} from './declare.js'
 
-/** The defaults and checks of a federation upstream. @see https://www.rabbitmq.com/docs/federation-reference#upstreams */
+/**
+ * Describes federation upstreams for the code that they share with shovels: the plugin, the default settings and the
+ * check for message loss.
+ *
+ * @see https://www.rabbitmq.com/docs/federation-reference#upstreams
+ */
 export const upstream: LinkKind = {
   noun: 'federation upstream',
   component: 'federation-upstream',

@@ -9,8 +9,8 @@ import {hasNoReplica, noReplicaAdvice} from '../../model/queue_counts.js'
 import {isRmqctlObject, migrationPrefix} from '../temporary.js'
 
 /**
- * `disableDefaultDeliveryLimit` overrides operator policies with modified copies. This is added to the priority of each
- * copy, so that it takes precedence over the original.
+ * The amount by which `disableDefaultDeliveryLimit` raises the priority of its modified copy of an operator policy, so
+ * that the copy takes precedence over the original.
  */
 const priorityOffset = 1_000_000
 

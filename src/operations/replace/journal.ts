@@ -19,8 +19,9 @@ export type Journal = {
   vhost: string
   items: ReplacementItem[]
   /**
-   * The users to keep from connecting during the replacement, with `max-connections: 0`. `limit` is the connection limit to
-   * restore (`null` for none). It is set just before a user is blocked, and removed afterwards.
+   * The users to keep from connecting during the replacement, with `max-connections: 0`. `limit` is a user's previous
+   * connection limit (`null` for none). It is recorded just before the user is blocked, and removed once it is
+   * restored.
    */
   blockedUsers: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
@@ -31,8 +32,8 @@ export type Journal = {
    */
   hasStoppedShovels?: boolean | undefined
   /**
-   * The random ID (`Lease.owner`) of the rmqctl command that last wrote the journal. It reveals a takeover, since a command
-   * writes the journal before it changes anything else.
+   * The random ID (`Lease.owner`) of the rmqctl command that last wrote the journal. Every command writes the journal
+   * before its first change, so a different ID means that another command has taken over the replacement.
    */
   owner?: number
 }
@@ -114,9 +115,9 @@ export const checksumOf = ({name, journal}: StoredJournal): string =>
   computeChecksum({...journal, name, owner: undefined})
 
 /**
- * Returns the broker object that stores a journal's checksum: a RabbitMQ user if the replacement blocks users or sets the
- * default queue type, and otherwise a policy. Only administrators can do those things or create a user, so a policymaker
- * cannot forge a journal that asks for them.
+ * Returns where a journal's checksum is stored on the broker, normally in a policy. If the replacement blocks users or
+ * sets the default queue type, which only administrators may do, it is stored in a RabbitMQ user instead. A policymaker
+ * cannot create users, and so cannot forge a journal that asks for these changes.
  */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
   journal.blockedUsers.length > 0 || journal.defaultType !== undefined
@@ -133,8 +134,8 @@ export async function isVerified(client: HttpClient, stored: StoredJournal): Pro
 }
 
 /**
- * Returns a journal if it matches its stored checksum. Otherwise rereads the journal up to `retries` times, since a running
- * replacement may have just rewritten it and the checksum. Returns `undefined` if they still differ.
+ * Returns a journal if it matches its stored checksum, and otherwise `undefined`. After a mismatch, it rereads the
+ * journal and checks again up to `retries` times, because a running replacement may just have updated both.
  */
 export async function findVerified(
   client: HttpClient,
@@ -160,6 +161,9 @@ export function describeJournal({vhost, items}: Journal): string {
 export const describeUnknownFormat = (name: string): string =>
   `the journal '${name}' has an unknown format: finish its run with the version of rmqctl that wrote it or, if it is forged, run clear_global_parameter ${name}`
 
-/** The warning for a replacement that has deleted shovels and may not have restored them, without a final full stop. */
+/**
+ * The warning that shovels may be missing, because a queue replacement deleted them and may not have recreated them.
+ * The text has no final full stop.
+ */
 export const stoppedShovelsWarning =
   'shovels that use the replaced queues may be missing: apply the definitions files with --only parameters to restore them'

@@ -15,8 +15,8 @@ export const queueReplacementRequirements: Requirements = {
 }
 
 /**
- * The lower bound for how many queues are replaced together when the virtual host is near its `max-queues` limit. Each of
- * them may need a temporary queue.
+ * The smallest batch size for replacing queues. Each queue in a batch may need a temporary queue, so batches shrink to
+ * this size as a virtual host nears its `max-queues` limit.
  */
 export const minGroupSize = 8
 

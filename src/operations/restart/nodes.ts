@@ -69,9 +69,8 @@ export const listVersions = (states: readonly NodeState[]): string[] =>
   states.flatMap(({process}) => process?.version ?? [])
 
 /**
- * Whether a node has restarted between two readings. A new process ID proves it, but in a container the ID stays the same.
- * So a changed uptime also counts if it is below `before.uptimeMs`, or below `elapsedMs`, which means that the node started
- * after the first reading.
+ * Whether a node has restarted between two readings, as shown by a new process ID. In a container the ID stays the
+ * same, so the uptime is checked too: it must have decreased, or have changed to less than `elapsedMs`.
  *
  * @param elapsedMs a lower bound for the time since `before` was observed
  */
@@ -93,10 +92,10 @@ export function describeOutOfService({
 }
 
 /**
- * Lists why no node should be stopped now, as clauses: nodes that are out of service, network partitions and alarms
- * (`GET /api/health/checks/alarms`).
+ * Lists the problems that make it unsafe to stop a node now: nodes that are out of service, network partitions and
+ * alarms (`GET /api/health/checks/alarms`). Each is a clause such as `node rabbit@mq1 has a memory alarm`.
  *
- * @param exempt a node that may be out of service
+ * @param exempt a node that is not reported for being out of service
  */
 export async function listClusterProblems(
   client: HttpClient,

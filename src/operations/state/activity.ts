@@ -10,14 +10,23 @@ import {countOf} from '../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../model/vhost_state.js'
 import * as clients from './clients.js'
 
-/** The exchange types that map hashes to queues by the order of their bindings, which the API does not report. */
+/**
+ * The exchange types that choose a queue by a hash of the message. The choice depends on the order of the bindings,
+ * which the API does not report.
+ */
 const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 
 /** How clients use and declare the queues of a virtual host, which decides whether replacing a queue breaks them. */
 export interface ClientFacts {
-  /** The use of each queue, by name. `users` are the users whose clients consume from the queue or may poll it. */
+  /**
+   * The messages and clients of each queue, by queue name. `users` are the RabbitMQ users whose clients consume from
+   * the queue or may poll it.
+   */
   activities: ReadonlyMap<string, QueueActivity & {users: string[]}>
-  /** How the broker treats queue declarations, assuming that the default queue type does not change. */
+  /**
+   * What decides whether clients can redeclare the queues. It assumes that the virtual host keeps its default queue
+   * type; otherwise apply `withDefaultType`.
+   */
   declarations: DeclarationRules
 }
 

@@ -12,9 +12,11 @@ function listUris(value: Json | undefined, field = ''): {field: string; uri: str
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 
 /**
- * Says, as a clause that does not quote the URI, that a URI of a shovel or a federation upstream is invalid or leads to a
- * virtual host of this cluster other than `vhost`; otherwise returns `undefined`. A local URI needs no credentials, so the
- * author of a definitions file could use the importing user's access to that virtual host.
+ * Checks that the URIs of a shovel or federation upstream are valid, and lead to no virtual host of this cluster other
+ * than `vhost`. A local URI such as `amqp:///other` needs no credentials, so the author of a definitions file could use
+ * it to gain the importing user's access.
+ *
+ * @returns the problem, such as `its src-uri is not a valid AMQP URI`, or `undefined`. It never quotes the URI.
  */
 export function describeForeignUri(parameter: JsonObject, vhost: string): string | undefined {
   if (!isLink(parameter)) return undefined

@@ -48,9 +48,9 @@ export async function selectBindingsToImport(
 }
 
 /**
- * Creates topic bindings by an import if the broker uses Mnesia, where an interrupted ordinary request could break them:
- * `POST /api/definitions`. The caller still creates all bindings as usual, which reports any error and covers an import
- * that was refused or skipped.
+ * Creates topic bindings with `POST /api/definitions` if the broker uses Mnesia. There, an interrupted
+ * `POST /api/bindings` can leave a binding that routes nothing; see `selectBindingsToImport`. The import may be skipped
+ * or refused without an error, so the caller must still create all bindings as usual afterwards.
  *
  * @returns whether the broker has accepted an import
  */
@@ -65,15 +65,15 @@ export async function importTopicBindings(client: HttpClient, bindings: readonly
 }
 
 /**
- * The timeout for reading the exchange type and the metadata store after a request to create a binding was interrupted. It
- * is short, because a frozen node that stalled the creation may stall these reads too.
+ * The timeout for the requests of `isStoredAtomically`, which runs after the creation of a binding was interrupted. It
+ * is short, because a frozen node that stalled the creation may stall these requests too.
  */
 const lookupTimeoutMs = 2000
 
 /**
- * Sends a request that creates a binding, and warns if an interruption may have left a topic binding that routes nothing;
- * see `selectBindingsToImport`. This is for callers that cannot create the binding by importing definitions, since an import
- * needs the administrator tag and ignores the user's permissions.
+ * Runs `send`, which creates a binding. If the request is interrupted, warns that it may have left a topic binding that
+ * routes nothing (a Mnesia problem; see `selectBindingsToImport`). Importing the binding avoids the problem, but is not
+ * always an option: an import needs the administrator tag, and ignores the user's permissions.
  *
  * @param send must pass `outcomeIfLost` as an option of its request
  */
@@ -100,8 +100,8 @@ export async function warnIfInterrupted(
 }
 
 /**
- * Creates a binding with `POST /api/bindings`, and warns if an interruption may have left a topic binding that does not
- * route.
+ * Creates a binding with `POST /api/bindings`. On Mnesia, an interrupted request can leave a topic binding that routes
+ * nothing, so this warns if that may have happened.
  */
 export const createWithoutImport = (client: HttpClient, binding: BindingIdentity): Promise<void> =>
   warnIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))

@@ -23,8 +23,8 @@ function toNode(term: Term): Node {
 }
 
 /**
- * Converts an Erlang tuple to a YAML sequence. The `{Type, Value}` elements of an AMQP array also become sequences. The JSON
- * formatter makes them a map, but in YAML two elements of the same type would then be duplicate keys.
+ * Converts an Erlang tuple to a YAML sequence. If the tuple holds an AMQP array, each `{Type, Value}` element becomes a
+ * sequence too. A map by type, as the JSON formatter prints, could have duplicate keys, which YAML forbids.
  */
 function toTupleNode(elements: readonly Term[]): Node {
   const last = elements.at(-1)

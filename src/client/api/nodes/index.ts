@@ -89,8 +89,8 @@ export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpC
 }
 
 /**
- * How long a node is assumed to need to start its plugins. After this uptime, an enabled plugin that is not running is
- * taken to have been enabled offline.
+ * How long a booting node may take to start its plugins. If an enabled plugin is still not running after this uptime,
+ * rmqctl assumes that it was enabled with --offline, and does not wait for it.
  */
 const maxBootMs = 120_000
 

@@ -40,17 +40,18 @@ export type {Queue}
 export {hasStaleCounts, list}
 
 /**
- * Fetches fields of one queue, without waiting for its first statistics: `GET /api/queues/{vhost}/{name}`. If the message
- * counts in that response are absent or may be wrong (see `hasOwnCounts`), falls back to a filtered listing, which scans
- * every queue in the virtual host.
+ * Fetches fields of one queue: `GET /api/queues/{vhost}/{name}`. It does not wait for a new queue's first statistics.
+ * If the message counts in the response are absent or may be wrong (see `hasOwnCounts`), it lists queues filtered by
+ * name instead. That is slower, because the broker scans the whole virtual host.
  *
- * The fields determine how current the result is. If one of them needs the statistics, all may be seconds old. Otherwise
- * they are current, but a stream has no message counts, and before 3.13 no `members`. Requesting a current count also adds
- * `availabilityFields`, which show whether the queue is down. `state` and `policy` are reliable only if a message count is
- * requested too.
+ * The result depends on `fields`:
+ * - If any field comes from the management statistics, all values may be seconds old.
+ * - Otherwise the values are current, but a stream has no message counts, and before 3.13 no `members`.
+ * - A current message count comes with the `availabilityFields`, which show whether the queue is down.
+ * - `state` and `policy` are reliable only if a message count is requested too.
  *
- * @param findElsewhere fetches the queue and its counts more cheaply than the filtered listing. The listing is then used
- *   only if this returns `undefined`.
+ * @param findElsewhere fetches the queue and its counts more cheaply than the filtered listing. The listing is then
+ *   used only if this returns `undefined`.
  * @returns `undefined` if the queue or its virtual host does not exist
  * @throws QueueUnavailable (69) on 3.10.8 for a queue whose node is down, unless current counts are requested
  * @throws ToolError (77) if the user may lack access to the queue
@@ -159,8 +160,8 @@ export async function assertNodeRunning(client: HttpClient, vhost: string, name:
 }
 
 /**
- * Determines the cause of a 404 for a queue, with the requests of `listUnavailable`. The broker also responds with 404 for a queue
- * that is down: when messages are fetched or purged, and on 3.10.8 for every request.
+ * Finds out whether a 404 means that a queue is missing or that it is down, by calling `listUnavailable`. A queue that
+ * is down causes a 404 when messages are fetched or purged, and on 3.10.8 for every request.
  *
  * @returns QueueNotFound or QueueUnavailable
  * @throws ToolError (77) if the user may lack access to the queue
@@ -287,12 +288,14 @@ export async function remove(
 }
 
 /**
- * Checks a deletion with `if-empty` or `if-unused` beforehand, because the broker would delete some queues regardless: a
- * stream, or a classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). Throws for such a queue, and with
- * `if-empty` for a classic queue that has ready messages. For a quorum queue, the broker itself rejects both conditions as
- * unsupported.
+ * Checks a queue before a deletion with `if-empty` or `if-unused`. The broker ignores these conditions for a stream,
+ * and for a classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). For a quorum queue, the broker
+ * itself rejects them as unsupported.
  *
  * @returns whether the queue exists
+ * @throws DeleteConditionIgnored for a stream
+ * @throws QueueUnavailable if the queue is down
+ * @throws DeleteConditionFailed for `if-empty` if a classic queue has ready messages
  */
 async function assertConditions(
   client: HttpClient,

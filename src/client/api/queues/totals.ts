@@ -44,10 +44,11 @@ export async function listWithTotals(
 }
 
 /**
- * Corrects the states of queues that are in the metadata store, but missing from the listing with message counts
- * (`enable_queue_totals`). Such a classic queue may have just been declared, or may have crashed for good, and the metadata
- * store says `running` in both cases (seen on 4.2.5). `GET /api/queues/{vhost}/{name}` identifies the crashed ones, which
- * get the state `down`.
+ * Gives crashed classic queues the state `down`. The metadata store still reports them as `running` (seen on 4.2.5), so
+ * each is checked with `GET /api/queues/{vhost}/{name}`.
+ *
+ * @param records the queues that are in the metadata store, but missing from the listing with message counts
+ *   (`enable_queue_totals`). Such a queue may have crashed, or may just have been declared.
  */
 async function correctStates(client: HttpClient, request: QueueRequest, records: readonly Queue[]): Promise<Queue[]> {
   const suspects = records.filter((record) => record.type === 'classic' && isAvailable(record))
@@ -65,21 +66,21 @@ async function correctStates(client: HttpClient, request: QueueRequest, records:
 }
 
 /**
- * Returns how long to wait for a queue listing with message counts before assuming that an unresponsive queue blocks it: ten
- * seconds, or less if --timeout is short or a queue is known to be unresponsive. The caller adds a millisecond per queue,
- * and starts the timer when its parallel listing without counts has arrived.
+ * Returns the base timeout for a queue listing with message counts, which one unresponsive queue can block. It is ten
+ * seconds, or less if --timeout is short or a queue is known to be unresponsive. `listWithAndWithoutTotals` adds a
+ * millisecond per queue.
  */
 const getListingTimeoutMs = (client: HttpClient) =>
   Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
 
 /**
- * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`. One unresponsive queue blocks
- * the request with totals for its whole virtual host (3.10.8 to 4.3.6). The request is then split: by virtual host, and
- * after that by queue.
+ * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without message counts (`enable_queue_totals`). One
+ * unresponsive queue can block the request with counts (3.10.8 to 4.3.6). In that case each virtual host is listed
+ * separately, and the queues of a blocked virtual host are queried one by one.
  *
- * @param mayOmitRecords whether to skip the request without totals if the broker has a single node and all queues in the
- *   response with totals are running (see `findCompleteReports`)
- * @returns the list with totals, which the queues report themselves, and the list without, from the metadata store
+ * @param mayOmitRecords whether the request without counts may be skipped on a single node whose queues are all
+ *   running; see `findCompleteReports`
+ * @returns two lists: the queues with the counts that they report themselves, and the queues in the metadata store
  */
 export async function listWithAndWithoutTotals(
   client: HttpClient,
@@ -130,8 +131,9 @@ export async function listWithAndWithoutTotals(
 }
 
 /**
- * Awaits a queue listing with message counts, and returns it if it cannot have omitted a queue that is down: it arrives
- * within `timeoutMs`, all its queues are running, and `GET /api/nodes` has only one node. Otherwise returns `undefined`.
+ * Returns the queues of `response`, a listing with message counts, if it is known to be complete; otherwise
+ * `undefined`. Such a listing can omit queues that are down. It counts as complete if the broker has one node
+ * (`GET /api/nodes`), the response arrives within `timeoutMs`, and all listed queues are running.
  */
 async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
   // A reverse proxy may block this request. Any other failure recurs in the listings.
@@ -159,9 +161,9 @@ const maxUnresponsiveQueues = 16
 const maxRequeriedQueues = 200
 
 /**
- * Queries queues one by one, in place of a listing that an unresponsive queue has blocked. If this yields no current message
- * counts for a queue, as for a stream, the queue is marked with `countsFromStatistics`, so that no decision relies on its
- * counts.
+ * Fetches queues one by one, after an unresponsive queue has blocked the request that lists them all. Queues whose
+ * current message counts cannot be read this way, such as streams, are marked with `countsFromStatistics`. The mark
+ * tells callers not to rely on the counts.
  */
 async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
   let unresponsiveCount = 0

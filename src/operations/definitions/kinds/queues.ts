@@ -120,8 +120,8 @@ export const queue: FindableKind = {
 }
 
 /**
- * Converts a queue from the API to the form in which it is compared with a file. It keeps the reported type, because 3.6
- * stores the argument `x-queue-type` but ignores it.
+ * Normalises a queue from the API for comparison with a definitions file. The type comes from the `type` field and not
+ * from the argument `x-queue-type`, which RabbitMQ 3.6 stores but ignores.
  */
 export const toLiveItem = (liveQueue: QueueDefinition, vhost: string): JsonObject => ({
   ...queue.normalize({...liveQueue, vhost}),

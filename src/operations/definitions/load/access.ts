@@ -1,4 +1,7 @@
-/** Limits the files and variables that definitions can read, because they may come from a pull request. */
+/**
+ * Restricts which files and environment variables a definitions file can read. The file may be untrusted, as when CI
+ * checks a pull request.
+ */
 
 import {realpathSync, statSync} from 'node:fs'
 import {dirname, isAbsolute, relative, resolve, sep} from 'node:path'

@@ -16,10 +16,13 @@ import {predictState} from './prediction.js'
 import {loadPlanState, removesObject} from './risks.js'
 
 /**
- * Loads as much of a virtual host as is needed to check `changes` for message loss. Unless a change removes an object, it
- * first lists queues and exchanges without message counts (`GET /api/queues/{vhost}`, `GET /api/exchanges/{vhost}`), to see
- * whether a changed policy matches any. If only policies change and there are more than 20 queues, it tries to count only
- * the matching queues and those linked to them by dead-lettering.
+ * Loads the state of a virtual host that is needed to check `changes` for message loss. Counting messages is slow, so
+ * there are two shortcuts if no change removes an object:
+ *
+ * - It first lists queues and exchanges without counts (`GET /api/queues/{vhost}`, `GET /api/exchanges/{vhost}`), and
+ *   stops if no changed policy matches any.
+ * - If only policies change and there are more than 20 queues, it tries to count only the affected queues; see
+ *   `loadWithFewCounts`.
  *
  * @returns `undefined` if the changes cannot make the virtual host lose messages
  */
@@ -96,10 +99,10 @@ async function fetchCounts(client: HttpClient, vhost: string, names: readonly st
 }
 
 /**
- * Lists the queues that dead-letter to the queues in `names`, directly or indirectly, and then every queue to which any of
- * these or of `names` dead-letters. The result omits `names`.
+ * Lists the other queues that are linked to the queues in `names` by dead-lettering. It first follows dead-letter
+ * routes backwards from `names`, and then forwards from `names` and every queue found.
  *
- * @param states the virtual host before and after a change; a link in either counts
+ * @param states the virtual host before and after a change; the routes of both are followed
  */
 function listRelatedQueues(states: readonly VhostState[], names: readonly string[]): string[] {
   const routes = states.flatMap(groupByDeadLetterRoute)

@@ -69,11 +69,17 @@ export type Effects = Readonly<{
   blockedUsers?: string[]
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
-  /** Whether the queue is bound to the `QUEUE.rmqctl` exchange that rmqctl delivers through. `bindings` omits that binding. */
+  /**
+   * Whether the queue is bound to a helper exchange, such as `orders.rmqctl`, that rmqctl has created to move messages
+   * into it. That binding is not listed in `bindings`.
+   */
   hasLastingExchange?: boolean
   /** The exchange, such as `orders.rmqctl`, through which messages are moved back to a replaced queue. */
   returnExchange?: string
-  /** Whether the plan may lose messages at the changed queue or exchange or, if a virtual host is deleted, anywhere in it. */
+  /**
+   * Whether the change needs `--allow-data-loss`, because its queue, exchange or deleted virtual host may lose
+   * messages.
+   */
   hasRisk?: boolean
   /** How a replaced or migrated queue, or a virtual host with a new default type, will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
@@ -117,7 +123,10 @@ export function movesMessages(change: Change): boolean {
 /** Whether an object type (`Kind`) is `policy` or `operatorPolicy`. */
 export const isPolicyKind = (kind: Kind): boolean => kind === policy || kind === operatorPolicy
 
-/** Whether a risk of message loss is about the queue or exchange being changed, or lies in a virtual host being deleted. */
+/**
+ * Whether a risk of message loss belongs to a change: both concern the same queue or exchange, or the change deletes
+ * the virtual host of the object at risk.
+ */
 export const isRiskOf = ({kind, action, item}: Change, risk: Risk): boolean =>
   kind === vhost
     ? action === 'delete' && item.name === risk.vhost
@@ -133,9 +142,9 @@ export const keepsMessages = ({action, live, effects}: Change): boolean =>
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 /**
- * The part of a plan that finishes an interrupted replacement of queues or exchanges, before any other change. Each such
- * queue or exchange gets its definition from the current plan. If the plan does not change it, only its messages and
- * bindings are restored.
+ * The part of a plan that finishes an interrupted replacement of queues or exchanges. It runs before any other change.
+ * Objects that the current plan creates or replaces get the plan's definition. The others only get their messages and
+ * bindings back.
  */
 export interface Recovery {
   run: UnfinishedRun
@@ -144,13 +153,13 @@ export interface Recovery {
   /** The users whose clients are blocked while the recovery applies its `changes`. */
   blockedUsers: string[]
   /**
-   * The default queue type to give the virtual host, if the current plan and the interrupted replacement ask for the same
-   * one.
+   * The default queue type that the interrupted replacement was going to set on the virtual host. `undefined` unless
+   * the current plan asks for the same type.
    */
   defaultType: string | undefined
   /**
-   * What finishing the interrupted replacement involves besides `changes`, such as blocking clients. Each entry is a clause
-   * for display, without control characters.
+   * Descriptions of what the recovery does besides applying `changes`, such as blocking clients. They are shown to the
+   * user, and contain no control characters.
    */
   steps: string[]
   needs: RequiredFlag[]
@@ -161,7 +170,9 @@ export interface Recovery {
 export type Plan = Readonly<{
   /** The interrupted replacements to finish before any other change. */
   recoveries: Recovery[]
-  /** The temporary and migration queues of rmqctl in the compared virtual hosts. */
+  /**
+   * The queues that rmqctl has created for its own use, temporarily or for a migration, in the plan's virtual hosts.
+   */
   internalQueues: readonly ResourceRef[]
   /** The quorum queues that already match the definitions files. They are still checked for having a running replica. */
   unchangedQuorumQueues: readonly DefinitionItem[]
@@ -174,7 +185,7 @@ export type Plan = Readonly<{
    * virtual hosts that the files cover are counted. It is `'unknown'` if only the objects named in the files were read.
    */
   unmanaged: Count
-  /** Whether `--prune` was omitted, but might delete objects that exist only on the broker. */
+  /** Whether adding `--prune` might delete objects that exist only on the broker. False if `--prune` was given. */
   isPrunable: boolean
   /**
    * The virtual hosts and users that no definitions file lists, but that `--prune-vhosts` or `--prune-users` keeps because

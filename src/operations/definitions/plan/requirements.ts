@@ -37,9 +37,10 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
 }
 
 /**
- * Returns the error with which `apply` would refuse a plan whatever its options, and its reason as redacted sentences.
+ * Predicts whether `apply` would refuse a plan for a reason that no flag overrides, such as a missing permission.
  *
  * @param redactor removes the values of `${…}` references from the object names in the reason
+ * @returns the error and its redacted reason, or `undefined` if there is no such obstacle
  */
 export async function predictFailure(
   client: HttpClient,
@@ -168,8 +169,9 @@ const listBindingAccess = (vhost: string, {source, destination}: JsonObject): Re
 ]
 
 /**
- * Returns the limits in effect while a plan creates queues, for each virtual host whose limits it raises or removes.
- * Limits are lowered only afterwards.
+ * Returns the limits, such as `max-queues`, that will apply while a plan creates its queues, by virtual host. They
+ * include the plan's increases and removals but not its decreases, which are applied later. Virtual hosts with no
+ * raised or removed limit are absent.
  */
 function collectRaisedLimits(changes: Plan['changes']): Map<string, Limits> {
   const limitsByVhost = new Map<string, Limits>()

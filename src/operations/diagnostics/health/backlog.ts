@@ -44,8 +44,8 @@ function isGrowingSteadily(queue: QueueSnapshot): boolean {
 const maxBacklogSeconds = 300
 
 /**
- * The lowest rate, in messages per second, that a minute of samples can tell from 0. Lower consume rates are rounded up to
- * it, because a few messages may be waiting for one long job.
+ * The lowest consume rate, in messages per second, to assume when estimating how long a backlog takes to clear. The
+ * samples cover one minute, so a consumer that is busy with one long job would otherwise have a rate of 0.
  */
 const minMeasurableRate = 1 / 60
 
@@ -165,8 +165,8 @@ function judgeBacklog(
 }
 
 /**
- * Whether a queue seems to have lost its consumers: it has had one, has delivered nothing for a minute, and still receives
- * messages. Arrivals are required because the former consumer may just have been a shovel that once emptied an error queue.
+ * Whether a queue seems to have lost its consumers: it once had one, has delivered nothing for a minute, and still
+ * receives messages. The last condition excludes an idle error queue whose only consumer was a shovel that emptied it.
  */
 function hasLostItsConsumers(queue: QueueSnapshot): boolean {
   const {message_stats: stats} = queue

@@ -11,8 +11,8 @@ const toRate = (details: MetricDetails | undefined) => Number(details?.avg_rate 
 const dropRate = ({message_stats: stats}: ChannelSnapshot) => toRate(stats?.drop_unroutable_details)
 
 /**
- * The share of a channel's messages that must be dropped for all of them to count as unroutable. It is less than 1,
- * because rates that are sampled at different times differ slightly.
+ * A channel counts as publishing only unroutable messages if its drop rate is at least this fraction of its publish
+ * rate. The value is below 1, because the two rates are sampled at different times.
  */
 const minDropRatio = 0.8
 
@@ -71,8 +71,8 @@ const routesNothing = (exchange: ExchangeSnapshot) =>
   publishRate(exchange) > 0 && Number(exchange.message_stats?.publish_out_details?.avg_rate ?? 0) === 0
 
 /**
- * Whether the messages counted in `rate` could account for those in `otherRate`, when an exchange's publish rate is compared
- * with the drop rate of channels. `otherRate` may be up to twice as high, because the two are sampled at different times.
+ * Whether `rate` is high enough to account for `otherRate`. Used to compare the publish rate of exchanges with the rate
+ * at which channels drop unroutable messages. The factor of 2 allows for their different sampling times.
  */
 const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
 
@@ -80,8 +80,11 @@ const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
 const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || name.endsWith('.pidbox')
 
 /**
- * Removes Celery's channels from `channels`, which publish unroutable messages, if the rate of Celery's broadcasts accounts
- * for what they drop. Those broadcasts (events and remote control commands) are harmless to drop.
+ * Filters out Celery's channels if their unroutable messages seem to be only broadcasts (events and remote control
+ * commands), which are harmless to drop. It compares their drop rate with the publish rate of Celery's broadcast
+ * exchanges.
+ *
+ * @param channels the channels that publish unroutable messages
  */
 function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], exchanges: ExchangeSnapshot[]) {
   const isCelery = (channel: ChannelSnapshot) => mayBeCelery(cluster.findConnection(channel.connection_details?.name))
@@ -91,9 +94,11 @@ function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], 
 }
 
 /**
- * Suggests a command to investigate unroutable messages, normally `list_bindings`. For a single topic exchange it suggests
- * `trace_tail`, which shows the routing keys by binding a temporary queue. That binding could trigger auto-deletion or
- * divert messages from an alternate exchange, so the exchange must have no auto-delete flag, alternate exchange or policy.
+ * Suggests a command to investigate unroutable messages: `trace_tail` for a single topic exchange, to show the routing
+ * keys, and otherwise `list_bindings`.
+ *
+ * `trace_tail` binds a temporary queue, which could trigger auto-deletion or divert messages from an alternate
+ * exchange. It is therefore not suggested if the exchange is auto-delete, or has an alternate exchange or a policy.
  */
 function suggestCommand(vhost: string, [exchange, ...others]: readonly ExchangeSnapshot[]): string[] {
   const canTap =

@@ -130,8 +130,9 @@ export const khepriRule: UpgradeRule = {
 }
 
 /**
- * Reports transient non-exclusive queues before an upgrade to 4.2: once Khepri is enabled, they keep 4.3 from starting. The
- * rule is not among `upgradeRules`, because it applies only to `rolling_restart --enable-feature-flags`.
+ * Blocks an upgrade to 4.2 with `rolling_restart --enable-feature-flags` if there are transient non-exclusive queues.
+ * That flag enables Khepri, and with Khepri such queues keep the nodes from starting after a later upgrade to 4.3. The
+ * rule applies only with that flag, so it is not among `upgradeRules`.
  */
 export const prematureKhepriRule: DiagnosticRule<UpgradeContext> = {
   name: 'khepri-with-transient-queues',

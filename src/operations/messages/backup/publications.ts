@@ -9,7 +9,7 @@ const minSampleMs = 2000
 /** How long an interrupted command waits for the messages in flight. */
 const gracePeriodMs = 3000
 
-/** Publishes messages with limited concurrency, and knows which lines of their file have been published. */
+/** Publishes messages with limited concurrency. If they come from a file, it tracks which lines have been published. */
 export class Publications {
   count = 0
   /** The errors of the failed publishes. After the first error, `add` publishes nothing more. */

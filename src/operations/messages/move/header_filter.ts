@@ -36,8 +36,8 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
   })
 
 /**
- * The number and size of the messages that --header is assumed to select, for checking before a move that the destination
- * has room. It is a minimum, because the real figures are known only after filtering.
+ * The least that a --header filter is assumed to match: one empty message. The capacity checks before a move use this,
+ * because the real number and size are known only after filtering.
  */
 export const smallestSelection = {messages: 1, bytes: 0}
 

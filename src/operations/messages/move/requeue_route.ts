@@ -15,13 +15,16 @@ import {countStaged, type StagingQueue, toExchangeTarget, toQueueTarget} from '.
 
 interface RequeueRouteOptions extends StagingOptions {
   origins: Origins
-  /** Selects, from newly found queues of origin, those to which messages may return. It may ask the user. */
+  /**
+   * Called when message headers name further original queues during the move. Returns the queues to which messages may
+   * be requeued. It may prompt the user.
+   */
   approve: (queues: readonly string[]) => Promise<readonly string[]>
 }
 
 /**
- * The most messages that one request reads from `RequeueRoute`'s queue of copies, whose headers show where the originals
- * have failed. Requests start smaller, because one message that the API cannot return fails the whole request.
+ * The most message copies that `RequeueRoute` fetches in one request to read their headers. The first requests fetch
+ * fewer, because one message that the API cannot return fails the whole request.
  */
 const maxPageSize = 100
 
@@ -39,8 +42,8 @@ const maxPageSize = 100
  */
 export class RequeueRoute extends StagedRoute {
   /**
-   * The queues of origin that were found in the headers of a framework such as MassTransit, not in the broker's dead-letter
-   * headers.
+   * The original queues of failed messages, where a framework such as MassTransit has named them in its own headers.
+   * Queues named only in RabbitMQ's dead-letter headers are not included.
    */
   readonly frameworkOrigins = new Set<string>()
   readonly #client: HttpClient
@@ -85,8 +88,8 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Predicts the `Origin` of a message that `queue` has dead-lettered to the source, including the header that identifies it:
-   * `x-last-death-queue` or, before 3.13, `x-first-death-queue`.
+   * Returns the `Origin` that a message dead-lettered by `queue` would have, without reading any message. It assumes
+   * that the header `x-last-death-queue` (before 3.13, `x-first-death-queue`) names `queue`.
    */
   async #predictDeadLetter(queue: string): Promise<Origin | undefined> {
     const namesLastDeath = await clusterSupports(this.#client, 'lastDeathHeaders')
@@ -112,8 +115,8 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Consumes `count` messages from `#copies`, to learn from their headers in which queues the originals have failed. Returns
-   * an `Origin` for each combination of header values that no binding routes yet.
+   * Consumes `count` message copies from the queue `#copies`, and reads from their headers which queue each message
+   * came from. Returns the distinct origins for which no binding has been created yet.
    */
   async #readNewOrigins(count: number): Promise<Origin[]> {
     const found = new Map<string, Origin>()

@@ -49,8 +49,8 @@ interface Layout {
   /** The type of the temporary exchange that sorts messages into the staging queues. */
   type: string
   /**
-   * The name suffix, such as `unmatched`, of the alternate exchange that gets what `StagedRoute.sortingExchange` cannot
-   * route.
+   * If set, `StagedRoute.sortingExchange` gets an alternate exchange whose name ends with this suffix, such as
+   * `unmatched`.
    */
   alternate?: string
   /**
@@ -68,8 +68,8 @@ interface Lane extends Omit<Transfer, 'count'> {
    */
   isChecked: boolean
   /**
-   * The queue that keeps copies of the staged messages until the destination exchange is known to have routed them, in case a
-   * binding is deleted meanwhile; see `TransferTarget.stillRoutes`.
+   * The queue that keeps backup copies of the staged messages during their delivery to an exchange. If the exchange
+   * loses a binding meanwhile and drops messages, they are recovered from here; see `TransferTarget.stillRoutes`.
    */
   copies?: StagingQueue | undefined
 }
@@ -108,8 +108,8 @@ export class StagedRoute extends TemporaryRoute {
    */
   #durableAt = 0
   /**
-   * Whether a failure may have left the staging queues incomplete or with messages in them. It is set before they are
-   * declared or filled, and cleared on success.
+   * Whether declaring or emptying the staging queues has not succeeded, so that `close` must roll them back. It is set
+   * before each such step and cleared on success, so that an exception leaves it set.
    */
   #hasFailed = true
   #holdsMessagesBack = false
@@ -133,8 +133,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Returns notes, without a full stop, on the exchanges through which messages have arrived, and on those republished to
-   * the source.
+   * Returns the notes to print after a move, without full stops. They name the helper exchanges (`QUEUE.rmqctl`) that
+   * were used, and say how many messages were republished to the source queue.
    */
   listNotes(): string[] {
     const {source} = this.#staging
@@ -148,9 +148,11 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Corrects the result of a move with the numbers of messages that the staging queues have delivered. `sorted` counts what
-   * left the source, including messages rejected later, and is an estimate if a shovel was deleted early. The corrected
-   * `total` and `moved` omit the messages returned to the source.
+   * Returns the final result of a move, in which `moved` counts only the messages that reached a destination. Messages
+   * that were returned to the source queue count towards neither `moved` nor `total`.
+   *
+   * @param sorted the result of the first hop, from the source queue to the staging queues. Its counts are estimates if
+   *   a shovel was deleted early.
    */
   recount(sorted: MoveResult): MoveResult {
     const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
@@ -164,8 +166,8 @@ export class StagedRoute extends TemporaryRoute {
    * Declares the exchanges that filter and sort the messages, and calls `complete` to add the staging queues and their
    * bindings.
    *
-   * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source could not take
-   *   back the unselected ones; (69) if the staging queues exceed `max-queues`
+   * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source queue could
+   *   not take back the messages that --header does not match; (69) if the staging queues exceed `max-queues`
    */
   async openStaged({type, alternate, queueCount}: Layout, complete: () => Promise<unknown>): Promise<void> {
     const {filter} = this.#options
@@ -242,10 +244,11 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Declares a queue for copies of staged messages. The copies serve to recover messages that an exchange drops as
-   * unroutable, or to read their headers without requeueing the originals. The queue has the type of the staging queues, so
-   * that it survives the same node failures. It has no length limit or dead-letter exchange: rejecting or dead-lettering a
-   * copy would duplicate the original.
+   * Declares a queue for copies of the staged messages. With the copies, rmqctl can recover messages that an exchange
+   * drops as unroutable, and read headers without requeueing the originals.
+   *
+   * The queue has the same type as the staging queues, so that it survives the same node failures. It has no length
+   * limit or dead-letter exchange, because a rejected or dead-lettered copy would result in a duplicate message.
    */
   protected async addQueueForCopies(): Promise<StagingQueue> {
     const name = `${toStagingPrefix(this.name)}-copies`
@@ -315,8 +318,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * A hook that runs between filling the staging queues and delivering them. `RequeueRoute` uses it to sort the messages
-   * whose queue of origin was not known in advance.
+   * A hook that runs after the staging queues are filled, and before their messages are delivered. `RequeueRoute` uses
+   * it to route the messages whose original queue was not known before the move.
    */
   protected async sortStaged(_signal: AbortSignal): Promise<TransferResult | undefined> {
     return undefined
@@ -366,9 +369,9 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Recovers messages that the destination exchange may have confirmed and dropped, because it lost a binding during their
-   * delivery. Moves their backup copies from the queue `copies` into the staging queue, from where `close` returns them to
-   * the source.
+   * Recovers messages if the destination exchange lost a binding during their delivery, and so may have dropped them as
+   * unroutable. It moves their backups from the queue `copies` into the staging queue. `close` later returns them to
+   * the source queue.
    *
    * @throws ToolError (3) if the exchange may have dropped messages
    */
@@ -405,8 +408,9 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Whether a later move out of the same queue has assumed that this move was killed, and is returning the staged messages
-   * to that queue. This is detected by the absence of all of this move's temporary exchanges.
+   * Whether another rmqctl command has taken over this move's staging queues. A later move from the same source queue
+   * does that if it assumes that this one was killed. It deletes this move's temporary exchanges, so their absence is
+   * the test.
    */
   async #wasTakenOver(): Promise<boolean> {
     return (await exchanges.listNamesByPrefix(this.#client, this.vhost, this.name)).length === 0
@@ -432,8 +436,8 @@ export class StagedRoute extends TemporaryRoute {
 const hasLostRoute = async ({stillRoutes}: TransferTarget) => stillRoutes !== undefined && !(await stillRoutes())
 
 /**
- * Rethrows an error. To a `MoveInProgressError` it adds that messages may wait in staging queues until the command is
- * repeated: after an outage, the broker finishes the running shovel, but starts none to deliver them.
+ * Rethrows an error. If it is a `MoveInProgressError`, adds the advice to run the command again. The broker finishes
+ * the running shovel by itself, but messages then stay in the staging queues until rmqctl delivers them.
  */
 function explainOutage(error: unknown): never {
   if (!(error instanceof MoveInProgressError)) throw error

@@ -65,10 +65,10 @@ export const autoDisableTapPrefix = 'rmqctl-trace-off-'
 export const tapPrefix = 'rmqctl-trace-'
 
 /**
- * Enables tracing in a virtual host if it is off and `mayEnable` is set.
+ * Makes sure that tracing is on in a virtual host, and enables it if `mayEnable` (--enable) is set.
  *
- * @returns the name prefix for the `TapQueue`: `autoDisableTapPrefix` if `mayEnable` is set and this or a concurrent
- *   `trace_tail --enable` turned tracing on, otherwise `tapPrefix`
+ * @returns the name prefix for the `TapQueue`, normally `tapPrefix`. It is `autoDisableTapPrefix` if tracing is to be
+ *   turned off afterwards: `mayEnable` is set, and this or a concurrent `trace_tail` has turned it on.
  * @throws ToolError (69) if tracing is off and `mayEnable` is not set
  */
 export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {

@@ -33,10 +33,11 @@ import {comparedFields, temporaryDeliveryLimit} from './definition.js'
 const maxQueuesPerPolicy = 100
 
 /**
- * Determines how to keep a replaced queue and its temporary queue from dropping requeued messages at a delivery limit.
+ * Plans how to keep a delivery limit from dropping messages while a queue is replaced. Moving messages to the temporary
+ * queue and back can requeue them, which counts towards the limit.
  *
- * @returns a policy that raises the limit, or the risk if none can. `mayDeadLetter` is set if the risk concerns only `queue`
- *   and not its temporary queue, so that the dropped messages may survive in a dead-letter queue.
+ * @returns a policy that raises the limit, or a risk of message loss if no policy can. `mayDeadLetter` is true if only
+ *   `queue` itself is at risk, so that its dead-letter queue may keep the dropped messages.
  */
 export function planReplacementLimits(
   queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
@@ -51,7 +52,10 @@ export function planReplacementLimits(
     : {...plan, mayDeadLetter: plan.risk !== undefined}
 }
 
-/** Whether an operator policy may lower the delivery limit of the temporary queue of a queue. */
+/**
+ * Whether an operator policy may lower the delivery limit of the temporary queue that holds the messages of queue
+ * `name` during its replacement.
+ */
 export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean {
   const tempQueue = {type: 'quorum', arguments: {'x-delivery-limit': temporaryDeliveryLimit}} as const
   const target = {queue: temporaryObjectName({kind: 'queue', name}), type: tempQueue.type}
