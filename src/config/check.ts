@@ -41,7 +41,7 @@ export interface ConfigFinding {
   status: 'ok' | 'warning' | 'failed'
   /** A sentence that describes the problem, or '' if `status` is `ok`. */
   message: string
-  /** Whether the setting's value would be invalid on every machine, as a wrong type would, but a missing file would not. */
+  /** Whether the value is invalid on every machine. True for a value of the wrong type; false for a missing file. */
   isMalformed?: boolean
   /** The keys of the profile that exclude each other, such as `password` and `token`, if that is the problem. */
   contradictingKeys?: string[]

@@ -74,8 +74,9 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
 }
 
 /**
- * Returns the source of settings that says where the broker is, if any. --ssh or RMQCTL_SSH without a URL counts too,
- * because it selects the broker on the SSH host. That broker must not get the credentials of a profile.
+ * Returns the source of settings (flags, environment or profile) that gives the broker's address, if any. --ssh or
+ * RMQCTL_SSH without a URL counts as an address: it selects the broker on the SSH host. This keeps a profile's
+ * credentials from being sent to that broker.
  */
 function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | undefined {
   const targetLayer = layers.find(namesCluster)
@@ -101,9 +102,9 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Rejects an overriding tunnel, such as --ssh on top of a profile, that would send the credentials of the profile or the
- * environment to another broker. That can happen with a loopback URL or a Kubernetes Service, which mean a different broker
- * behind each tunnel. Adding a tunnel is allowed if the address comes from environment variables that set none.
+ * Checks that overriding the tunnel does not send configured credentials to the wrong broker. For example, if a profile
+ * has a `localhost` URL, adding `--ssh mq2` would send its password to the broker on mq2. Only local addresses and
+ * Kubernetes Services are affected. If environment variables set the address but no tunnel, a tunnel may be added.
  */
 function assertSameBroker(layers: readonly SettingsLayer[]): void {
   const owner = layers.find(hasAddress)
@@ -122,9 +123,9 @@ function assertSameBroker(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Checks that the tunnel for API requests and the `via` command for CLI tools lead to the same broker. They may not if, for
- * example, --ssh overrides the `ssh` of a profile that also sets `via`. The flag --via is always accepted. RMQCTL_VIA is
- * assumed to match the tunnel set in the environment or the default profile.
+ * Checks that API requests and the `via` command reach the same broker. For example, if a profile sets both `ssh` and
+ * `via`, --ssh redirects the requests while `via` still reaches the profile's broker. The flag --via is always
+ * accepted. RMQCTL_VIA is assumed to match the tunnel set in the environment or the default profile.
  */
 function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')
@@ -163,8 +164,8 @@ function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
 }
 
 /**
- * Returns the management API URLs to use: those of the first source of settings that has any, or else that of a Kubernetes
- * Service, or else a URL derived from the host of --node, or else the default URL.
+ * Returns the management API URLs. In order of precedence, they come from the `url` setting, the Kubernetes Service,
+ * the host in --node, or the default URL.
  *
  * @throws ConfigError (78) if a profile sets `via` or `node` but no URL, while a source with lower precedence sets an
  *   address. The profile does not inherit that address, which may be another cluster's.

@@ -19,9 +19,10 @@ export function compileBytePattern(pattern: string, budget?: MatchBudget): (name
 }
 
 /**
- * Compiles PCRE patterns to match the UTF-8 bytes of a name, as the broker does. `match(name)(index)` on the result tells
- * whether the pattern at `index` matches. It is `undefined` if the pattern has no JavaScript equivalent, or exceeds the
- * time limit that all the patterns share.
+ * Compiles PCRE patterns to match the UTF-8 bytes of a name, as the broker does.
+ *
+ * @returns a function `match`, where `match('orders')(0)` tells whether `patterns[0]` matches `orders`. The answer is
+ *   `undefined` if the pattern has no JavaScript equivalent, or if the time limit shared by all patterns is exceeded.
  */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
   const compiled = new PatternSet(patterns.map(tryCompile))

@@ -37,9 +37,9 @@ export interface ExchangeTopology {
 }
 
 /**
- * Lists the possible names of a queue's lasting exchange, through which rmqctl delivers messages to it: preferably
- * `QUEUE.rmqctl`, if the broker allows that, and else a name with a hash. Both start like the queue's name, so that a
- * permission for that prefix covers them.
+ * Lists the possible names of the exchange through which rmqctl delivers messages to `queue`, best first:
+ * `QUEUE.rmqctl`, unless the broker would reject that name, and `QUEUE.HASH.rmqctl`, which shortens a long queue name.
+ * Both start like the queue's name, so that a permission for that prefix covers them.
  */
 export function listLastingNames(queue: string): [string, ...string[]] {
   const preferred = `${queue}${lastingSuffix}`
@@ -68,9 +68,9 @@ export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): S
 }
 
 /**
- * Returns a function that chooses the exchange through which rmqctl delivers to a queue, such as `orders.rmqctl`: an
- * existing one that is bound to nothing else, or else a name that is free. Its result is `undefined` if other exchanges have
- * taken every name from `listLastingNames`.
+ * Returns a function that maps a queue to the exchange through which rmqctl delivers to it: `orders` to
+ * `orders.rmqctl`, for example. Among the names from `listLastingNames`, it prefers an existing rmqctl exchange that
+ * routes nowhere else, and then an unused name. It returns `undefined` if other exchanges have taken all the names.
  */
 export function createLastingChooser({exchanges, bindings}: ExchangeTopology): (queue: string) => string | undefined {
   const exchangesByName = new Map(exchanges.map((exchange) => [exchange.name, exchange]))

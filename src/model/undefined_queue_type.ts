@@ -8,9 +8,9 @@ export const hasUndefinedQueueType = (args: Json | undefined): boolean =>
   isObject(args) && args['x-queue-type'] === 'undefined'
 
 /**
- * Whether a virtual host, from the API or an export, stores the string `undefined` as its default queue type. Only
- * `metadata` is read, because the top-level field has that value even if nothing is stored. On RabbitMQ 4.0, `metadata` has
- * the same flaw, so the result may be a false positive.
+ * Whether the default queue type of a virtual host, from the API or an export, is set to the literal string
+ * `undefined`. It reads `metadata.default_queue_type`, because the top-level `default_queue_type` also shows that
+ * string if no type is set. RabbitMQ 4.0 does so in `metadata` too, which can cause a false positive.
  */
 export const hasUndefinedDefaultType = ({metadata}: {metadata?: unknown}): boolean =>
   isObject(metadata) && metadata.default_queue_type === 'undefined'

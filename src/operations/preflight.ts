@@ -36,8 +36,8 @@ export interface Requirements {
   features?: readonly FeatureName[]
   tag?: AccessLevel
   /**
-   * The resource permissions that the operation needs. Checked only for internal administrators, because the API does
-   * not reveal the permissions of other users.
+   * The permissions on queues and exchanges that the operation needs. They are checked only if rmqctl logs in as an
+   * administrator from the broker's internal user database. Other users cannot read their permissions through the API.
    */
   permissions?: readonly ResourceAccess[]
   /** The virtual hosts that the operation creates and then fills. */
@@ -115,8 +115,8 @@ async function findUnmet(client: HttpClient, requirements: Requirements, selecte
 }
 
 /**
- * For how many more seconds the OAuth 2 access token must be valid for an operation to start. `long` applies if it publishes
- * messages or blocks users. The values are low, because many providers issue tokens for only five minutes.
+ * The minimum remaining lifetime, in seconds, of the OAuth 2 access token when an operation starts. `long` is for
+ * operations that publish messages or block users. Both are low, because many tokens last only five minutes.
  */
 const minTokenValidity = {default: 30, long: 120}
 

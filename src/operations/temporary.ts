@@ -58,7 +58,10 @@ export const generateMoveName = ({vhost, name}: {vhost: string; name: string}): 
 export const toMoveNamePattern = ({vhost, name}: {vhost: string; name: string}): RegExp =>
   new RegExp(`^${prefix}move-[0-9a-z]+-[0-9a-f]{8}-${hashQueue(vhost, name)}\\b`)
 
-/** Whether a policy is a temporary policy of a message move, and no shovel for the same source queue exists. */
+/**
+ * Whether a policy was created temporarily to move messages out of a queue, and none of `shovels` belongs to a move
+ * from that queue.
+ */
 export function isUnusedMovePolicy(
   policy: {vhost: string; name: string},
   shovels: readonly {vhost?: string; name: string}[],

@@ -29,8 +29,10 @@ export class Shutdown {
   readonly #parent: Shutdown | undefined
 
   /**
-   * @param parent the `Shutdown` of the command that runs this one, such as a batch. `addHook` passes its hooks to `parent`.
-   *   A nested command has its own `signal`, so that interrupting a batch lets its current line finish.
+   * Creates the shutdown handling of one command.
+   *
+   * @param parent the `Shutdown` of the enclosing command, such as `batch`. Hooks are registered there. The abort
+   *   `signal` is not shared, so that interrupting a batch lets its current line finish.
    */
   constructor(parent?: Shutdown) {
     this.#parent = parent

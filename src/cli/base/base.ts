@@ -61,8 +61,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Whether all arguments and flags after the command's name belong to another command, as with `await`. */
   static wrapsCommand = false
   /**
-   * Whether the command runs despite --dry-run, because its exit code is its result, and skipping it would look like
-   * success.
+   * Whether the command runs even with --dry-run. Set it for a check whose result is its exit code: a skipped check
+   * would exit with 0, and so seem to have passed.
    */
   static ignoresDryRun = false
   /** Whether the command is a health check that implements `--formatter nagios`, with `printer.printCheck`. */

@@ -15,8 +15,8 @@ import type {DocPage} from '../parser/doc_pages.js'
 const pipeWidth = 80
 const maxWidth = 120
 /**
- * The longest cell that counts as short, such as `yes` or `3.13.7`. If a table is too wide and has only short cells, those
- * of a row are joined instead of getting a line each.
+ * The most characters in a short table cell, such as `yes` or `3.13.7`. A table that is too wide is normally printed
+ * with one line per cell. If all cells after the first column are short, they share a line instead: `A: yes; B: no`.
  */
 const maxMatrixCellLength = 12
 

@@ -21,7 +21,10 @@ export interface CommandClass extends Omit<Command.Class, 'prototype'> {
   columns?: object
   viaReason?: string
   effect: Effect
-  /** For a command whose effect is `write`: whether it only reads with these options. */
+  /**
+   * Whether these options make a `write` command read-only, as `--method GET` does. It then runs despite
+   * RMQCTL_DRY_RUN.
+   */
   readsOnly?: (options: Options) => boolean
   singleClusterReason?: string | undefined
   writesFile?: boolean

@@ -10,7 +10,11 @@ export const repeatable = (options: {helpValue: string; summary: string; exclusi
 export const extensionFlags = <F extends FlagInput>(flags: F): F =>
   inHelpGroup(extensionHelpGroup, mapValues(flags, (flag): object => ({...flag, isExtension: true})) as F)
 
-/** Whether `extensionFlags` has marked a flag. oclif's manifest lacks the mark, so pass a flag of the command's class. */
+/**
+ * Whether a flag exists only in rmqctl, as marked by `extensionFlags`.
+ *
+ * @param flag the definition from the command's class. The copy in oclif's manifest lacks the mark.
+ */
 const isExtensionFlag = (flag: object = {}): boolean => 'isExtension' in flag
 
 /** The `helpGroup` of the flags that the help omits in compatibility mode. */

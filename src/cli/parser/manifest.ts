@@ -61,7 +61,7 @@ function toCommand(loadable: OclifCommand.Loadable, topic: string, name: string)
 
 /** The result of looking up the command that a command line begins with. */
 export interface Lookup {
-  /** The topic that the first argument names, or else that of the tool. */
+  /** The command's topic: `diagnostics` for both `rmqctl diagnostics status` and `rabbitmq-diagnostics status`. */
   topic: string
   /** The name of the command, also if there is no such command; '' if there are no more arguments. */
   name: string

@@ -93,8 +93,10 @@ const omitsVhost = ({command, options}: Invocation) =>
   command?.entry.flags.vhost !== undefined && !options.has('vhost') && !options.has('all-vhosts')
 
 /**
- * Prints a `ToolError` with its secrets redacted, since the broker echoes rejected values such as a URI with its password.
- * Each line is escaped, unless the text may be JSON or YAML, or must match that of rabbitmqctl.
+ * Prints a `ToolError`. Secrets are redacted, since the broker echoes rejected values such as a URI with its password.
+ * Control characters are escaped, except in text that may be JSON or YAML, or that must match rabbitmqctl's output.
+ *
+ * @param isExtension whether the failed command exists only in rmqctl
  */
 function printToolError(io: Io, error: ToolError, isExtension: boolean): void {
   const lines = error.lines.map((line) => redactSecrets(line))

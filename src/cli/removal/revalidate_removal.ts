@@ -20,8 +20,9 @@ export interface RemovalTargets<R> {
    */
   listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
   /**
-   * Returns the group of an object, such as its queue type. Objects are removed group by group, and each call of `listNamed`
-   * covers one group. If `listNamed` cannot read a group, only that group needs the slower `list`.
+   * Returns a key, such as the queue type, by which a bulk removal groups the objects. Each call of `listNamed` gets
+   * the names of one group only. A group that `listNamed` cannot read then does not force the others to use the slower
+   * `list`.
    */
   groupOf?(item: R): string
   /**
@@ -31,7 +32,9 @@ export interface RemovalTargets<R> {
    * @throws RemovalSkipped if the object no longer qualifies, and is kept
    */
   remove(item: R, client: HttpClient): Promise<unknown>
-  /** Whether a bulk removal skips the object even if --match and --where select it, as it does an exclusive queue. */
+  /**
+   * Whether a bulk removal must skip the object even if --match and --where select it. Exclusive queues are an example.
+   */
   isProtected?(item: R): boolean
   /** Describes the data that removing these objects would destroy, such as `2 of them hold 30 messages.` */
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
@@ -93,15 +96,20 @@ interface SnapshotSource<R> {
   isByName: boolean
 }
 
-/** How old a `SelectionSnapshot` may be, counted from its `takenAt`, when an object is removed on the strength of it. */
+/**
+ * The maximum age of the listing (`SelectionSnapshot`) that a bulk removal relies on to decide that an object still
+ * matches --match and --where. The age counts from the start of the listing.
+ */
 const maxSnapshotAgeMs = 2000
 /** The least time that a bulk removal spends on removing objects before it lists them again. */
 const minRoundMs = 500
 
 /**
- * Removes the objects of `initial.selected` in rounds, and lists the objects again between rounds. An object that no longer
- * matches --match and --where is skipped. One that no longer exists counts as removed. If a full listing takes so long that
- * it is outdated on arrival (`isSlow`), each round instead reads by name the few objects that it is about to remove.
+ * Removes the objects in `initial.selected`, checking as it goes that they still match --match and --where. An object
+ * that no longer matches is skipped. One that no longer exists counts as removed.
+ *
+ * It works in rounds, and lists all objects again between rounds. If that takes too long (see `isSlow`), each round
+ * instead fetches only the few objects that it is about to remove.
  */
 export async function removeWithRevalidation<R>(
   client: HttpClient,
@@ -114,7 +122,9 @@ export async function removeWithRevalidation<R>(
   const outcomes: RemovalOutcome[] = []
   let snapshot = (await targets.settle?.()) ? await source.take() : initial
   let hasBeenSlow = false
-  /** The names of the next objects to remove, if only they are read again; `undefined` if all objects are listed again. */
+  /**
+   * The names of the objects that `refresh` reads for the current round of removals; `undefined` to list all objects.
+   */
   let scope: string[] | undefined
   const refresh = async () => {
     snapshot = await source.take(scope)
@@ -154,9 +164,11 @@ export async function removeWithRevalidation<R>(
 const isSlow = (ageMs: number) => ageMs + minRoundMs > maxSnapshotAgeMs
 
 /**
- * Returns how long to remove objects before listing them again: as long as the last listing took (`ageMs`), so that listing
- * does not take most of the time, and at least `minRoundMs`. Unless the listing `isSlow`, the result is capped so that the
- * listing gets no older than `maxSnapshotAgeMs`.
+ * Returns how long a bulk removal keeps removing objects before it lists them again. Such a round lasts as long as the
+ * last listing took, so that listing does not dominate the run time, and at least `minRoundMs`. It ends earlier if the
+ * listing would get older than `maxSnapshotAgeMs`. That cap does not apply to a slow listing (see `isSlow`).
+ *
+ * @param ageMs the time since the last listing began
  */
 function getRoundMs(ageMs: number): number {
   if (isSlow(ageMs)) return ageMs

@@ -66,9 +66,9 @@ function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[])
 }
 
 /**
- * Estimates how long a refresh of `top` has kept the broker busy: `tookMs` minus `latencyMs` for each consecutive round
- * trip. It assumes two round trips for the lists, plus one request per queue (two per classic queue), `concurrency` at a
- * time.
+ * Estimates the broker's processing time for a refresh of `top`, by subtracting network latency from its duration
+ * (`tookMs`). Each round trip costs `latencyMs`. The lists take two round trips. Each queue then takes one request, or
+ * two if it is classic, and `concurrency` such requests count as one round trip.
  */
 export function subtractLatency(tookMs: number, latencyMs: number, queues: readonly Pick<MonitoredQueue, 'type'>[]) {
   const requestCount = queues.length + queues.filter(({type}) => type === 'classic').length

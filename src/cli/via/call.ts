@@ -168,12 +168,13 @@ interface CommandLineOptions {
   /** Whether the node's CLI tool needs rmqctl's standard input, for example to read a password. */
   readsStdin: boolean
   /**
-   * Extra flags by which the program of --via, if it turns out to be rmqctl again, detects the loop; see `listMarkerFlags`.
+   * Flags to add to the command line to prevent an endless loop. If the `rabbitmqctl` that --via starts is really
+   * rmqctl, they tell it that another rmqctl has called it. See `listMarkerFlags`.
    */
   markers: readonly string[]
   /**
-   * Whether rmqctl was called through a symlink such as `rabbitmqctl`, and passes the call on to the real tool on this
-   * machine. Secrets may then stay in argv, where the caller has already put them.
+   * Whether rmqctl was called through a symlink such as `rabbitmqctl`, and forwards the call to the real tool on this
+   * machine. Secrets may then be passed as arguments, since the original call already shows them in the process list.
    */
   isScriptsOwnCall: boolean
 }

@@ -15,20 +15,21 @@ const denialTexts = {
 }
 
 /**
- * Runs a command with the node's CLI tool (--via): from the start, or as a fallback when the management API lacks a
- * feature, is unreachable, or denies a script the access that rabbitmqctl has.
+ * Runs a command with one of RabbitMQ's own CLI tools, such as rabbitmqctl, reached through --via. Some commands use
+ * the tool from the start. Others fall back to it if the management API lacks a feature, is unreachable or, in
+ * compatibility mode, denies access.
  */
 export class NodeTool {
   /**
-   * The command's connection to the management API, if the node's CLI tool may run the command when the API cannot.
-   * `undefined` disables that fallback.
+   * The command's management API connection. Setting it enables the fallback to the node's CLI tool when the API cannot
+   * serve the command.
    */
   fallbackFor: Connection | undefined
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
   /**
-   * Whether the request of `assertApiResponds` has succeeded. From then on, the command may have consumed stdin, so a CLI
-   * tool that needs stdin can no longer take over after a denial of access.
+   * Whether the management API has answered the test request of `assertApiResponds`. The command may have read stdin
+   * since then. So if the API later denies access, rmqctl cannot fall back to a CLI tool that needs that input.
    */
   #hasResponded = false
   #servingNode: string | undefined
@@ -41,17 +42,17 @@ export class NodeTool {
   }
 
   /**
-   * Whether --via, RMQCTL_VIA or the profile sets `via`. Only then does `prefer` use the node's CLI tool for a command that
-   * the API can partly serve. --kubernetes alone does not count, since many users lack the permission for `kubectl exec`.
+   * Whether the user has configured how to reach the node's CLI tool, with --via, RMQCTL_VIA or a profile's `via`. If
+   * not, `prefer` does nothing. --kubernetes alone does not count, since many users may not run `kubectl exec`.
    */
   get #hasVia(): boolean {
     return this.fallbackFor?.settings.via !== undefined
   }
 
   /**
-   * Whether the node's CLI tool may run the command after the API has denied access. This requires compatibility mode, and a
-   * `via` setting presumed to reach the same broker as the API URL (`belongsToUrl`). It keeps a rabbitmqctl script working
-   * after the script has changed the password or permissions of the user that rmqctl logs in as.
+   * Whether to fall back to the node's CLI tool if the management API denies access. This keeps a rabbitmqctl script
+   * working after it has changed the password or permissions of rmqctl's own user. True only in compatibility mode, and
+   * only if `via` is presumed to reach the same broker as the API URL.
    */
   get #mayBypassLogin(): boolean {
     return (
@@ -91,11 +92,11 @@ export class NodeTool {
   }
 
   /**
-   * Abandons the management API in favour of the node's CLI tool, if `via` is set and the tool can run the command.
-   * Otherwise it returns, and the command continues over HTTP.
+   * Hands the command to the node's CLI tool, if `via` is set and the tool can run it. Otherwise does nothing, and the
+   * command continues over HTTP.
    *
    * @param limitation what the management API lacks, such as `cannot force a deletion`
-   * @throws MissingFromApi, upon which `takeOverAfter` runs the tool
+   * @throws MissingFromApi to hand the command over. The error is passed to `takeOverAfter`, which runs the tool.
    */
   async prefer(limitation: string): Promise<void> {
     if (!this.#hasVia) return
@@ -152,10 +153,10 @@ export class NodeTool {
   }
 
   /**
-   * Describes how the API has denied access, as the reason for falling back to the node's CLI tool.
+   * Returns the reason to fall back to the node's CLI tool if `error` means that the management API has denied access.
    *
-   * @returns `undefined` to rule out the fallback: if `error` is not a denial of access, if `#mayBypassLogin` is false, or
-   *   if the tool needs standard input that rmqctl may already have read
+   * @returns `undefined` for any other error. Also `undefined` if the fallback is not allowed (see `#mayBypassLogin`),
+   *   or if the tool needs standard input that rmqctl may already have read.
    */
   async #describeDenial(error: unknown): Promise<string | undefined> {
     if (!this.#mayBypassLogin || !this.fallbackFor?.isOpen) return undefined

@@ -65,7 +65,7 @@ function parseCondition(text: string, columns: Columns<never>): Condition {
   }
 }
 
-/** Returns the reason why a cell without a value fails a comparison, even one such as `consumers!=0`. */
+/** Returns the message for a condition that fails because its column has no value. Even `consumers!=0` fails then. */
 const describeUnknownValue = (column: string) => `${column} is empty, or not known yet`
 
 function createPatternCondition(column: string, pattern: string): Condition {

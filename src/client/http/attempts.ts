@@ -5,8 +5,8 @@ import type {Guard} from './guards.js'
 import {isFailedLogin, type RequestAttempt} from './response.js'
 
 /**
- * A check that runs before each write of a client (see `HttpClient.withGuard`), and the first write that it has let
- * through.
+ * A precondition check that runs before each write request (see `HttpClient.withGuard`), with a record of whether a
+ * write has passed it yet.
  */
 export interface GuardState {
   guard: Guard
@@ -22,8 +22,8 @@ interface AttemptOptions {
   /** The precondition checks, such as that a queue is still empty, to run in order before each attempt to send a write. */
   guards?: readonly GuardState[] | undefined
   /**
-   * `ChangeTracker.inFlight`, in which the write is kept while the broker may be applying it, so that an interrupted command
-   * can report it.
+   * The write requests that the broker may be applying right now (`ChangeTracker.inFlight`). If the command is
+   * interrupted, it reports their outcome as unknown.
    */
   inFlight?: Set<HttpRequest>
 }

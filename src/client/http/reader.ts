@@ -77,9 +77,9 @@ export class Reader {
   }
 
   /**
-   * Waits for the management statistics to refresh (`wait_for_statistics`), but only if another request has begun that wait.
+   * If a concurrent request has begun to wait for fresh statistics (`wait_for_statistics`), waits along with it.
    *
-   * @returns whether there was a wait. If so, a response from before the wait is stale.
+   * @returns whether there was such a wait. If so, the caller's response may be stale, and must be fetched again.
    */
   async #joinParallelWait(wait: StatisticsWait): Promise<boolean> {
     return wait.hasStarted && (wait.isOver || this.#client.awaitStatistics())

@@ -8,9 +8,9 @@ interface Client {
 }
 
 /**
- * The margin in the delay that `repeatAfterDelay` tolerates between a precondition check and its write behind a rate
- * limiter. If retries delay the check itself by 2 s, a delay of 3.5 s is tolerated before the check is repeated. The margin
- * covers one `Retry-After: 1`.
+ * The extra retry delay that `repeatAfterDelay` allows a rate-limited write before it checks the write's precondition
+ * again. It is added to the delay of the check itself: if retries delay the check by 2 s, 3.5 s are allowed in total.
+ * The value is enough for one `Retry-After: 1`.
  */
 const minToleranceMs = 1500
 
@@ -21,13 +21,12 @@ const minToleranceMs = 1500
 const maxToleranceMs = 15_000
 
 /**
- * Creates a guard (see `HttpClient.withGuard`) for writes whose precondition can change at any time, such as a queue being
- * empty. The guard makes the client repeat `check` if any request has waited for a retry since the check began. One repeated
- * `check` serves all concurrent writes.
+ * Creates a guard (see `HttpClient.withGuard`) that keeps a write from relying on an outdated check, such as that a
+ * queue is empty. If any request has waited for a retry since `check` began, `check` runs again before the write is
+ * sent. Concurrent writes share that run.
  *
- * A rate limiter may delay every repetition too, so that the write would never be sent. Once that happens, the guard
- * tolerates some delay. It measures how long retries delayed each of the last two repetitions, and allows the shorter time
- * plus 1.5 seconds, but at most 15 seconds.
+ * Behind a rate limiter, every run of `check` may be delayed too, and the write would never be sent. The guard then
+ * accepts some retry delay: the smaller delay of the last two runs plus 1.5 seconds, up to 15 seconds.
  *
  * @param check throws if the precondition no longer holds. It must not itself send a write guarded by `repeatAfterDelay`.
  * @param checkedAt when the caller began to check, as returned by `clock.now()`

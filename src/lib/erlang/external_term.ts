@@ -1,10 +1,11 @@
 import {Atom, atomName, Bytes, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
 
-/**
- * The version byte of Erlang's external term format. `encodeTerm` writes only the newer of the type tags in `tags`, such as
- * `newFloat` instead of `float`; the others are needed to read terms from older Erlang versions.
- */
+/** The first byte of any data in Erlang's external term format. */
 const formatVersion = 131
+/**
+ * The byte that identifies the type of an encoded term. Outdated tags, such as `float` (replaced by `newFloat`), are
+ * never written, but are needed to read terms from older Erlang versions.
+ */
 const tags = {
   newFloat: 70,
   smallInteger: 97,

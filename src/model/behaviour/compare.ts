@@ -35,8 +35,9 @@ export const compareBehaviour = (
 ]
 
 /**
- * Predicts the behaviour changes and the effective settings of a replaced queue. A side effect that breaks clients needs
- * `--ignore-clients`. A change that the definitions ask for, such as a new `max-length`, is at most a notice.
+ * Predicts how a queue behaves differently once it is replaced, and which settings then apply to it. Changes that the
+ * user has asked for, such as a new `max-length`, are omitted or downgraded to notices. Thus only side effects can
+ * require `--ignore-clients`.
  */
 export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
   const [before, after] = args
@@ -50,9 +51,10 @@ export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
 }
 
 /**
- * Lists the behaviour changes that the user's definitions ask for, by `BehaviourChange.feature`. These are the changed
- * settings that are not a side effect of a new queue type, plus `declaration` if the type stays. `delivery-limit` is always
- * listed, because any queue created from the definitions would get the same limit.
+ * Lists the features (`BehaviourChange.feature`) whose changes count as intended by the user when a queue is replaced:
+ * - each changed setting, unless the change is a side effect of a new queue type
+ * - `declaration`, if the queue type stays the same
+ * - always `delivery-limit`, because any queue created from the user's definitions would get the same limit
  */
 function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
   const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
@@ -105,8 +107,8 @@ function describePriorities({queue, rules: {version}}: QueueState): string {
 }
 
 /**
- * The settings that need no warning that they may not work with a new queue type. Each either works in both classic and
- * quorum queues, or is already reported by `compareSettings` when it stops working.
+ * The settings for which rmqctl knows the effect of changing the queue type. Each either works in both classic and
+ * quorum queues, or is reported by `compareSettings` when it stops working. `listUnknownSettings` warns of the others.
  */
 const knownSettings = new Set<string>([
   ...retentionLimits,

@@ -87,10 +87,7 @@ export interface Risk extends RiskObject {
   remedy?: string
   /** A queue that the dead-letter or alternate exchange routes to before the change, but not after it. */
   lostTarget?: string | undefined
-  /**
-   * An example of a routing key that the dead-letter or alternate exchange routes to a queue before the change, but may not
-   * after it.
-   */
+  /** An example of a routing key that the operation may make unroutable at the dead-letter or alternate exchange. */
   routingKey?: string | undefined
   /**
    * The last known number of messages in the queue, or `'unknown'` if there is no count or the broker reports a 0 that may

@@ -32,11 +32,12 @@ export async function listShovelUsers(oldClient: HttpClient): Promise<string[]> 
 export const isUserOf = (username: string, vhost: string): boolean => username.startsWith(toVhostPrefix(vhost))
 
 /**
- * Returns the credentials with which the migration shovels of a virtual host log in to the old cluster. Reuses a generated
- * user whose password is among `storedPasswords`, and otherwise creates one.
+ * Returns the credentials with which the migration shovels of a virtual host log in to the old cluster. Reuses the user
+ * that rmqctl generated for them earlier, or creates one.
  *
- * @param storedPasswords the passwords in the URIs of the existing shovels. Any policymaker can alter them, so one is reused
- *   only if its hash is in the name of a generated user.
+ * @param storedPasswords the passwords in the URIs of the existing shovels. They are not trusted, since any policymaker
+ *   can edit a shovel. A generated user's name contains the hash of its password, and only a matching password is
+ *   reused.
  */
 export async function ensureShovelUser(
   oldClient: HttpClient,

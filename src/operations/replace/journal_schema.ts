@@ -9,8 +9,8 @@ type Value = Json | undefined
 export const isJournalName = (name: string): boolean => /^[\w-]{1,64}$/.test(name)
 
 /**
- * Whether an object has no fields but the given ones. Journals are checked with it, since a field from another rmqctl
- * version may record work that this version would skip when it resumes them.
+ * Whether an object has no fields other than `fields`. It is used to reject journals with unknown fields: another
+ * rmqctl version may have recorded unfinished work in them, which this version would skip.
  */
 export const hasOnlyFields = (object: object, fields: readonly string[]): boolean =>
   Object.keys(object).every((field) => fields.includes(field))

@@ -105,8 +105,8 @@ export class ReplacementRun {
   }
 
   /**
-   * Takes over an interrupted replacement once its lock (`Lease`) has expired, and executes `work`. Resets `allowsLoss` and
-   * `discardsIfUnavailable` from the journal, since consent to message loss must come from the current command.
+   * Takes over an interrupted replacement once its lock (`Lease`) has expired, and runs `work`. Consent to message loss
+   * is not inherited from the interrupted command: `allowsLoss` and `discardsIfUnavailable` are set to false.
    *
    * @returns `undefined` if another process has finished the replacement in the meantime
    * @throws ToolError (75) if the replacement is still active after a timeout, or if its journal has changed since
@@ -167,9 +167,9 @@ export class ReplacementRun {
     })
 
   /**
-   * Writes a journal without queues or exchanges, which is valid without a checksum. Call it before creating or deleting the
-   * user or policy that stores the checksum. That object has the journal's name, so a later command can find it if rmqctl is
-   * killed.
+   * Writes a placeholder journal, which lists no queues or exchanges and so needs no checksum. A journal's checksum is
+   * stored in a user or policy named after the journal. Call this before creating or deleting that user or policy: if
+   * rmqctl is killed, the placeholder lets a later command find it.
    */
   #writeEmptyJournal = () => this.#write({vhost: this.journal.vhost, items: [], blockedUsers: []})
 
@@ -250,9 +250,9 @@ async function listConflicts(client: HttpClient, {name, journal}: StoredJournal)
 }
 
 /**
- * Whether a journal matches its stored checksum, and so is not forged. A journal of unknown format cannot be compared. It
- * counts as genuine if any checksum is stored in a RabbitMQ user of the same name (see `checksumStoreOf`), which only an
- * administrator can create.
+ * Whether a journal matches its stored checksum, and so is not forged. For a journal in an unknown format, the checksum
+ * only has to exist, in a RabbitMQ user named after the journal (see `checksumStoreOf`). That is enough because only an
+ * administrator can create users.
  */
 async function isGenuine(client: HttpClient, stored: StoredJournal): Promise<boolean> {
   if (stored.hasUnknownFormat) return (await createUserStore(client, stored.name).read()).length > 0

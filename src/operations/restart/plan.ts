@@ -102,8 +102,8 @@ export interface RestartPlan {
 }
 
 /**
- * How long an interrupted restart can be resumed. After that, the same command restarts all nodes, as it is probably meant
- * for a new patch.
+ * How long after its start an interrupted rolling restart can be resumed. Running the same command later starts again
+ * with all nodes, since the user probably intends a new restart.
  */
 const maxResumeAgeMs = 24 * 3_600_000
 
@@ -160,9 +160,9 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
 }
 
 /**
- * Returns the `Progress` with which a rolling restart starts. It resumes the latest interrupted restart if that has the same
- * --exec and --upgrade-to, and began within `maxResumeAgeMs`. Otherwise all nodes are restarted, beginning with any that the
- * interrupted restart left out of service.
+ * Returns the initial progress of a rolling restart, such as which nodes are already done. The progress of the latest
+ * interrupted restart is reused if it had the same --exec and --upgrade-to, and is newer than `maxResumeAgeMs`.
+ * Otherwise no node counts as done, and a node that was left out of service is restarted first.
  */
 function resumeProgress(
   interrupted: readonly StoredRestartJournal[],
@@ -205,8 +205,10 @@ async function planNode(
 }
 
 /**
- * Fetches all queues. If `isNeeded` is set and a classic queue's statistics may be outdated, waits for new ones and fetches
- * again, since only the statistics reveal the transient messages that a restart would lose.
+ * Fetches all queues with their statistics, which show the transient messages that a restart would lose.
+ *
+ * @param isNeeded whether the statistics must be current. If so, and those of a classic queue may be outdated, it waits
+ *   for a refresh and fetches the queues again.
  */
 async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<ObservedQueue[]> {
   const queues = await fetchObservedQueues(client)

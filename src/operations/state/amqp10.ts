@@ -8,9 +8,9 @@ const consequence =
   'the broker converts their messages to AMQP 0-9-1 for rmqctl, which drops subject, to and other properties, and changes the types of IDs'
 
 /**
- * Returns warnings, without full stops, that AMQP 1.0 messages lose properties when rmqctl moves or gets them over AMQP
- * 0-9-1: `GET /api[/vhosts/{vhost}]/connections`. The API does not report the protocol of a message, only those of the
- * clients. If it does not report those either, the warning says so.
+ * Returns a warning, without a full stop, for each virtual host with AMQP 1.0 clients:
+ * `GET /api[/vhosts/{vhost}]/connections`. Their messages lose properties when rmqctl moves or gets them over AMQP
+ * 0-9-1. If the API does not show the clients' protocols, returns a single warning that says so.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param newest the cluster with the highest version that the clients will publish to, such as the new cluster of a

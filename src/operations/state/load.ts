@@ -33,20 +33,22 @@ export interface Needs {
    */
   declaredQueues?: readonly QueueDefinition[]
   /**
-   * A listing of all queues with `recordFields`, to reuse if the caller has just fetched one. Their counts are then
-   * unknown.
+   * All queues of the virtual host, if the caller has just listed them with `recordFields`. This saves `loadVhost` a
+   * request, but leaves the message counts unknown.
    */
   listedQueues?: readonly Queue[] | undefined
 }
 
-/** The queue fields of a `VhostState` that the broker can list without querying each queue. */
+/**
+ * The API fields with a queue's definition and policy. They are cheap to list, as the broker need not query each queue.
+ */
 export const recordFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
 const queueFields = [...recordFields, 'messages']
 
 /**
- * Reads the policies of a virtual host and the objects that `needs` names, with the dead-letter routes and consumer counts
- * that decide whether they keep messages. Nothing is cached: load again after a write. See `measureRisks` for the counts
- * that take seconds to get.
+ * Loads the state needed to check a virtual host for message loss: its policies, the queues and exchanges in `needs`,
+ * and their dead-letter routes and consumer counts. It does not wait for lagging message counts or sizes;
+ * `measureRisks` does. Nothing is cached, so call it again after a write.
  *
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
@@ -172,7 +174,10 @@ async function countConsumers(client: HttpClient, vhost: string, name: string): 
   return queue?.consumers ?? 'unknown'
 }
 
-/** Marks the quorum queues that have lost quorum to nodes in maintenance mode, which a listing does not show. */
+/**
+ * Updates `state` to show which quorum queues have lost quorum because their members are on nodes in maintenance mode.
+ * An ordinary queue listing does not reveal that.
+ */
 async function withOutages(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(({type}) => type !== 'quorum') || (await nodes.areAllInService(client))) return state
   const records = new Map(state.facts.queues)

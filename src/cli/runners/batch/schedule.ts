@@ -8,8 +8,8 @@ export interface Schedule {
 }
 
 /**
- * Starts the lines of a batch in order, and waits until they have ended. A line does not start while an earlier one runs
- * with which it `isConflicting`.
+ * Starts the lines of a batch in order, up to `parallel` at a time, and waits until all have ended. A line that
+ * conflicts with a running line (see `isConflicting`) waits for that line to end.
  */
 export async function runAll<J extends {access: LineAccess}>(
   jobs: readonly J[],

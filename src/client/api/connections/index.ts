@@ -132,9 +132,9 @@ interface ConnectionRequest {
 const hasStatisticsFields = (fields: string[]) => selectFields('connections', fields, 'tracking').length < fields.length
 
 /**
- * Lists the open connections, and waits about five seconds for the first statistics of new ones. If the caller needs only
- * the protocol of a new connection and the listener's port implies it, as 1883 implies MQTT, the connection gets an
- * `inferredProtocol` without a wait.
+ * Lists the open connections. The API omits details of a new connection, such as its protocol, until its first
+ * statistics arrive, so this waits about five seconds for them. It does not wait if only the protocol is needed and the
+ * port implies it, as 1883 implies MQTT. It then sets `inferredProtocol` instead.
  */
 async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
   const {fields, vhost, protocol, needsStatistics, needsState} = request

@@ -5,10 +5,12 @@ import {grantTimeoutMs, isFullAccess} from './creators.js'
 import {find, list} from './index.js'
 
 /**
- * Waits up to five seconds while another rmqctl process may be creating one of the virtual hosts: `GET /api/vhosts/{name}`
- * and `GET /api/permissions/{vhost}/{user}`. The broker lists a virtual host while it is still starting, and grants its
- * creator all permissions only afterwards. The other rmqctl then revokes that grant. If both log in as `caller`, permissions
- * set for that user in the meantime would be lost.
+ * Waits up to five seconds for any other rmqctl process to finish creating one of `vhosts`. Polls
+ * `GET /api/vhosts/{name}` and `GET /api/permissions/{vhost}/{user}`.
+ *
+ * A new virtual host is listed before it has started. Once it has started, the broker grants its creator all
+ * permissions, and the rmqctl that created it revokes them. If that process also logs in as `caller`, these steps would
+ * erase any permissions that this process had just given to `caller`.
  */
 export async function waitForOtherCreators(
   client: HttpClient,

@@ -37,9 +37,9 @@ const electionDelayMs = 500
 const catchUpTimeoutMs = 60_000
 
 /**
- * Whether the serving node runs 4.3 or later, where the messages of rabbitmq-queues refer to Raft-based queues in general
- * instead of quorum queues: `GET /api/overview`. The API still changes the replicas of quorum queues only, as open source
- * RabbitMQ has no other such type.
+ * Whether the serving node runs 4.3 or later: `GET /api/overview`. From that version on, rabbitmq-queues words its
+ * output for any Raft-based queue type, as in "queues" instead of "quorum queues". The API still changes only the
+ * replicas of quorum queues.
  */
 export const supportsAllRaftTypes = (client: HttpClient): Promise<boolean> => nodeSupports(client, 'raftQueueTypes')
 

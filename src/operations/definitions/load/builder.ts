@@ -89,9 +89,9 @@ export class DesiredStateBuilder {
   }
 
   /**
-   * Lets `--prune` delete objects of a type, such as queues, in virtual hosts for which the document's list has no entry.
-   * With `rmqctl.covers_vhosts`, this applies to every virtual host that the document lists. Otherwise, an empty list such
-   * as `queues: []` applies to the virtual host named by `--vhost` or `rmqctl.vhost`.
+   * Records where `--prune` may delete objects of `category` even though the document defines none there. For example,
+   * `queues: []` allows pruning the queues of the virtual host named by `--vhost` or `rmqctl.vhost`. With
+   * `rmqctl.covers_vhosts`, any `queues` list allows it in every virtual host that the document lists.
    */
   async #addListScopes(document: ResolvedDocument, category: Category, settings: DocumentSettings): Promise<void> {
     const items = document.definitions[category] as JsonObject[] | undefined

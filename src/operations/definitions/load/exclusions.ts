@@ -10,9 +10,11 @@ export const isNameField = (path: DocumentPath): boolean =>
   path.length === 3 && ['name', 'component', 'destination', 'user'].includes(String(path[2]))
 
 /**
- * Decides whether the `${…}` references in the field at `path` may stay unresolved because `--only` excludes the field's
- * object. If so, it returns the object's type, and otherwise `undefined`. Fields that identify an object must always be
- * resolved: for example, `--prune` needs the destination of an excluded binding in order to keep that queue.
+ * Returns the type of the object that contains the field at `path`, if `--only` excludes that object. The field's
+ * `${…}` references then need not be resolved.
+ *
+ * Returns `undefined` if the object is included, or if the field identifies the object. Such a field is always needed:
+ * for example, `--prune` reads the destination of an excluded binding in order to keep that queue.
  *
  * @param document the unvalidated definitions, with the `${…}` references in its name fields resolved
  */

@@ -130,9 +130,9 @@ export async function compareWithBroker(
 }
 
 /**
- * Adds warnings to the changes of a migration if a virtual host has another default queue type on the destination cluster.
- * So that the plan shows them only once, they go on the `Change` of the virtual host, or on that of its first queue if the
- * virtual host has none.
+ * Adds warnings to a migration plan for each virtual host whose default queue type differs between the two clusters.
+ * They are attached to one change only, so that they are printed once: the change of the virtual host itself if the
+ * plan has one, or else the first change of a queue in it.
  *
  * @param migrated for each entry of `changes`, the analysis of the queue that it migrates, if any
  */

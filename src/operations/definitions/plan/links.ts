@@ -21,10 +21,10 @@ import {predictDefaultType} from './untyped_queues.js'
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /**
- * Finds the risks of message loss from the federation upstreams and shovels among the pending changes of a plan.
+ * Finds how a plan's changes to federation upstreams and shovels may lose messages.
  *
- * @param isAccepted whether the user accepts a risk. If so, rmqctl does not wait for a message count of the shovel's source
- *   queue that might rule the risk out.
+ * @param isAccepted whether the user has already accepted a risk. Ruling a risk out can mean waiting for the message
+ *   count of a shovel's source queue; accepted risks skip that wait.
  */
 export async function fetchLinkRisks(
   client: HttpClient,

@@ -44,8 +44,9 @@ export async function loadPlanState(
 }
 
 /**
- * Starts or continues to watch the quorum queues that `changes` delete. Their counts lag, so a count of 0 proves one empty
- * only after a period without activity. All are watched together, so that the virtual hosts share one wait.
+ * Starts or continues to watch for activity on the quorum queues that `changes` delete. The message count of a quorum
+ * queue lags, so 0 means empty only after the queue has been idle for a while. The queues of all virtual hosts are
+ * watched together, so that rmqctl waits only once.
  */
 export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[]): Promise<IdlePeriod[]> {
   const deletions = changes.filter(({action, effects}) => action === 'delete' && !effects.hasRisk)
@@ -134,7 +135,7 @@ function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
 
 interface QueueRisk {
   risk: Risk
-  /** Whether the risk affects the existing queue, for example through a new policy, rather than its replacement or deletion. */
+  /** True if the risk arises while the queue is kept, as from a new policy; false if it is replaced or deleted. */
   isUpdate: boolean
 }
 
@@ -167,8 +168,8 @@ function omitExemptRisks(forecast: Forecast, live: QueueRecord, found: readonly 
 }
 
 /**
- * Whether the plan itself sets the policy that gives a queue its `message-ttl`. If it is uncertain which policy will apply,
- * this must hold for every candidate.
+ * Whether a queue's `message-ttl` will come from a policy that the plan creates or updates, so that the user has asked
+ * for it. If several policies might apply to the queue, the answer must be yes whichever does.
  */
 const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueRecord): boolean =>
   resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
@@ -177,7 +178,7 @@ const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueReco
     ),
   )
 
-/** Whether any queue in `Risk.displaced`, which would get dead-lettered or rerouted messages, exists and is already full. */
+/** Whether a risk involves dead-lettering or rerouting messages into an existing queue that is already full. */
 const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): boolean =>
   displaced.some((name) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before))
 
@@ -199,9 +200,12 @@ const findDisplacementRisks = (before: VhostState, risks: readonly Risk[]): Risk
     .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
 
 /**
- * Selects the queues to analyse for message loss, normally all. To save time, empty queues that the plan keeps are skipped
- * if the changes cannot send messages anywhere new and no delay queue holds messages. At worst, a skipped queue loses its
- * dead-letter destination, which needs no `--allow-data-loss`.
+ * Selects the queues to check for message loss, normally all. To save time, it skips the empty queues that the plan
+ * keeps if both of these hold:
+ * - the changes cannot route messages anywhere new
+ * - all delay queues (queues with a message TTL and a dead-letter exchange) are empty
+ *
+ * At worst, a skipped queue then loses its dead-letter destination, which does not require `--allow-data-loss`.
  */
 function selectExposedQueues(before: VhostState, after: VhostState, changes: readonly Change[]): QueueRecord[] {
   const mayAddRoutes =
@@ -234,9 +238,9 @@ const withOldType = (change: Change): Step =>
   replacesQueue(change) ? {...change, item: omitFields(change.item, ['type'])} : change
 
 /**
- * A plan may give existing objects a dead-letter or alternate exchange. This selects the changes that create the bindings of
- * that exchange and the queues that they lead to. `apply` makes these changes before it sets policies, or the exchange would
- * drop messages meanwhile.
+ * Selects the changes that create the bindings and destination queues of a dead-letter or alternate exchange that the
+ * plan assigns to existing objects. `apply` makes these changes before it sets policies. Otherwise the exchange would
+ * receive messages before it can route them, and drop them.
  */
 export const selectNewRoutes = (changes: readonly Change[]): Change[] =>
   groupValues(changes, vhostNameOf).flatMap((group) => {

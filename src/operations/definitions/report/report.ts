@@ -40,9 +40,9 @@ export interface PlanEntry {
 }
 
 /**
- * A heading of a printed plan (a virtual host, or `cluster` for cluster-wide objects) and its entries. Headings are not
- * unique: a virtual host named by an environment variable is shown as `${env:X}`, and another could literally have that
- * name.
+ * One section of a printed plan. Its heading is a virtual host's name, or `cluster` for cluster-wide objects. Do not
+ * use the heading as a key: `${env:X}` may be either a reference to a variable or the literal name of another virtual
+ * host.
  */
 export type PlanGroup = [heading: string, entries: PlanEntry[]]
 

@@ -165,8 +165,8 @@ async function checkStatistics(client: HttpClient): Promise<ConnectivityResult[]
 }
 
 /**
- * Checks that the node that the user has named, as with `-n`, is running in the cluster. If not, all commands but `doctor`
- * fail.
+ * The `doctor` check that the selected node (for example, by `-n`) is running in this cluster. Other commands fail if
+ * it is not.
  */
 async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<ConnectivityResult> {
   try {

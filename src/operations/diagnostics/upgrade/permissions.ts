@@ -23,8 +23,8 @@ function listSufficientPermissions(version: string): readonly (keyof Permissions
 }
 
 /**
- * Returns a predicate for the queue and exchange names on which a user (`grant`) has any of `permissions`, such as `read`. If
- * `permissions` is empty, every name passes.
+ * Returns a function that tests whether `grant` gives its user at least one of `permissions`, such as `read`, on a
+ * queue or exchange name. If `permissions` is empty, every name passes.
  *
  * @throws ToolError (65) if a pattern cannot be evaluated
  */
@@ -49,8 +49,9 @@ interface AffectedUser {
    */
   example?: FindingSubject | undefined
   /**
-   * Whether the upgrade is taken to break the user's clients for certain. True if the user has an open channel but no
-   * permission on any queue or exchange, since passive declares are then all that the channel can be used for.
+   * Whether the user's clients are reported as certain to break after the upgrade, rather than as possibly affected.
+   * True if the user has an open channel but no permission on any queue or exchange. Such a channel is useful only for
+   * passive declares, which the new version denies to this user.
    */
   isCertain: boolean
 }

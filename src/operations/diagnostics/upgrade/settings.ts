@@ -13,7 +13,10 @@ interface RejectedSetting {
    * omits it.
    */
   paths: readonly string[]
-  /** A value of the setting that is not reported: the default of the old version, or the only value that remains valid. */
+  /**
+   * A value for which `check_upgrade` does not report the setting. It is either the old version's default, which the
+   * API shows even if `rabbitmq.conf` omits the setting, or the only value that the new version accepts.
+   */
   harmlessValue?: string | number | boolean
   replacement?: string
 }

@@ -23,8 +23,9 @@ const findRisks = ({queue, routingKey, state}: Route, incoming: Incoming = unkno
   state.findQueue(queue) ? findArrivalRisks(state, queue, {...incoming, routingKey}) : []
 
 /**
- * Whether the queue named by a message's routing key must be loaded too: a queue in `state` dead-letters to the default
- * exchange without replacing the key, and `state` does not have all queues.
+ * Whether dead letters may reach a queue that `state` has not loaded. That can happen if a queue dead-letters to the
+ * default exchange without a `dead-letter-routing-key`: each message then goes to the queue named by its own routing
+ * key.
  */
 const needsNamedQueue = (state: VhostState): boolean =>
   !state.facts.hasAllQueues &&
@@ -68,8 +69,8 @@ function listTargets({queue, routingKey, state}: Route): string[] {
 }
 
 /**
- * The number and size (`volume`) of a group of messages that are restored to `queue`, and that may all be dead-lettered from
- * there to the same queues (`targets`).
+ * A group of messages that are restored to the same `queue`, and may be dead-lettered from it to the same queues
+ * (`targets`). `volume` is their number and total size.
  */
 interface Flow {
   queue: string
@@ -126,9 +127,9 @@ export class ArrivalCheck {
   }
 
   /**
-   * Finds how `route.queue` or its dead-letter queues may lose the messages passed to `add` so far. Length limits are
-   * checked with all messages for that queue. Loss on expiry (`message-ttl`) is checked only with the messages that can
-   * reach the same dead-letter queues as `route`.
+   * Finds how the restored messages counted so far may be lost in `route.queue` or its dead-letter queues. For length
+   * limits, every message restored to `route.queue` counts, whatever its routing key. For expiry (`message-ttl`), only
+   * messages that can reach a dead-letter queue of `route` count.
    */
   #findRisksSoFar(route: Route): Risk[] {
     const targets = new Set(listTargets(route))
@@ -142,9 +143,9 @@ export class ArrivalCheck {
   }
 
   /**
-   * Returns the `Route` that says where `queue` dead-letters messages with `routingKey`, and loads it on first use. All keys
-   * normally share one `Route`. If the queue may lose expired messages, each key gets its own, because the key may decide
-   * whether they reach a dead-letter queue.
+   * Returns the data needed to trace the dead letters of `queue` (a `Route`), loading it on first use. `routingKey` is
+   * ignored unless the queue may lose expired messages. In that case a `Route` is cached per key, because the key may
+   * decide whether an expired message reaches a dead-letter queue.
    */
   async #findRoute(queue: string, routingKey: string | undefined): Promise<Route> {
     const general = await getOrCompute(this.#routes, JSON.stringify([queue]), () => this.#load(queue))

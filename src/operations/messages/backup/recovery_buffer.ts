@@ -28,8 +28,8 @@ export class RecoveryBuffer {
   }
 
   /**
-   * Forgets the held messages once they have been printed. If stdout is a pipe, keeps the last `maxBufferedChars` of payload,
-   * which its reader may not have stored yet.
+   * Empties the buffer after its messages have been printed. If stdout is a pipe, the newest messages stay (about
+   * `maxBufferedChars` of payload), because the program that reads the pipe may not have stored them yet.
    */
   trim(): void {
     let remainingChars = isStdoutPiped() ? maxBufferedChars : 0

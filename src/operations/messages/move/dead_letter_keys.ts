@@ -28,7 +28,7 @@ interface KeyedMove {
   exchange?: string
 }
 
-/** A queue and its dead-letter exchange, where the routing key of each dead letter decides whether it reaches another queue. */
+/** A queue and its dead-letter exchange, which may route or drop a dead letter depending on its routing key. */
 interface KeyedRoute {
   queue: string
   exchange: string
@@ -36,8 +36,8 @@ interface KeyedRoute {
   targets: ReadonlySet<string>
   isRouted: (messages: Messages) => Promise<boolean>
   /**
-   * Whether the dead-letter exchange routes a message whose routing key is the queue's name. That suggests that the queue's
-   * publishers use the default exchange, which gives messages that key.
+   * Whether the dead-letter exchange has a route for the routing key that equals the name of `queue`. If so, the queue
+   * probably expects messages from the default exchange, since those have the queue's name as their key.
    */
   isKeyedByName: boolean
 }
@@ -75,8 +75,9 @@ export async function warnOfUnroutableDeadLetters(
 }
 
 /**
- * Returns the routing keys or topic patterns with which `messages` may reach `queue` through `exchange`; none if they
- * cannot. If `messages` has no fixed key and only some of them arrive, the keys are taken from the queue's bindings.
+ * Narrows `messages`, a set of messages described by routing key or topic pattern, to those that `exchange` may route
+ * to `queue`. For example, "any key" becomes the keys `a` and `b` if the queue is bound with only these two. Returns an
+ * empty array if none can reach the queue.
  */
 function selectReceived(
   {routing, topology}: VhostState,
@@ -128,8 +129,11 @@ async function fetchKeyedRoutes(
 }
 
 /**
- * Returns the routing keys of the messages to move (`known`). If not all messages could be read, also returns the keys of
- * the source queue's bindings (`bound`).
+ * Finds the routing keys that moved messages will have, by peeking at the source queue unless `routingKey` replaces
+ * them.
+ *
+ * @returns the keys found (`known`). If some messages could not be read, `bound` has the binding keys of the source
+ *   queue, as a guess at their routing keys.
  */
 async function fetchSourceKeys(
   client: HttpClient,

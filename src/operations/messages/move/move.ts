@@ -62,9 +62,9 @@ export const createResult = (total: number): MoveResult => ({
 const defaultChunkSize = 1000
 
 /**
- * Whether the source is a classic queue in a cluster. If it runs on another node than a shovel, it can miss the shovel's last
- * acknowledgements, and requeues those messages (seen on 3.13.7 and 4.2.5). A further shovel would spend part of its quota on
- * these duplicates, and leave as many unmoved messages in the source.
+ * Whether the source queue may miss a shovel's last acknowledgements, and requeue messages that were already moved.
+ * This can happen to a classic queue on a different node from the shovel (seen on 3.13.7 and 4.2.5). Each shovel moves
+ * a fixed number of messages, so the next one would move these duplicates and leave other messages behind.
  */
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
@@ -75,8 +75,9 @@ class CapacityShrank extends Error {}
 /**
  * Moves messages in chunks, with one shovel per chunk, so that the move can be cancelled between chunks.
  *
- * @throws ToolError (65) if the source or the destination queue is deleted; (3) if a receiver becomes unavailable or a
- *   shovel is idle, and for other failures after the first chunk; see also `moveChunk`.
+ * @throws ToolError (65) if the source or the destination queue is deleted
+ * @throws ToolError (3) if a receiving queue becomes unavailable, a shovel makes no progress, or anything else fails
+ *   after the first chunk; see also `moveChunk`
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
   const {source, queue} = options
@@ -151,9 +152,10 @@ class Move {
   }
 
   /**
-   * Whether another move out of the same source queue may have filled the destination since its capacity was checked. A
-   * change in the source's message count is the sign of that. Always true for a quorum queue whose delivery limit is not
-   * raised, because the other move could have ended before the count was refreshed.
+   * Whether the destination's capacity must be checked again, because a concurrent move from the same source queue may
+   * have used it up. True if the source's message count has changed. The count of a quorum queue lags and may hide such
+   * a move, so this is also true for any quorum queue, unless this move raises its delivery limit with a temporary
+   * policy.
    */
   get #mayHaveBeenOvertaken(): boolean {
     const {source, backlog} = this.options
@@ -190,9 +192,11 @@ class Move {
   }
 
   /**
-   * Returns the most messages for one shovel, normally `defaultChunkSize`. A single shovel moves everything if using several
-   * would do harm: each one requeues its surplus prefetched messages, which matters if the source's delivery limit cannot be
-   * raised, and each may leave duplicates behind (see `mayMissAcknowledgements`).
+   * Decides how many messages one shovel may move, normally `defaultChunkSize`. A single shovel moves all messages in
+   * two cases:
+   * - The source has a delivery limit that cannot be raised. Each shovel requeues the extra messages that it has
+   *   prefetched, which counts towards that limit.
+   * - Each shovel may leave duplicates in the source; see `mayMissAcknowledgements`.
    */
   async #planLargestChunk(): Promise<Chunk> {
     const {source} = this.options
@@ -245,8 +249,8 @@ class Move {
   }
 
   /**
-   * Corrects the result by the rejected and unroutable messages, which a shovel counts as moved although they are back
-   * in the source.
+   * Subtracts rejected and unroutable messages from `result.moved`, and sets `result.rejected`. A shovel counts such
+   * messages as moved, although they are back in the source queue.
    */
   async #countRejected(): Promise<void> {
     const {result, options} = this

@@ -17,7 +17,10 @@ export interface StagingOptions {
   total: number
   /** The --header filter, which selects the messages to move. The other messages return to the source. */
   filter?: HeaderFilter | undefined
-  /** How many of the `total` messages are known to match `filter`. The source queue needs room to take back the rest. */
+  /**
+   * The number of messages known to match `filter`. The other `total - selected` messages may return to the source
+   * queue, which must have room for them.
+   */
   selected?: number | undefined
   isLossAllowed: boolean
 }

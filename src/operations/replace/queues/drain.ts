@@ -35,8 +35,9 @@ export async function drainOldQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Moves messages out of the quorum queues being replaced until they are empty and unused. This must precede recording their
- * deletion in the journal, because after a crash `removeOrphanedQueue` takes such a record to mean that the queue is empty.
+ * Drains each quorum queue that is being replaced until it is empty and unused. Call it before recording in the journal
+ * that the queue is about to be deleted. After a crash, `removeOrphanedQueue` assumes that a queue with such a record
+ * is empty.
  */
 export async function confirmQuorumQueuesEmpty(group: QueueGroup): Promise<void> {
   const members = group.members.filter((member) => hasOldQueue(member) && member.queue?.type === 'quorum')

@@ -8,11 +8,12 @@ import {hasOldQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
- * Creates a check for clients that may publish through the default exchange, and whose users are not blocked because they
- * were unknown when the replacement was planned. The broker confirms and drops their messages while a queue is missing. The
- * result is cached for five seconds.
+ * Creates a check for new publishers to the default exchange. Between the deletion and the redeclaration of a queue,
+ * the broker would confirm their messages and drop them. Users known to publish when the replacement was planned are
+ * already blocked, so the check looks for any others. Its result is cached for five seconds.
  *
- * @returns a function that throws ToolError (2) if there is such a client, unless the queue's replacement has `allowsLoss`
+ * @returns a function that throws ToolError (2) if it finds such a user, unless the queue's replacement has
+ *   `allowsLoss`
  */
 export function createPublisherCheck(group: QueueGroup): (member: QueueReplacement) => Promise<void> {
   let latest: {user: Promise<string | undefined>; expiresAt: number} | undefined

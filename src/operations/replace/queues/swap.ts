@@ -56,8 +56,9 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Returns the request to record in the journal before a queue is deleted and redeclared, for the clean-up after a crash. It
- * is `delete` if the old queue is a quorum queue, the only type that can be left half deleted, and otherwise `create`.
+ * Returns the journal entry that tells crash recovery which request may have been interrupted while a queue was deleted
+ * and redeclared. The action is `delete` if the old queue is a quorum queue, since only that type can be left half
+ * deleted. Otherwise it is `create`.
  */
 const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   action: queue?.type === 'quorum' ? 'delete' : 'create',
