@@ -1,7 +1,9 @@
 /**
- * Finds and converts problematic values in AMQP tables. Tables, such as arguments and headers, can hold values that the
- * management API cannot write: null (`void`), which its JSON has as the string `undefined`, and bytes that are not UTF-8,
- * which it describes in a string. See `amqp_table` and `to_amqp_table` in rabbit_misc.erl.
+ * Finds and converts the values in AMQP tables, such as arguments and headers, that the management API cannot write:
+ * - Null (`void`), which the API shows as the string `undefined`.
+ * - Bytes that are not UTF-8, which it shows as `Not UTF-8, base64 is: …`.
+ *
+ * See `amqp_table` and `to_amqp_table` in rabbit_misc.erl.
  */
 
 import {mapValues} from '../lib/collections.js'
@@ -32,8 +34,8 @@ const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): 
       )?.[0]
 
 /**
- * Whether an entry of an AMQP table is `x-queue-type: "undefined"`. Elsewhere, the API's `undefined` may stand for null, but
- * a queue type is always a string.
+ * Whether an entry of an AMQP table is `x-queue-type: "undefined"`. The API also shows null as `"undefined"`, but this
+ * entry really is that string, because a queue type is never null.
  */
 const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
 
@@ -104,6 +106,8 @@ export const hasAmbiguousTable = (body: Json): boolean =>
       )
     : listChildren(body).some(hasAmbiguousTable)
 
-/** Returns a copy of an object in whose AMQP tables null is the string `undefined`, as in RabbitMQ's exports. */
+/**
+ * Copies an object, and replaces each null in its AMQP tables with the string `undefined`, as RabbitMQ's exports do.
+ */
 export const withNullsAsText = (value: JsonObject) =>
   mapTables(value, (table) => replaceValue(table, null, 'undefined')) as JsonObject

@@ -21,8 +21,9 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   #blocker: string | undefined
 
   /**
-   * Whether to wait for an unreachable management API. False if rmqctl is called as rabbitmqctl with `via = "local"`: the
-   * real rabbitmqctl then takes over, because a script may enable the management plugin only after `await_startup`.
+   * Whether to keep waiting while the management API is unreachable. False if rmqctl is called as rabbitmqctl with
+   * `via = "local"`, in which case the real rabbitmqctl does the waiting. Waiting for the API would hang a script that
+   * enables the management plugin after `await_startup`.
    */
   protected override get waitsForApi() {
     return !this.hidesLocalTool

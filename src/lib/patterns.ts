@@ -16,7 +16,10 @@ export class MatchBudget {
     return this.#remainingMs <= 0
   }
 
-  /** Runs a task that matches a name, and deducts its processor time from the budget. Returns that time in milliseconds. */
+  /**
+   * Runs `task`, which matches regular expressions against `name`, and deducts its processor time from the budget.
+   * Returns that time in milliseconds.
+   */
   charge(name: string, task: () => void): number {
     if (!this.#names.has(name)) this.#remainingMs++
     this.#names.add(name)
@@ -31,8 +34,8 @@ export class MatchBudget {
 
 const matchTimeoutMs = 100
 /**
- * The highest estimate of backtracking steps at which a regular expression runs without a timeout. That many steps take a
- * fraction of a second, whereas a timeout has to start a thread.
+ * The most estimated backtracking steps for which a regular expression is run without a timeout. Enforcing a timeout
+ * starts a thread, which is not worthwhile for a match that takes a fraction of a second at worst.
  */
 const maxStepsWithoutTimeout = 2e8
 /**
@@ -212,8 +215,8 @@ class GroupPaths {
   #lastAtom = 1
 
   /**
-   * @param earlierAlternatives the number of ways to backtrack through the alternatives already scanned, such as `a` and `b`
-   *   in `(a|b|c)`
+   * @param earlierAlternatives the number of backtracking paths through the group's alternatives before the current
+   *   one. While `c` in `(a|b|c)` is scanned, it is 2.
    */
   constructor(readonly earlierAlternatives = 0) {}
 

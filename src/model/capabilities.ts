@@ -24,8 +24,8 @@ export interface Feature extends VersionRange {
    */
   endpoint?: RegExp
   /**
-   * Whether the versions outside the range lack only the HTTP API for the feature, so that `--via` can run the command with
-   * the node's CLI tool instead.
+   * Whether only the HTTP API for the feature depends on the version. On versions without that API, the node's CLI tool
+   * still has the feature, so the command works with `--via`.
    */
   isApiOnly?: true
 }
@@ -311,7 +311,9 @@ const capabilities = {
   decimalSizeUnits: {since: '3.13', source: 'rabbit_resource_monitor_misc.erl'},
   /** Quorum queues have a delivery limit of 20 unless another is set, and -1 means none. */
   defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
-  /** A declaration without `x-queue-type` gets one even if the virtual host has no default type. */
+  /**
+   * The broker adds `x-queue-type` to a queue declaration that omits it, even if the virtual host has no default type.
+   */
   implicitQueueType: {since: '4.0', source: 'rabbit_amqqueue.erl'},
   /** Quorum queues deliver messages with a priority above 4 first. */
   quorumPriorities: {since: '4.0', source: 'rabbit_fifo.erl'},
@@ -323,7 +325,10 @@ const capabilities = {
   globalPrefetchReport: {before: '4.0', source: 'seen on 3.13.7 and 4.0.5'},
   /** A policy with `queue-leader-locator` applies to classic queues. */
   classicLeaderLocator: {since: '4.0', source: 'rabbit_classic_queue.erl'},
-  /** The list of virtual hosts fills in the node's default queue type. Seen on 4.2.5, and not on 4.0.5. */
+  /**
+   * `GET /api/vhosts` shows the node's default queue type for a virtual host that has none of its own. Seen on 4.2.5,
+   * and not on 4.0.5.
+   */
   listedDefaultQueueType: {since: '4.0.6', source: 'rabbit_mgmt_wm_vhosts.erl'},
   /** The list of deprecated features says which are denied. */
   deprecatedFeatureStates: {since: '4.1', source: 'seen on 4.0.5 and 4.2.5'},
@@ -363,8 +368,8 @@ const capabilities = {
   /** Requeueing a message does not count toward its delivery limit. */
   uncountedRequeues: {since: '4.3', source: 'release notes of 4.3.0'},
   /**
-   * Adding or removing a replica requires that no other membership change is under way, and the CLI's messages about it
-   * refer to all Raft-based queue types.
+   * The CLI's messages about adding or removing a replica refer to all Raft-based queue types, not only quorum queues.
+   * Also, a replica cannot be added or removed during another membership change.
    */
   raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
   /** A binding key of a topic exchange can have at most two `#` wildcards. */

@@ -41,11 +41,12 @@ export function findCurrentWatermark(
 }
 
 /**
- * Infers the total memory of a node, which the API does not report, from its memory limit. The total is this machine's
- * memory (`localBytes`) if the limit is a round fraction of that, and otherwise `limitBytes / fraction`, rounded to whole
- * pages.
+ * Infers the total memory of a node, which the API does not report, from its memory limit. The first match applies:
+ * - The limit is a round fraction of this machine's memory, such as 0.4: returns `[localBytes]`.
+ * - The limit is a whole number of MB or MiB: returns `[]`, because it was probably set as an absolute size.
+ * - Otherwise, returns `[limitBytes / fraction]`, rounded to whole memory pages.
  *
- * @returns one size, or none if the limit is a whole number of MB or MiB, and so was probably set in bytes
+ * @param fraction the configured relative memory watermark
  */
 function inferTotalBytes(fraction: number, limitBytes: number, localBytes: number): number[] {
   const localFraction = Number((limitBytes / localBytes).toFixed(3))

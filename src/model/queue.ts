@@ -2,9 +2,10 @@ import type {JsonObject} from '../lib/json.js'
 import type {PollCounters} from './polling.js'
 
 /**
- * The key of a property that marks a queue whose counts come from the statistics, and so are seconds old. Its value is the
- * reason: `always` before RabbitMQ 3.8, or `blocked` if an unresponsive queue blocks the listing with current counts
- * (`enable_queue_totals`).
+ * The key of a property that is set on a queue if its message counts come from the statistics, and so are seconds old.
+ * The value says why current counts (`enable_queue_totals`) were unavailable:
+ * - `always`: RabbitMQ is older than 3.8.
+ * - `blocked`: an unresponsive queue blocked the request.
  */
 export const countsFromStatistics = Symbol('countsFromStatistics')
 

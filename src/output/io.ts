@@ -69,8 +69,8 @@ interface IoOptions {
 }
 
 /**
- * The input and output of one command. All text passes through here, so that secrets are redacted, and control characters
- * are escaped on a terminal. rmqctl's own prose is passed as lines, and escaped in a pipe too.
+ * The input and output of one command. It redacts secrets in all text, and escapes control characters on a terminal.
+ * The methods for rmqctl's own messages, such as `log` and `warn`, escape them even if the output is piped.
  */
 export class Io {
   readonly stdout: Output
@@ -78,8 +78,9 @@ export class Io {
   /** Redacts the secrets of this command from its output. Each line of a batch and each profile has a separate redactor. */
   readonly redactor: Redactor
   /**
-   * Redacts all secrets of a definitions file from the broker's error messages, which may quote a rejected request. It is
-   * separate from `redactor`, so that a file cannot hide one of rmqctl's own warnings by using its text as a password.
+   * Redacts the secrets of a definitions file from the broker's error messages, which may quote a rejected request.
+   * Unlike `redactor`, it is not applied to rmqctl's own warnings. A file could otherwise hide a warning by using the
+   * warning's text as a password.
    */
   readonly requestRedactor: Redactor
   /**
@@ -175,8 +176,8 @@ export class Io {
   }
 
   /**
-   * Writes a line of data, or of text that must match a CLI tool of RabbitMQ, to stdout. It is redacted, never wrapped,
-   * and escaped only on a terminal.
+   * Writes a line to stdout without wrapping it. Use it for data, and for text that must match the output of RabbitMQ's
+   * CLI tools. Secrets are redacted. Control characters are escaped only on a terminal.
    */
   logVerbatim(line: string): void {
     this.flushDeferredLine()

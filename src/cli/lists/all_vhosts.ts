@@ -87,8 +87,8 @@ class VhostReader<R extends object> {
   }
 
   /**
-   * Returns the virtual hosts to omit from the list. Whether listing needs permissions depends on the RabbitMQ version, so
-   * this tries one of `withoutPermissions`: if the broker denies access, all of them are returned, and otherwise none.
+   * Returns the virtual hosts whose objects the user may not list: either all of `withoutPermissions` or none. Only
+   * some RabbitMQ versions require permissions for listing, so it finds out by trying one of these virtual hosts.
    *
    * @param withoutPermissions the virtual hosts in which the user has no permissions
    */

@@ -31,8 +31,8 @@ const firstGroups = [
 const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
 
 /**
- * Help headings by command name, which override the command's `section`. rabbitmqctl's help puts these lists under
- * monitoring and health checks, whereas rmqctl's puts them with the objects that they list.
+ * The help headings of commands that are not listed under their `section`. For example, rmqctl's help puts
+ * `list_queues` under `Queues`, whereas rabbitmqctl's puts it under monitoring and health checks.
  */
 const groupOverrides: Record<string, string> = {
   list_queues: 'Queues',

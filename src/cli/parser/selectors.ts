@@ -24,8 +24,9 @@ export const selectorFlags: Readonly<Record<string, SelectorSyntax>> = {
 }
 
 /**
- * Matches a --where condition such as `policy~.`, whose catch-all pattern deliberately tests that a column is not empty.
- * `name`, `user` and `vhost` are excluded: every object has a value there, so the condition would select them all.
+ * Matches a --where condition that tests for a non-empty column, such as `policy~.`. Such a condition is exempt from
+ * the check for catch-all patterns. Conditions on `name`, `user` and `vhost` do not match: these columns are never
+ * empty, so the condition would select every object.
  */
 const presenceTest = /^(?!(?:name|user|vhost)\b)[\w.-]+\s*~\s*(?:\.\+?|\^\.\+\$)$/
 

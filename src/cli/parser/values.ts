@@ -19,8 +19,8 @@ const escapePrefix = '\0'
 const omissibleFlags: ReadonlySet<object> = new Set(Object.values(globalFlags))
 
 /**
- * The most positional arguments to pass to oclif's parser, which takes quadratic time. With more, `toArgInput` passes only
- * the first value of a variadic argument, and parses all its values itself.
+ * The most positional arguments to pass to oclif's parser, whose run time is quadratic in their number. Beyond this
+ * limit, `toArgInput` parses the values of a variadic argument itself.
  */
 const maxParsedArgs = 100
 

@@ -170,8 +170,8 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan without applying it. Prints `Comparison.notes` to stderr, except those that the previous `plan` call
-   * had too.
+   * Computes the plan without applying it, and prints its notes to stderr. Notes from the previous call are not
+   * repeated.
    */
   async plan(options: AnalysisOptions = {}): Promise<Comparison> {
     const printedNotes = new Set(this.#comparison?.notes)
@@ -185,9 +185,9 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan that `apply` will carry out. Planning normally waits for current message counts, which may show that a
-   * change loses no messages. --allow-data-loss skips that wait, unless --expect needs the exact risks to compare them with
-   * a saved plan.
+   * Computes the plan that `apply` will carry out. Planning normally waits for current message counts, to rule out
+   * risks of message loss. With --allow-data-loss, all risks are accepted, so it does not wait. The exception is
+   * --expect, which compares the exact risks with those of a saved plan.
    */
   #planToApply(): Promise<Comparison> {
     const flags = this.#steps.getFlags()

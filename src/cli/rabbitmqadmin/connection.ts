@@ -46,8 +46,8 @@ export async function openConnection(configuration: AdminConfiguration, context:
 }
 
 /**
- * Whether rabbitmqadmin's flags or configuration file choose a broker. A file with only a username or password does too:
- * those credentials are meant for the default host, localhost, and must not be sent to the URL in rmqctl's settings.
+ * Whether rabbitmqadmin's flags or configuration file select a broker. A file with a username or password but no
+ * address counts as selecting localhost, so that its credentials are never sent to the URL in rmqctl's settings.
  */
 function specifiesBroker({fileValues, values}: AdminConfiguration): boolean {
   const hasAddress = (['hostname', 'port', 'base_uri', 'path_prefix', 'ssl'] as const).some((key) => key in values)

@@ -57,8 +57,8 @@ export const truncatePayload = (message: ReceivedMessage, bytes: number): Receiv
 })
 
 /**
- * rmqctl warns if a message that it has read and requeued is fewer than this many requeues away from the queue's delivery
- * limit.
+ * The threshold for warning that a fetched and requeued message is close to the queue's delivery limit. rmqctl warns if
+ * the message has fewer requeues left than this.
  */
 const fewRequeues = 6
 

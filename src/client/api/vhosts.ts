@@ -371,9 +371,9 @@ const denyAccess = (name: string, message: string) =>
   Object.assign(new ToolError(message, 'noPermission', {denial: 'permission'}), {deniesDefaultVhost: name === '/'})
 
 /**
- * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The API
- * also responds with 404 if the user has no access (4.3.6), which only administrators and monitoring users can tell from a
- * missing virtual host.
+ * Determines whether a 404 means that a virtual host is missing, or that the user has no access to it (4.3.6). Only
+ * administrators and monitoring users can tell the difference. Requests `GET /api/whoami` and, for a monitoring user,
+ * `GET /api/vhosts`.
  *
  * @returns VhostNotFound (65), or ToolError (77) if the user has or may have no access
  */

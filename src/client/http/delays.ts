@@ -3,11 +3,13 @@ import {Mutex} from '../../lib/parallel.js'
 
 /** The times at which requests to one cluster have waited to be sent again: after a 429, a failure or a lost response. */
 export class RetryDelays {
-  /** The waits, timed by `clock.now` and sorted by their ends. They overlap if several requests have waited at once. */
+  /**
+   * The periods in which requests have waited for a retry, as `clock.now` times, sorted by `endMs`. They may overlap.
+   */
   readonly #intervals: {startMs: number; endMs: number}[] = []
   /**
-   * A delayed write checks its precondition again, such as that a queue is empty. While requests are rate limited (429),
-   * this lock lets only one write at a time do so.
+   * The lock that a delayed write holds while it checks its precondition again, such as that a queue is empty. It is
+   * used while requests are rate limited (429), so that the checks do not delay each other.
    */
   readonly checkLock = new Mutex()
 

@@ -5,8 +5,8 @@ import type {RetryDelays} from './delays.js'
 /**
  * A check that runs immediately before each attempt of a write. If the guard throws, the request is not sent.
  *
- * @param hasWritten whether an earlier write of the guarded client may have taken effect. Lost attempts of the current
- *   write are not counted.
+ * @param hasWritten whether the client with this guard has already sent another write that may have taken effect.
+ *   Earlier attempts of the current write do not count, even if their responses were lost.
  */
 export type Guard = (hasWritten: boolean) => Promise<void> | void
 
@@ -15,7 +15,10 @@ export type Guard = (hasWritten: boolean) => Promise<void> | void
  * client calls `repeat` to check the precondition again, and then tries the write again.
  */
 export class OutdatedCheck extends Error {
-  /** @param repeat is told whether this is the last repetition before the client gives up on the write */
+  /**
+   * @param repeat checks the write's precondition again. `isLast` is true for the last check before the client gives
+   *   up.
+   */
   constructor(readonly repeat: (isLast: boolean) => Promise<void>) {
     super()
   }
@@ -25,14 +28,14 @@ export class OutdatedCheck extends Error {
 export class AlreadyApplied extends Error {}
 
 /**
- * The maximum number of times that a write's precondition is checked again because retries have delayed the write
- * (`OutdatedCheck`). If that is not enough, the write fails (75).
+ * How many times a delayed write may check its precondition again (see `OutdatedCheck`). If the last check is outdated
+ * too, the write fails with exit code 75.
  */
 const maxRepetitions = 5
 
 /**
- * If any request has waited for a retry within this many milliseconds, a rate limiter is assumed to be rejecting requests.
- * Delayed writes then repeat their precondition checks one at a time.
+ * How long after the last retry delay rmqctl assumes that a rate limiter is still rejecting requests. During that time,
+ * delayed writes take turns to check their preconditions again.
  */
 const recentMs = 5000
 

@@ -17,11 +17,11 @@ const changesDefaultType = ({before = 'classic', after = 'classic'}: Declaration
   before !== after
 
 /**
- * Lists how a new default queue type affects the queues that clients declare later. Empty if the default stays.
+ * Lists how a new default queue type affects the queues that clients declare later. Empty if the default is unchanged.
  *
  * It also warns if an application seems to use temporary delay queues (`listSignsOfDelayQueues`), which work only as
- * classic queues. No client need be connected for this warning, because a PHP application connects only while it serves a
- * request.
+ * classic queues. It does so even if no client is connected, because some applications, such as those in PHP, connect
+ * only while they serve a request.
  *
  * @param state the virtual host that the clients use now, with all queues and routes
  */

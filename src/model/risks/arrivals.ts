@@ -13,8 +13,8 @@ export interface Incoming extends Volume {
   /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
   ifRejected?: 'dropped' | 'retried' | undefined
   /**
-   * Whether all the messages must fit into the receiving queue itself. By default, exceeding its length limit is no risk if
-   * the excess is dead-lettered to a queue that keeps it.
+   * Whether exceeding the receiving queue's length limit is a risk even if a dead-letter queue would keep the excess
+   * messages. Default: false.
    */
   mustFit?: boolean
   /**
@@ -25,8 +25,8 @@ export interface Incoming extends Volume {
 }
 
 /**
- * The state of a search along dead-letter routes: the queues passed so far, and how many more may be examined, since
- * the number of paths can be exponential.
+ * The state of a search that follows dead letters from queue to queue. `queues` lists the queues passed so far.
+ * `budget` limits how many more may be examined, because the number of paths can grow exponentially.
  */
 interface Path {
   queues: readonly string[]
@@ -43,8 +43,8 @@ interface Path {
 const maxExaminedQueues = 50
 
 /**
- * Creates the `Path` with which a search starts to follow dead letters from the queue `name` through further queues. The
- * number of dead letters is set to `'unknown'`.
+ * Creates the initial state of a search that follows dead letters from the queue `name` to other queues. The number and
+ * size of the dead letters start as unknown.
  */
 export const startPath = (name: string): Path => ({
   queues: [name],
@@ -56,9 +56,9 @@ export const startPath = (name: string): Path => ({
 const mayForward = (state: VhostState, name: string) => state.possibleRetentions(name).some((each) => each.mayDiscard)
 
 /**
- * Reduces `budget.queues`, the number of queues that a search along dead-letter exchanges may still examine. Each queue in
- * `targets` that may itself dead-letter costs one. They are counted before they are examined, so that an oversized search
- * ends early.
+ * Deducts the queues in `targets` from `budget.queues`, which limits how many queues a search along dead-letter routes
+ * may examine. Only queues that may dead-letter in turn are counted. Call it before examining them, so that an
+ * oversized search ends early.
  */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
   budget.queues -= targets.filter(
@@ -147,10 +147,11 @@ export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
 })
 
 /**
- * Whether one more message fits under the length limits of a queue.
+ * Whether one more message fits under the length limits of the queue `name`.
  *
- * @param state the virtual host that supplies the limits, such as the predicted one after a change
- * @param counted the virtual host that supplies the queue's length, such as the one before that change
+ * @param state the state from which the limits are read
+ * @param counted the state from which the queue's length is read. Pass it to test the current length against the limits
+ *   that will apply after a change.
  */
 export function hasRoom(state: VhostState, name: string, counted = state): boolean {
   const messages = counted.lastCount(name)
@@ -209,11 +210,11 @@ export const listDisplaced = (target: string, hazards: readonly Hazard[]): strin
     .flatMap(({cause, displaced = []}) => (cause === 'message-ttl' ? displaced : [target, ...displaced]))
 
 /**
- * Checks whether dead-lettering saves the messages that the queue `name` would lose through `hazard`, such as a TTL.
- * Returns the losses that remain: none if another queue is certain to keep the messages without dropping others. Unless
- * `path.volume` bounds the number of messages, every dead-letter queue with a length limit is assumed to be able to
- * overflow.
+ * Checks whether dead-lettering saves the messages that the queue `name` would lose through `hazard`, such as a TTL. If
+ * their number (`path.volume`) is unknown, any dead-letter queue with a length limit may overflow.
  *
+ * @returns the possible losses that remain; none if a dead-letter queue is certain to keep the messages without
+ *   dropping others
  * @see https://www.rabbitmq.com/docs/dlx
  */
 export function followDeadLetters(
@@ -246,10 +247,10 @@ export function followDeadLetters(
 }
 
 /**
- * Returns how long every dead letter is certain to be kept by at least one dead-letter queue: 0 if some may reach no queue,
- * and `Infinity` if none is ever lost.
+ * Returns how long dead letters are certain to survive in at least one of their dead-letter queues. The result is 0 if
+ * some may reach no queue, and `Infinity` if none is ever lost.
  *
- * @param reaches tells whether the dead letters reach a queue for which `isSelected` is true
+ * @param reaches takes a filter for queue names, and tells how certain the dead letters are to reach a matching queue
  */
 function findKeptMs(
   hazardsByTarget: ReadonlyMap<string, Hazard[]>,

@@ -7,7 +7,7 @@ import {unknownVolume, type VhostState} from '../vhost_state.js'
 import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom, listDisplaced} from './arrivals.js'
 import {type Hazard, type Risk, toRisk} from './risk.js'
 
-/** A dead-letter exchange or an alternate exchange, with its virtual host as it is either before or after a change. */
+/** A dead-letter exchange or an alternate exchange. `state` is its virtual host, either before or after a change. */
 interface Outlet {
   state: VhostState
   exchange: string
@@ -22,9 +22,11 @@ type RouteHazard = Pick<Risk, 'routingKey' | 'lostTarget' | 'isDeadLettered' | '
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
 /**
- * Compares a dead-letter or alternate exchange before (`from`) and after (`to`) a change. Returns a possible loss if some
- * messages become less certain to reach a queue, or go to other queues that drop them sooner. If they reach the same queue
- * and only its limits change, `findChangeRisks` reports that for the receiving queue instead.
+ * Checks whether a change makes the route through a dead-letter or alternate exchange less safe. `from` is the exchange
+ * before the change, and `to` after it. New limits on a queue that stays on the route are left to `findChangeRisks`.
+ *
+ * @returns a possible loss if some messages become less certain to reach a queue, or go to different queues that drop
+ *   them sooner
  */
 export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messages[]): RouteHazard | undefined {
   const toSent = ({routingKey}: Outlet, messages: Messages) => ({
@@ -79,8 +81,8 @@ const delaysFor = (state: VhostState, name: string, targets: readonly string[]) 
   state.mayDelay(name) && state.deadLetterRoute(name)?.queues.some((each) => targets.includes(each))
 
 /**
- * Returns a possible loss if the messages that a dead-letter or alternate exchange routes to the queues in `targets` may
- * exceed a length limit, so that older messages are dropped. The dead-letter queues of `targets` are checked too.
+ * Checks whether messages from a dead-letter or alternate exchange may push older messages out of a full queue. It
+ * examines the queues in `targets` and their dead-letter queues. Returns the possible loss, if any.
  */
 export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {
   const displaced = targets.flatMap((target) => listDisplaced(target, findHazards(target)))
@@ -88,9 +90,9 @@ export function findDisplacement({state, findHazards}: Outlet, targets: readonly
 }
 
 /**
- * Builds sample messages for the bindings that a dead-letter or alternate exchange leads to before a change (`from`), but
- * not after it (`to`). Without samples, a binding key that changes from `a` to `b` would go unnoticed, because an arbitrary
- * message is `possibly` routed in both cases.
+ * Builds sample messages that match the bindings which a change removes from a dead-letter or alternate route. For
+ * example, if a binding key changes from `a` to `b`, a sample with the key `a` reveals the lost route. A message with
+ * an unknown key would not, because it is `possibly` routed both before (`from`) and after (`to`) the change.
  */
 function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
   return from.state.routing.listLostBindings(from.exchange, to.state.routing, to.exchange).flatMap((binding) =>
@@ -105,9 +107,11 @@ function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Message
 }
 
 /**
- * Finds the ways in which an exchange loses messages after changes: unroutable messages no longer reach a queue that keeps
- * them through its alternate exchange, or its federation links stop and delete their upstream queues. Any update of the
- * exchange's policy restarts those links (seen on 4.2.5).
+ * Finds the risks of message loss that changes cause for the exchange `name`:
+ * - Its alternate exchange no longer leads to a queue that keeps unroutable messages.
+ * - A new alternate exchange may overfill a queue, which then drops older messages.
+ * - Its federation links stop, and delete their upstream queues. Any update of the exchange's policy restarts the links
+ *   (seen on 4.2.5).
  *
  * @param before the current virtual host, loaded with all exchanges and bindings
  * @see https://www.rabbitmq.com/docs/ae

@@ -92,9 +92,10 @@ function chooseLastingNames(topology: ExchangeTopology, queues: readonly Resourc
 }
 
 /**
- * Prepares a virtual host for the migration's shovels. Disables the default delivery limit, so that their requeues drop no
- * messages. Declares and binds the exchange through which they publish to each queue, and declares the exchange that marks
- * the virtual host as migrating.
+ * Prepares a virtual host for the migration's shovels:
+ * - Disables the default delivery limit, so that messages which a shovel requeues are not dropped.
+ * - Declares and binds an exchange for each queue, to which its shovel publishes.
+ * - Declares the exchange that marks the virtual host as migrating.
  */
 async function prepareVhost(
   client: HttpClient,
@@ -152,9 +153,9 @@ function toShovel(
 }
 
 /**
- * Returns a predicate for whether the broker has started a migration shovel in its configured direction. If `migrate` was
- * killed while setting the shovel's parameter, the broker may have only stored it, so that no shovel runs or the opposite one
- * still does.
+ * Returns a predicate that tells whether a migration shovel has started in its configured direction. If `migrate` is
+ * killed while it sets a shovel's parameter, the broker may store the parameter without applying it. Then no shovel
+ * runs, or the previous one still moves messages in the opposite direction.
  */
 export async function fetchStartedPredicate(client: HttpClient): Promise<(link: MigrationLink) => boolean> {
   const findStatus = await fetchShovelStatuses(client)

@@ -18,8 +18,11 @@ import {ReplacementRun} from './run.js'
 export interface AbortedItem extends ResourceRef {
   kind: ReplacementItem['kind']
   /**
-   * The outcome: `rolled back`, `replaced` if the new object existed already, `changed` if another client has deleted or
-   * declared it, `unfinished` if the rollback failed.
+   * What has become of the queue or exchange:
+   * - `rolled back`: it has its old definition.
+   * - `replaced`: it already had its new definition, and keeps it.
+   * - `changed`: another client has deleted or declared it.
+   * - `unfinished`: the rollback has failed.
    */
   result: AbortOutcome | 'unfinished'
   /** Why the rollback failed, if the result is `unfinished`. */

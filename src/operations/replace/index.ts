@@ -36,8 +36,8 @@ export interface ReplaceOptions extends ProgressOptions {
    */
   shovels?: readonly ResourceRef[]
   /**
-   * Whether planning has found that no queue needs its messages moved to a temporary queue, so that the shovel plugin is not
-   * tested.
+   * Whether the plan moves no messages to temporary queues. If so, the test that the broker can run a shovel is
+   * skipped.
    */
   movesNothing?: boolean
   /** The default queue type to set on the virtual host at the end, provided that every queue and exchange was replaced. */
@@ -154,8 +154,9 @@ async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<Too
 }
 
 /**
- * Stops shovels and clients from using the queues about to be replaced: deletes `shovels`, and keeps `journal.blockedUsers`
- * from connecting. Before it disrupts them, it tests that the broker can run a shovel and calls `raiseDeliveryLimits`.
+ * Stops shovels and clients from using the queues about to be replaced: deletes `shovels`, and keeps
+ * `journal.blockedUsers` from connecting. It first tests that the broker can run a shovel and raises the queues'
+ * delivery limits, so that a failure of either step disrupts no client.
  *
  * @returns the ToolError of the step that failed, if any
  */
@@ -181,9 +182,10 @@ async function stopClients(
 }
 
 /**
- * Runs `work`, and then undoes `stopClients`: lets the blocked users connect and recreates `shovels`. It does so even if
- * `work` fails, with two exceptions. Either another rmqctl command has taken over, or published messages would be dropped,
- * because a queue or exchange is missing or an exchange may lack its bindings.
+ * Runs `work`, and then undoes `stopClients`: lets the blocked users connect and recreates `shovels`. If `work` fails,
+ * it still does so, except in two cases:
+ * - Another rmqctl command has taken over the replacement.
+ * - Published messages would be dropped, because a queue or exchange is missing or an exchange may lack its bindings.
  */
 async function restoringClients<T>(
   io: Io,

@@ -13,9 +13,9 @@ import {LeaseLostError} from './errors.js'
 const leaseTtlMs = 5000
 
 /**
- * The timeouts, in seconds, of the first and last attempt to renew a `Lease` by redeclaring its queue. If the queue's node
- * was killed, the broker takes minutes to respond (seen on 4.2.5). The first timeout is short, because such a wait would
- * prolong the outage for the clients that the replacement has disconnected.
+ * The timeouts, in seconds, for renewing a `Lease` by redeclaring its queue. They double from `first` to `last`. If the
+ * queue's node was killed, the request hangs for minutes (seen on 4.2.5). A short first timeout detects that early,
+ * which matters because clients may be blocked until the replacement ends.
  */
 const renewalTimeouts = {first: 2, last: 64}
 

@@ -55,8 +55,8 @@ export const mustStop = (shovel: ShovelParameter, item: ItemRef): boolean =>
   !isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local')
 
 /**
- * Explains that a queue cannot be replaced because it has a shovel that no definitions file could restore, and what to do.
- * The text has no final full stop.
+ * Explains that the queue `item` cannot be replaced because a shovel that is not in the definitions files uses it. The
+ * text says how to delete and restore the shovel by hand, and has no final full stop.
  */
 export function describeUnmanagedShovel(client: HttpClient, {vhost, name}: ResourceRef, item: ItemRef): string {
   const format = (command: string, ...args: string[]) => client.formatCommand([command, '-p', vhost, ...args])

@@ -28,8 +28,9 @@ const statisticsFields = [
 ]
 
 /**
- * Fetches the queues of all virtual hosts, sorted. It merges three variants of `GET /api/queues`: with message totals, with
- * statistics, and with neither. Only the last has the current mirrors; the first reports outdated ones (seen on 3.13.7).
+ * Fetches the queues of all virtual hosts, sorted. It merges three `GET /api/queues` requests: one for the message
+ * totals, one for the statistics, and one with neither for the current mirrors. The mirrors need their own request,
+ * because the response with totals has outdated ones (seen on 3.13.7).
  */
 export async function fetchObservedQueues(client: HttpClient): Promise<ObservedQueue[]> {
   const request = createRequest(client, '/queues')

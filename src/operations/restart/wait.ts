@@ -14,7 +14,9 @@ import {LeaseHeldError} from './journal.js'
  */
 export type Check = (client: HttpClient) => Promise<string[]>
 
-/** Thrown to stop a rolling restart when waiting cannot help. The message is a clause. */
+/**
+ * Thrown to stop a rolling restart when waiting cannot help. Its message is the reason, worded as part of a sentence.
+ */
 export class StepFailed extends ToolError {
   constructor(reason: string) {
     super(reason, 'partial')
@@ -42,8 +44,8 @@ export class Waiter {
   /** The prefix of the progress line, such as `rabbit@mq2 (2 of 3)`. */
   label = ''
   /**
-   * The earliest `clock.now()` time at which the pause in `untilSettled` may end. It is set after the --exec command, which
-   * may have scheduled a reboot that is still to come.
+   * The `clock.now()` time until which `untilSettled` must pause, at least. It is set after the --exec command has run,
+   * because that command may have scheduled a reboot that has not begun yet.
    */
   notSettledBefore = Number.NEGATIVE_INFINITY
   readonly #client: HttpClient
@@ -93,11 +95,12 @@ export class Waiter {
   }
 
   /**
-   * Waits until a `Check` from `createCheck` passes, pauses for at least `settlingTimeMs` so that clients can reconnect, and
-   * waits until a second one passes. The pause does not count towards the timeout.
+   * Waits for a condition of the cluster, pauses for at least `settlingTimeMs` so that clients can reconnect, and waits
+   * for the condition again. The pause does not count towards the timeout.
    *
-   * @param commit runs as soon as the second check passes. If it returns reasons to wait, that check and `commit` are
-   *   repeated.
+   * @param createCheck creates a new check of the condition for each of the two waits
+   * @param commit an action, such as saving progress, that runs as soon as the second check passes. If it returns
+   *   reasons to keep waiting, the check and the action are repeated.
    */
   async untilSettled(goal: string, createCheck: () => Check, commit: Check): Promise<void> {
     const startedAt = clock.now()

@@ -88,12 +88,12 @@ async function addDetails(
 }
 
 /**
- * On a broker with many queues, fetches a quorum queue or a stream from the management statistics, to avoid a slow listing
- * of all queues. The message counts of these types lag in either source.
+ * Fetches a quorum queue or a stream from the management statistics. This is a shortcut for brokers with many queues,
+ * where the queue listing is slow. For these queue types, the listing's message counts lag too.
  *
- * @returns `undefined` if the caller must use the listing. That includes when a node is out of service, since the statistics
- *   may then be outdated. It also includes non-administrators, who may not see all policies, and so need the listing's
- *   `policy` field.
+ * @returns `undefined` if the caller must use the listing, for example because:
+ * - A node is out of service, so the statistics may be outdated.
+ * - The user is not an administrator. Such a user may not see all policies, and so needs the listing's `policy` field.
  */
 async function findInStatistics(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
   if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined

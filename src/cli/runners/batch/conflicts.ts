@@ -43,8 +43,8 @@ const currentVhost: Rule = (vhost) => changeOf('vhosts', key(vhost))
  */
 const deletedVhost: Rule = (_, name) => changeOf('deleted vhosts', key(name))
 /**
- * Makes the policy commands of a batch run one at a time within a virtual host. Their order matters: a queue whose policy is
- * cleared at once gets the next matching policy, whose limits may drop messages.
+ * Makes the policy commands of a batch run one at a time within a virtual host, because their order matters. As soon as
+ * a queue's policy is cleared, the next matching policy applies, and its limits may drop messages.
  */
 const policies: Rule = (vhost) => changeOf('policies', key(vhost))
 const queue: Rule = (vhost, name) => changeOf('queues', key(vhost, name))
@@ -101,9 +101,9 @@ function mayRemove(id: string, values: readonly string[]): boolean {
 }
 
 /**
- * Returns `access`, or in two cases `unrestrictedAccess`, which makes a batch line run alone. One is a line that changes the
- * user that the batch logs in as. The other is a removal in a batch that stops at the first failure, since the removal must
- * not start while an earlier line may still fail.
+ * Returns `unrestrictedAccess` if a batch line must run alone, and otherwise `access`. A line must run alone if:
+ * - It changes the user that the batch logs in as.
+ * - It removes something, and the batch stops at the first failure. All earlier lines must then succeed first.
  */
 export function restrictAccess(
   access: LineAccess,

@@ -164,8 +164,8 @@ export function serializeExport(client: HttpClient, definitions: JsonObject): Pr
 }
 
 /**
- * Selects the definitions of one virtual host. A file that was exported from a single virtual host has no `vhosts`
- * list, and its items name no virtual host or the one they were exported from, so all of them are assigned to `vhost`.
+ * Selects the definitions that belong to `vhost`. A file without a `vhosts` list is the export of a single virtual
+ * host. All its objects are then selected and assigned to `vhost`, even if they name another virtual host.
  */
 export function selectVhost(definitions: JsonObject, vhost: string): Record<string, JsonObject[]> {
   const selected: Record<string, JsonObject[]> = {

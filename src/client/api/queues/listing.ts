@@ -21,10 +21,10 @@ import {awaitCounts, listWithTotals} from './totals.js'
 
 interface ListOptions extends NameFilter {
   /**
-   * The slowest data source that the listing may read. Fields that need a slower one are absent.
-   * - `metadata`: no queue is queried, so `state` tells only whether its node is down.
-   * - `queue`: adds the counts, except those of streams. See `hasStaleCounts` for their age.
-   * - `statistics` (default): adds all other fields, and waits about ten seconds for those of a new queue.
+   * The slowest data source that the listing may read. Fields that need a slower one are absent. From fast to slow:
+   * - `metadata`: the broker queries no queue, so `state` tells only whether a queue's node is down.
+   * - `queue`: adds message counts, except for streams. They may lag; see `hasStaleCounts`.
+   * - `statistics` (default): adds all other fields. Waits about ten seconds for the statistics of a new queue.
    */
   source?: 'metadata' | 'queue' | 'statistics'
   /**

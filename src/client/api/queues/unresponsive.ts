@@ -57,11 +57,11 @@ async function fetchReports(client: HttpClient, queues: readonly Queue[], timeou
 }
 
 /**
- * Lists the states and message counts that the queues report themselves:
- * `GET /api/queues[/{vhost}]?enable_queue_totals=true`.
+ * Lists queues with their states and message counts: `GET /api/queues[/{vhost}]?enable_queue_totals=true`. For this
+ * request, the broker asks the queues instead of reading its statistics.
  *
- * @returns `undefined` if an unresponsive queue delays the response beyond `timeoutMs`, and an empty array if the virtual
- *   host has been deleted
+ * @returns `undefined` if an unresponsive queue delays the response beyond `timeoutMs`, and an empty array if the
+ *   virtual host has been deleted
  */
 function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: number): Promise<Queue[] | undefined> {
   const request = createRequest(client.withResponseTimeout(timeoutMs), toListPath('queues', vhost))

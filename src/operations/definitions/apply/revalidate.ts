@@ -106,8 +106,8 @@ export const checkRisks: Check = async (execution, changes) => {
 }
 
 /**
- * Marks all pending changes of runtime parameters in `changes` as failed if a planned change to a shovel or a federation
- * upstream risks a message loss that `--allow-data-loss` does not cover.
+ * Checks whether the planned changes to shovels and federation upstreams risk a message loss that `--allow-data-loss`
+ * does not cover. If so, marks every pending change to a runtime parameter in `changes` as failed.
  */
 const checkLinkRisks: Check = async (execution, changes) => {
   const {client, outcomes, allowsLoss} = execution
@@ -151,9 +151,10 @@ async function checkVhostRisks(
 }
 
 /**
- * Whether a risk of message loss must stop the changes about to be applied (`due`). Normally it does unless
- * `--allow-data-loss` covers it. The risk of a deletion is ignored until that deletion is in `due`. It must then both be
- * covered by the option and have been shown in the plan.
+ * Whether a risk of message loss must stop the changes about to be applied (`due`).
+ * - A risk from a deletion counts only if that deletion is in `due`. It stops them unless the plan showed a risk for
+ *   the deletion and `--allow-data-loss` covers it.
+ * - Any other risk stops them unless `--allow-data-loss` covers it.
  */
 function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]): boolean {
   if (risk.cause !== 'deletion') return !allowsLoss(risk)
@@ -177,9 +178,9 @@ function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks:
 const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
 /**
- * Thrown instead of sending a write, if the command was interrupted or a last check has found a concurrent modification or
- * possible message loss. The change is already marked as failed or must stay pending, so code that catches this records
- * nothing.
+ * Thrown instead of sending a write, if the command was interrupted or a check has just found a concurrent modification
+ * or possible message loss. Do not record an outcome when catching it: the change is already marked as failed, or must
+ * stay pending.
  */
 export class ChangeWithheld extends Error {}
 
@@ -251,8 +252,9 @@ class RepeatedChecks {
   }
 
   /**
-   * Creates a single `Guard` that checks again for both concurrent modification and message loss. A guard repeats its check
-   * whenever the write has been delayed, so two slow guards would keep triggering each other.
+   * Creates a single `Guard` that checks again for both concurrent modification and message loss before a delayed
+   * write. With two guards, a delay during either check would make the other check outdated, so they would keep
+   * repeating.
    */
   #createCombinedGuard(changes: readonly Change[], overwriting: readonly Change[]): Guard {
     const risky = changes.filter((change) => this.#riskGuards.has(change))
@@ -280,9 +282,9 @@ function assertPending({outcomes, signal}: Execution, changes: readonly Change[]
 }
 
 /**
- * Finds the risks of message loss from the pending changes of a half-applied plan. A risk with `when: 'later'` is omitted
- * if the plan as a whole does not have it. For example, a limit that moves from a policy to a queue argument would
- * otherwise look new once the policy is gone.
+ * Finds the risks of message loss from the pending changes of a half-applied plan. It omits risks of future loss
+ * (`when: 'later'`) that appear only because the plan is half applied. For example, a plan moves a length limit from a
+ * policy to a queue argument. Once the policy is deleted, the argument looks like a new limit, but is not.
  */
 function findRemainingRisks(state: VhostState, changes: readonly Change[], outcomes: Outcomes): Risk[] {
   const pending = changes.filter(outcomes.isPending)

@@ -9,8 +9,8 @@ export const vhostOf = (kind: Kind, item: JsonObject) =>
   isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
 
 /**
- * Lists the objects in definitions files that reach outside the virtual host of `--vhost`, each with an error message. They
- * either do not belong to it, or have a URI that leads elsewhere, as a shovel may.
+ * Lists the objects in definitions files that `--vhost` forbids, each with an error message. An object is forbidden if
+ * it does not belong to `vhost`, or has a URI that leads outside `vhost`, as a shovel may.
  *
  * @param mayBeUnresolved selects the objects that will not be applied. Their URIs are not checked if they still have
  *   unresolved `${…}` references.

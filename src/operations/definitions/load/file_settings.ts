@@ -120,8 +120,8 @@ export class SettingsReader {
 }
 
 /**
- * Narrows down the `rmqctl.vhost` and `rmqctl.owns` on which all definitions files agree, and which `--override` files
- * inherit. Returns `commonSettings` (the result so far) if the next file has the same two values, and otherwise `{}`.
+ * Returns `commonSettings`, those of the earlier definitions files, if the next file has the same `rmqctl.vhost` and
+ * `rmqctl.owns`, and otherwise `{}`. `--override` files inherit the final result.
  */
 const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSettings = {vhost, owns}): FileSettings =>
   vhost === commonSettings.vhost && owns?.name === commonSettings.owns?.name ? commonSettings : {}

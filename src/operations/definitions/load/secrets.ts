@@ -10,8 +10,9 @@ import {type DocumentPath, mapScalars} from '../kinds/values.js'
 import type {ResolvedReference} from './interpolation.js'
 
 /**
- * Returns a predicate that tells whether a field of a normalised object came from a `${env:…}` or `${file:…}` reference. The
- * object is normalised again with markers in place of those values, to see where they end up.
+ * Returns a predicate that tells whether a field of `item` came from a `${env:…}` or `${file:…}` reference. It takes
+ * the field's dotted path after `Kind.normalize`, which may move values. To track them, this function replaces the
+ * referenced values with markers and normalises the result.
  *
  * @param references the references in the object's definition (`item`), with their paths in the document
  */
@@ -67,8 +68,8 @@ export function restoreReferences(document: JsonObject, written: JsonObject, ref
 }
 
 /**
- * Whether rmqctl's errors and warnings may quote the value at a path of a definitions document, such as a name, a type or a
- * field of the `rmqctl` section.
+ * Whether the value at `path` in a definitions document may appear in rmqctl's errors and warnings. For example, names,
+ * types and the fields of the `rmqctl` section may.
  */
 function isQuotedInMessages(path: DocumentPath): boolean {
   const field = String(path.at(-1))
@@ -76,7 +77,10 @@ function isQuotedInMessages(path: DocumentPath): boolean {
   return path.length === 3 && /^(?:name|vhost|source|destination|user|exchange|component|type)$/.test(field)
 }
 
-/** Whether a path may lead into a `[key, value]` pair. Files can write a map as a list of such pairs. */
+/**
+ * Whether `path` ends in two array indexes, and so may point to the key or the value of a pair. A definitions file can
+ * write a map as a list of pairs, such as `[["max-length", 3]]`.
+ */
 const isInPair = (path: DocumentPath) => path.slice(-2).every((segment) => typeof segment === 'number')
 
 /** Returns a problem if a `${…}` reference puts a secret where it cannot be redacted, such as in a key or an object's name. */
@@ -88,18 +92,18 @@ export function describeMisplacedReference({path, reference}: ResolvedReference)
 }
 
 /**
- * Matches a reference to a variable that is named like a secret, such as `${env:DB_PASSWORD}`, or that ends in a hash, like
- * those that `dump` generates. Such a reference must not be used in an object's name. The author of an untrusted file could
- * otherwise guess the secret by seeing which patterns match the name.
+ * Matches a reference to a variable that probably holds a secret: `${env:DB_PASSWORD}`, for example, or a variable that
+ * `dump` has generated, whose name ends in a hash. Such references are forbidden in object names. Otherwise, an
+ * untrusted file could name a queue after the secret, and probe it with policy patterns.
  */
 const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_key|_[\da-f]{16})\}$/i
 
 /**
- * Registers the secrets of a definitions document for redaction. All values of `${…}` references and of fields such as
- * `password` go to `io.requestRedactor`.
- *
- * `io.redactor` also rewrites rmqctl's own messages, so a file's author could hide a warning by using its text as a
- * password. It therefore gets only the `${env:…}` values in fields that those messages quote, such as names.
+ * Registers the secrets of a definitions document with two redactors:
+ * - `io.requestRedactor`, for the broker's errors, gets the values of all `${…}` references and of fields such as
+ *   `password`.
+ * - `io.redactor`, for all output, gets only the `${env:…}` values that rmqctl's messages may quote, such as names. If
+ *   it got passwords too, a file could hide a warning by using the warning's text as a password.
  */
 export function registerSecrets(io: Io, document: JsonObject, references: readonly ResolvedReference[]): void {
   for (const {path, text, reference} of references) {
@@ -114,9 +118,8 @@ export function registerSecrets(io: Io, document: JsonObject, references: readon
 }
 
 /**
- * Redacts the credentials that remain in a broker's error reason after `redactor.text` has replaced the known secrets. The
- * broker quotes values that it rejects, sometimes in a notation in which they cannot be replaced; such a reason is withheld
- * entirely.
+ * Removes any remaining credentials from the reason of a broker's error. Call it after `redactor.text`. If the broker
+ * has quoted a known secret in a notation that `redactor.text` cannot replace, the whole reason is withheld.
  */
 export const redactReason = (redactor: Redactor, reason: string): string =>
   redactor.isQuotedIn(reason)

@@ -53,8 +53,8 @@ interface Scope {
 }
 
 /**
- * Up to this number of queues, the runtime parameters of a virtual host are read from its definitions export. Beyond it, the
- * export is too slow: its duration grows with the product of queues and bindings.
+ * The most queues that a virtual host may have for rmqctl to read its runtime parameters from its definitions export.
+ * With more, the export is too slow: its duration grows with the number of queues times the number of bindings.
  */
 const maxExportedQueues = 1000
 

@@ -57,9 +57,10 @@ export async function planRecoveries(
 }
 
 /**
- * Whether a change could disturb an interrupted replacement in `vhostName`, for when it is not known which queues or
- * exchanges were being replaced. True for deleting the virtual host, and for any change in it except to permissions. Those
- * are exempt so that a user cannot prevent the loss of its access by forging the record of a replacement (`Journal`).
+ * Whether a change could disturb an interrupted replacement in `vhostName` whose record (`Journal`) has an unknown
+ * format. Any queue or exchange may be involved, so this is true for any change in the virtual host, and for its
+ * deletion. Changes to permissions are exempt: a user could otherwise forge a journal to keep their access from being
+ * revoked.
  */
 function mayDisturbRun({kind, item, action}: Change, vhostName: string): boolean {
   if (kind === vhost) return action === 'delete' && item.name === vhostName
@@ -93,8 +94,9 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
 }
 
 /**
- * Whether finishing an interrupted replacement may lose the messages in its temporary queue. If the interrupted run allowed
- * loss, `--allow-data-loss` must be given again.
+ * Whether finishing the interrupted replacement of a queue may lose the messages in its temporary queue, and so needs
+ * `--allow-data-loss`. True if `change` deletes the queue. Also true if the interrupted command allowed loss, and the
+ * queue has been or will be replaced.
  */
 function mayLoseTemporaryMessages(
   {item, isReplaced, hasTemporaryObject}: UnfinishedRun['objects'][number],
@@ -104,7 +106,10 @@ function mayLoseTemporaryMessages(
   return change?.action === 'delete' || Boolean(item.allowsLoss && (change || isReplaced))
 }
 
-/** Whether any of `changes` modifies or blocks a user whose clients the unfinished replacement in `journal` has blocked. */
+/**
+ * Whether `changes` modify or block any of `journal.blockedUsers`, the users that an interrupted replacement keeps from
+ * connecting.
+ */
 export const concernsUsers = (journal: Journal, changes: readonly Change[]): boolean =>
   changes.some(({kind, item, effects: {blockedUsers}}) =>
     journal.blockedUsers.some((blocked) =>

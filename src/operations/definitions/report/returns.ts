@@ -2,8 +2,8 @@ import {describeLastingExchanges} from '../../messages/lasting_exchange.js'
 import type {PlanReport} from './report.js'
 
 /**
- * Returns notes for the user, without full stops, that name the exchanges (`QUEUE.rmqctl`) through which messages return
- * from a temporary queue to a queue that was deleted and declared again.
+ * Returns notes that tell the user about the `QUEUE.rmqctl` exchanges of a plan. When a queue is replaced, its messages
+ * are moved back from a temporary queue through such an exchange. The notes have no full stops.
  */
 export function describeReturns({plan, outcomes}: PlanReport): string[] {
   // A replacement that was rolled back has moved its messages too.

@@ -24,8 +24,10 @@ interface DeadEnd {
   /** The problem, as a clause that follows the name of `object`, such as `does not exist`. */
   problem: string
   /**
-   * Which dead letters are unroutable: `all`, or only those with `some` routing keys, which may not be in use. The variants
-   * that end in `-without-cc` mean that the route may work if publishers put extra routing keys in a `CC` header.
+   * Which dead letters are unroutable:
+   * - `all`: every one.
+   * - `some`: those with certain routing keys, which publishers may never use.
+   * - `…-without-cc`: as above, but extra routing keys in a message's `CC` header may still route it.
    */
   affects: 'all' | 'all-without-cc' | 'some' | 'some-without-cc'
 }
@@ -112,9 +114,8 @@ function isRejecting(cluster: ClusterView, queue: QueueSnapshot): boolean {
 }
 
 /**
- * For a delay queue whose expired messages are routable only by extra keys in a `CC` header, returns whether publishers seem
- * to omit that header. True if messages have left the queue, but none of the queues reachable by `CC` shows any sign of
- * getting one.
+ * Whether publishers seem to omit the `CC` header that a delay queue needs to route its expired messages. True if
+ * messages have left the delay queue, but no queue that a `CC` key could reach shows any sign of receiving one.
  */
 function hasCcRoutedNothing(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const targets = cluster.findCcQueues(queue)
@@ -155,10 +156,11 @@ export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (c
 const maxInFlight = 32
 
 /**
- * Whether the `count` dead letters for which a quorum queue awaits confirms may be in flight rather than stuck. True if at
- * least `count` messages are published to the queue per second. A queue that is fed by dead-lettering has no publish rate,
- * so there is a second test: `count` is at most `maxInFlight`, and the queue has ready messages or was shorter than `count`
- * in the last minute.
+ * Whether the `count` unconfirmed dead letters of a quorum queue may be in flight rather than stuck. True in either
+ * case:
+ * - At least `count` messages per second are published to the queue.
+ * - `count` is at most `maxInFlight`, and the queue has ready messages or was shorter than `count` in the last minute.
+ *   This covers queues that are fed by dead-lettering, which have no publish rate.
  */
 function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
   if (Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= count) return true

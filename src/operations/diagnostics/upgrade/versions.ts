@@ -66,10 +66,11 @@ export const matchesTarget = (version: string, target: string): boolean =>
   version === target || seriesOf(version) === target
 
 /**
- * Explains why nodes cannot be taken to a version in one rolling upgrade.
+ * Explains why one rolling upgrade cannot reach the version `target`: it is a downgrade, or needs an intermediate
+ * version.
  *
  * @param versions the versions of the nodes, at least one
- * @returns a clause, or `undefined` if they can, or if there is no upgrade path at all
+ * @returns the reason, as a clause; `undefined` if one upgrade suffices, or if no upgrade path is known
  */
 export function findSingleStepObstacle(versions: readonly string[], target: string): string | undefined {
   const newer = versions.find((version) => !matchesTarget(version, target) && isAtLeast(version, target))

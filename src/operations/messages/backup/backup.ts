@@ -56,7 +56,10 @@ export async function backUpMessages(
   return drain.remainingCount
 }
 
-/** Warns of saved messages that the queue has itself dropped at its delivery limit, or that may still be in the queue. */
+/**
+ * Warns about messages that this command has saved but not removed from the queue. Either the queue dropped or
+ * dead-lettered them at its delivery limit, or they may still be in it.
+ */
 function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: string): void {
   if (exceededCount > 0)
     io.warn(

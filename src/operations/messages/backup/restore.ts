@@ -39,7 +39,7 @@ export class MessageRestorer {
   readonly #vhost: string
   readonly #isLossAllowed: boolean
 
-  /** @param isLossAllowed whether a queue may lose restored messages, or drop others for them */
+  /** @param isLossAllowed whether a queue may lose restored messages, or drop older ones to make room for them */
   constructor(client: HttpClient, vhost: string, isLossAllowed: boolean) {
     this.#client = client
     this.#vhost = vhost

@@ -42,9 +42,9 @@ export interface DeliveryLimitPlan {
 }
 
 /**
- * Returns the plan for a delivery limit that cannot be raised.
+ * Returns the `DeliveryLimitPlan` for a queue whose delivery limit cannot be raised. It holds only the risk of loss.
  *
- * @param reason why not, as a clause such as `which could not be raised`
+ * @param reason completes the text "may drop requeued messages at its delivery limit, …"
  */
 export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): DeliveryLimitPlan => ({
   risk: toRisk(
@@ -61,9 +61,9 @@ const listPermanentPolicies = (queue: SourceQueue, rules: PolicyRules) =>
   rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
 
 /**
- * Returns the limits and dead-letter settings of a queue, ignoring the temporary policies of moves. There are several
- * results if it is uncertain which policy applies. They are computed from `rules`, because the queue's
- * `effective_policy_definition` lags by up to one statistics interval.
+ * Returns the limits and dead-letter settings that a queue has without the temporary policy that a move sets on it.
+ * There is one result for each policy that may apply. The queue's `effective_policy_definition` is not used, because it
+ * lags by up to one statistics interval.
  */
 export function listPermanentRetentions(queue: SourceQueue, rules: PolicyRules): Retention[] {
   const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
@@ -141,9 +141,11 @@ export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): Del
 }
 
 /**
- * Sets the temporary policy that raises a queue's delivery limit, unless it exists, and deletes those that killed moves have
- * left in the virtual host. Call it before each shovel or peek: if this command was suspended, another move may have taken it
- * for killed and deleted its policy.
+ * Sets the temporary policy that raises a queue's delivery limit, and deletes such policies that killed commands have
+ * left in the virtual host. Does nothing if the policy is already set.
+ *
+ * Call it before each shovel or fetch that may requeue messages. While this command is suspended, another may mistake
+ * the policy for abandoned and delete it.
  */
 export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: DeliveryLimitPlan): Promise<void> {
   if (!temporaryPolicy) return
@@ -157,8 +159,8 @@ export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: 
 }
 
 /**
- * Deletes the temporary policy that raises the source's delivery limit, unless the shovel still exists and so may requeue
- * messages.
+ * Deletes the temporary policy that raises the delivery limit of the queue `source`. Does nothing if the shovel
+ * `shovelName` still exists, because it may yet requeue messages.
  */
 export async function restoreDeliveryLimit(
   client: HttpClient,

@@ -4,22 +4,23 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import {isRmqctlObject} from '../../temporary.js'
 
 /**
- * The kinds of header that can name the queue in which a message has failed, most reliable first. `death` is an
- * `x-last-death-queue` that names a queue in `Origins.deadLettering`, and `earlier-death` one that names any other queue.
- * The latter ranks below the frameworks' headers, because it may be left over from a delayed retry. `first-death` is
- * `x-first-death-queue`.
+ * The kinds of header that can name the queue in which a message has failed, most reliable first:
+ * - `death`: `x-last-death-queue`, if it names a queue in `Origins.deadLettering`.
+ * - `nservicebus`, `masstransit`, `spring`: the error headers of these frameworks.
+ * - `earlier-death`: `x-last-death-queue`, if it names any other queue. It may be left over from a delayed retry.
+ * - `first-death`: `x-first-death-queue`.
  */
 export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', 'earlier-death', 'first-death'] as const
 
 /** The queue in which a message has failed. */
 export interface Origin {
   /**
-   * The name of the queue; `undefined` if it is ambiguous, missing, exclusive, a stream, rmqctl's own, or the queue being
-   * emptied.
+   * The queue in which the message has failed. `undefined` if the message cannot return there: the queue is ambiguous,
+   * missing, exclusive, a stream, one of rmqctl's own, or the queue being emptied.
    */
   queue: string | undefined
   evidence: (typeof evidenceKinds)[number]
-  /** The headers that name the queue. */
+  /** The message headers that identify the queue in which the message has failed. */
   headers: JsonObject
 }
 
@@ -31,9 +32,8 @@ export interface Origin {
  */
 export class Origins {
   /**
-   * The queues that dead-letter to the source queue, and so may be where its messages have failed. A queue with a
-   * `message-ttl` and several dead-letter queues is omitted: it is taken for a shared delay queue, in which messages only
-   * wait.
+   * The queues that dead-letter to the queue being emptied. Shared delay queues are omitted, because messages only wait
+   * in them and do not fail there. A queue counts as one if it has a `message-ttl` and several dead-letter queues.
    */
   readonly deadLettering: readonly string[]
   /**
@@ -56,8 +56,8 @@ export class Origins {
   deadLettersHere = (queue: string): boolean => this.#listDeadLetterQueues(queue).includes(this.#source)
 
   /**
-   * Whether messages may return to `queue` without the user's confirmation: it dead-letters to the source queue, or the
-   * source is named `QUEUE_error` after it.
+   * Whether failed messages may be sent back to `queue` without the user's confirmation. For `orders`, that is so if
+   * the queue being emptied receives the dead letters of `orders`, or is named `orders_error`.
    */
   isTrusted = (queue: string): boolean => this.deadLettersHere(queue) || this.expected.includes(queue)
 
@@ -112,9 +112,11 @@ export class Origins {
   }
 
   /**
-   * Finds the queue in which a message has failed, by predicting where Spring's `x-original-exchange` routes its
-   * `x-original-routingKey`. Among several queues, prefers those that dead-letter to the error queue being emptied, or after
-   * which it is named (`QUEUE_error`, `QUEUE.dlq`). Returns `undefined` unless exactly one remains.
+   * Finds the queue in which a message has failed, from Spring's headers `x-original-exchange` and
+   * `x-original-routingKey`. They may route to several queues. A queue such as `orders` is then preferred if the queue
+   * being emptied receives its dead letters, or is named `orders_error` or `orders.dlq`.
+   *
+   * @returns `undefined` unless there is exactly one candidate
    */
   #findReceiver(exchange: string, routingKey: string): string | undefined {
     const receivers = this.#state.findReceivers(exchange, {routingKey})

@@ -60,9 +60,10 @@ export interface BindingDestination {
 }
 
 /**
- * The exchange that the shovel of a move publishes to, and the temporary exchanges, queues and policies behind it. They keep
- * messages in the source queue if the destination queue disappears. If that queue is deleted, the exchange is auto-deleted,
- * which stops the shovel. If its node goes down, the messages are rejected; see `#addRejectingExchange`.
+ * The exchange to which the shovel of a move publishes, and the temporary exchanges, queues and policies behind it. The
+ * route keeps messages in the source queue if the destination queue disappears:
+ * - If the destination is deleted, the exchange is auto-deleted, which stops the shovel.
+ * - If the destination's node goes down, the broker rejects the messages; see `#addRejectingExchange`.
  */
 export class TemporaryRoute {
   /**
@@ -80,8 +81,8 @@ export class TemporaryRoute {
   readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
   /**
-   * By queue name, the fanout exchange that `#ensureGuard` has put in front of the queue. While the queue's node is down, it
-   * makes the broker reject the queue's messages instead of dropping them.
+   * Maps each destination queue to the fanout exchange that `#ensureGuard` has put in front of it. While the queue's
+   * node is down, that exchange makes the broker reject messages for the queue instead of dropping them.
    */
   readonly #guards = new Map<string, Promise<string>>()
   #rejectingExchange: Promise<string> | undefined
@@ -91,8 +92,9 @@ export class TemporaryRoute {
 
   /**
    * @param source the queue that the shovel consumes from
-   * @param name the name prefix of the temporary objects, if the caller itself deletes those left by a killed command. By
-   *   default, an `rmqctl-move-*` name is generated, and abandoned exchanges with such names are deleted.
+   * @param name the name prefix of the route's temporary objects. A caller that passes it must clean up after killed
+   *   commands itself. By default, the route generates an `rmqctl-move-*` name, and deletes abandoned exchanges with
+   *   such names.
    */
   constructor(
     client: HttpClient,
@@ -291,8 +293,8 @@ export class TemporaryRoute {
   }
 
   /**
-   * Called after the last chunk of a move. Does nothing here; `StagedRoute` returns the messages that it has set aside to the
-   * source.
+   * A hook that runs after the last chunk of a move, and does nothing by default. `StagedRoute` overrides it to move
+   * the messages that it has set aside back to the source queue.
    */
   async flush(_signal: AbortSignal): Promise<{wasDisrupted: boolean}> {
     return {wasDisrupted: false}
@@ -338,8 +340,9 @@ export class TemporaryRoute {
 // and drops the messages (seen on 3.10.8). Later versions reject them.
 
 /**
- * Returns up to two nodes that host the source queue of a shovel, on which to declare the queues of `defineRejectingQueue`.
- * Two suffice: after any single node failure, either one of them is running or the source queue is down too.
+ * Returns up to two nodes that host the source queue of a shovel. A move declares a queue on each that rejects
+ * unroutable messages, so that they stay in the source (`defineRejectingQueue`). With two, one such queue survives any
+ * single node failure that the source survives.
  *
  * @returns an empty array from 3.13 on, where a node failure makes no queue unroutable
  */
@@ -350,8 +353,8 @@ export async function fetchSourceNodes(client: HttpClient, {vhost, name}: Resour
 }
 
 /**
- * Returns whether one node failure can remove the bindings of a queue while the shovel's source queue keeps running. Before
- * 3.13, that can happen to a classic queue without a synchronised mirror.
+ * Whether a single node failure could make a destination queue unroutable while the shovel's source queue keeps
+ * running. Before 3.13, a classic queue without a synchronised mirror loses its bindings while its node is down.
  *
  * @param sourceNodes the result of `fetchSourceNodes`
  * @throws QueueNotFound

@@ -62,9 +62,9 @@ export interface TransferTarget extends ResourceRef {
   /** The routing key with which to publish all messages to the destination, instead of their own keys. */
   routingKey?: string | undefined
   /**
-   * The operation to pass to `findRefusal`, which decides from it which risks of message loss to tolerate. Default: `move`.
-   * `return` sends messages back to the source queue, and tolerates that queue's TTL and expiry, which applied before the
-   * move too.
+   * The kind of transfer, which determines the risks of message loss that `findRefusal` tolerates. Default: `move`.
+   * `return` sends messages back to their source queue. It tolerates that queue's TTL and expiry, because the messages
+   * were subject to them before the move.
    */
   operation?: 'move' | 'requeue' | 'return'
   /** Checks whether the target exchange still routes every staged message to a queue. Not set for rmqctl's own exchanges. */
@@ -121,9 +121,9 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
 }
 
 /**
- * Returns how many staged messages can be sent without causing a duplicate. If a full queue in `receivers` rejects a
- * message, the message stays in the staging queue. It then exists twice if another queue has accepted it, or if
- * `reject-publish-dlx` has dead-lettered it.
+ * Returns how many messages can be sent from a staging queue to `receivers` without creating duplicates. A message that
+ * a full receiver rejects stays in the staging queue. It is then a duplicate if another receiver has accepted it, or if
+ * `reject-publish-dlx` has dead-lettered it. If neither can happen, there is no limit.
  */
 async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: TransferTarget): Promise<number> {
   if (receivers.length === 0) return Number.POSITIVE_INFINITY
@@ -210,8 +210,8 @@ function assertEmpty({name}: StagingQueue, count: number): void {
 }
 
 /**
- * Deletes the staging queues of a move. Their policy is deleted first: if rmqctl is killed midway, the missing policy tells
- * a later move that the remaining queues were found empty.
+ * Checks that the staging queues of a move are empty, and deletes their policy and then the queues. The order matters
+ * if rmqctl is killed midway: a later move knows that staging queues without a policy have passed the check.
  *
  * @throws ToolError (3) if a staging queue has messages; nothing is deleted then
  */

@@ -31,8 +31,8 @@ export interface QueueReplacement {
   queue?: Queue | undefined
   hasTempQueue?: boolean
   /**
-   * Forces the use of a temporary queue, which an empty classic queue without bindings normally does without. It is set
-   * for the retry after a `TemporaryQueueNeededError`.
+   * Whether to use a temporary queue even for an empty classic queue without bindings, which normally needs none. It is
+   * set for the retry after a `TemporaryQueueNeededError`.
    */
   needsTempQueue?: boolean
   /** Whether the temporary queue may hold messages that must be moved back, from this attempt or from an interrupted one. */
@@ -42,8 +42,8 @@ export interface QueueReplacement {
   /** Whether another client has deleted the queue or its temporary queue. */
   wasDeletedByOthers?: boolean
   /**
-   * The `clock.now()` time before which nothing may be moved or bound to the queue that was last declared. In its first
-   * second, a quorum queue may lose everything if the broker is killed.
+   * The `clock.now()` time from which the most recently declared queue (temporary or new) may get messages and
+   * bindings. A quorum queue may lose everything if the broker is killed in the queue's first second.
    */
   durableAt: number
   /**
@@ -136,9 +136,9 @@ export class QueueGroup {
   }
 
   /**
-   * Runs a step that declares or deletes a queue, for each of the given queues that has not failed. The requests are
-   * recorded in the journal while any may be in flight, so that a later command can find a queue that a crash left half
-   * declared or half deleted.
+   * Like `forEach`, for a step that declares or deletes a queue. Each request is saved in the replacement's journal
+   * before the step, and removed once it has succeeded. After a crash, a later command can thus find the queues that
+   * may be half declared or half deleted.
    */
   async forEachJournaled(
     replacements: readonly QueueReplacement[],
@@ -201,9 +201,9 @@ export async function declareQueue(
 const maxGroupSize = 100
 
 /**
- * Splits queues into groups of at most `size` that are replaced together. Queues with `discardsIfUnavailable` get groups of
- * their own. They are deleted early, and would otherwise be missing for as long as it takes to move the messages of the
- * other queues.
+ * Splits queues into groups of at most `size` that are replaced together. Unavailable queues that will be deleted with
+ * their messages (`discardsIfUnavailable`) are grouped separately. They are deleted in an early phase, so in a mixed
+ * group they would be missing until the messages of all other queues had been moved.
  */
 export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGroupSize): ReplacementItem[][] {
   return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) =>
