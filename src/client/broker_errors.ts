@@ -60,7 +60,10 @@ export const VhostNotFound = defineError(
 export class NodeNotRunning extends BrokerError {
   override name = 'NodeNotRunning'
 
-  /** @param servingNode the node that serves the URL; omitted if the user may not see its name */
+  /**
+   * @param node the requested node, which is not a running member of the cluster
+   * @param servingNode the name of the node that responds at `url`; omit it if the user may not see node names
+   */
   constructor(node: string, url: string, servingNode = 'a node') {
     const message = {
       summary: `unable to perform an operation on node '${node}'`,

@@ -17,8 +17,9 @@ export interface DeadLetterRoute {
   /** Whether dead letters without a `CC` header reach any queue. */
   arrival: Certainty
   /**
-   * The binding keys of the source queue that the dead-letter exchange may fail to route. They matter because dead letters
-   * keep their original routing key, unless a dead-letter routing key is set.
+   * The routing keys for which dead letters may be unroutable. Each entry has a key or pattern with which the source
+   * queue is bound (`messages`), and whether dead letters with that key reach a queue (`arrival`). Empty if a
+   * dead-letter routing key is set, because it replaces the original keys.
    */
   uncertainRoutes: {messages: Messages; arrival: Certainty}[]
 }

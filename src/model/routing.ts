@@ -226,8 +226,8 @@ export class Routing {
   }
 
   /**
-   * Returns whether messages published to an exchange reach a queue. `certainly` does not mean that all reach the same
-   * queue.
+   * Returns whether messages published to an exchange are routed to any queue. `certainly` means that every message
+   * reaches at least one queue, though not necessarily the same one.
    *
    * @param counts selects the queues to consider; defaults to all
    */
@@ -255,8 +255,9 @@ export class Routing {
   }
 
   /**
-   * Returns the routing key or pattern that each binding of a queue matches, ignoring the default exchange and rmqctl's own
-   * `QUEUE.rmqctl` exchanges. Exchanges further upstream may pass on fewer keys.
+   * Infers from a queue's bindings which routing keys its messages may have. Returns one key or pattern per binding,
+   * ignoring the default exchange and rmqctl's own `QUEUE.rmqctl` exchanges. The result may be too broad, because it
+   * does not consider the filtering by exchange-to-exchange bindings upstream.
    */
   listBoundMessages(queue: string): Messages[] {
     if (this.#loadedExchanges) throw new NotLoaded(`not loaded: the bindings of queue '${queue}'`)
@@ -292,8 +293,8 @@ export class Routing {
   }
 
   /**
-   * Follows messages from an exchange, and returns the destinations of each exchange that they may pass. The result is
-   * cached.
+   * Simulates publishing `messages` to `exchange`. Returns a map from the name of each exchange that they may pass to
+   * the destinations to which it routes them. The result is cached.
    */
   #follow(exchange: string, messages: Messages): Map<string, Hop> {
     const {routingKey = null, keyPattern = null, headers = null} = messages

@@ -49,7 +49,9 @@ export interface VhostFacts {
    * `unchecked` (the test for traffic was skipped).
    */
   activity?: ReadonlyMap<string, 'idle' | 'active' | 'unreadable' | 'unchecked'>
-  /** The runtime parameters that define federation upstreams and their sets. */
+  /**
+   * The runtime parameters that define federation upstreams and upstream sets; `'unknown'` if they could not be read.
+   */
   upstreams?: readonly JsonObject[] | 'unknown' | undefined
 }
 
@@ -98,8 +100,8 @@ export class VhostState {
   }
 
   /**
-   * Whether this state is a result of `other.withChanges`, and the changes affect neither how `exchange` routes messages nor
-   * the queues that it reaches.
+   * Whether `exchange` routes messages in the same way, and to the same unchanged queues, in this state and in `other`.
+   * Always false unless this state was created by `other.withChanges`.
    */
   hasRoutesOf(other: VhostState, exchange: string): boolean {
     if (this.#origin !== other) return false
@@ -122,12 +124,16 @@ export class VhostState {
     return hasAllQueues || name === '' || queues.has(name) ? queues.get(name) : this.#throwNotLoaded(`queue '${name}'`)
   }
 
-  /** Returns a queue that exists, with the policies of the virtual host. */
+  /**
+   * Returns a queue together with the policies of its virtual host.
+   *
+   * @throws NotLoaded if the queue does not exist or was not loaded
+   */
   queueState(name: string): QueueState & {queue: QueueRecord} {
     return {queue: this.findQueue(name) ?? this.#throwNotLoaded(`queue '${name}'`), rules: this.facts.rules}
   }
 
-  /** Whether a queue exists, and does not disappear with its consumer. */
+  /** Whether a queue exists and is neither auto-delete nor exclusive. */
   isLongLived = (name: string): boolean => {
     const queue = this.findQueue(name)
     return queue !== undefined && !queue.auto_delete && !queue.exclusive

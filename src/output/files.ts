@@ -44,8 +44,8 @@ export async function replaceFile(shutdown: Shutdown, path: string, text: string
 const inPlaceErrorCodes = new Set(['EACCES', 'EPERM', 'EROFS', 'EBUSY'])
 
 /**
- * Whether a directory is `/dev`, `/dev/fd` or under `/proc`. `/dev/stdout` and similar paths are links to an open file
- * descriptor, which may be a regular file.
+ * Whether a directory is `/dev`, `/dev/fd` or under `/proc`. Paths there must be written to directly and never
+ * replaced, even if they look like a regular file, as `/dev/stdout` does when it is redirected to one.
  */
 const isSystemDirectory = (directory: string) => /^\/(dev|dev\/fd|proc\/.*)$/.test(directory)
 

@@ -69,7 +69,11 @@ export const encryption: CipherOperation = {
   convert: async (text, passphrase, method) => encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method),
 }
 
-/** Decrypts to an Erlang term. @param toBase64 extracts the ciphertext from the value as it was typed */
+/**
+ * Creates the operation that decrypts a value to an Erlang term.
+ *
+ * @param toBase64 extracts the Base64 ciphertext from the user's input
+ */
 export const createDecryption = (toBase64: (value: string) => string): CipherOperation => ({
   messages: {
     missingValue: 'not enough arguments: Please provide a value to decode and a passphrase',

@@ -54,8 +54,9 @@ async function completeTokens(tokens: string[], findCompletions: FindCompletions
 }
 
 /**
- * Completes the command line in bash's `COMP_LINE`. The candidates are escaped, because bash inserts them verbatim. They are
- * also cut to begin where `replacedText` does, because bash replaces only that end of the word, such as the part after `=`.
+ * Completes the command line in bash's `COMP_LINE`. bash replaces only the last part of a word (`replacedText`), so the
+ * candidates are cut to match: for `--vhost=pr`, the candidate is `prod` and not `--vhost=prod`. They are also escaped,
+ * because bash inserts them verbatim.
  */
 async function completeBashLine(
   [replacedText = '']: string[],

@@ -15,7 +15,8 @@ export function assertSingleMode({online: isOnline, offline: isOffline}: PluginM
 }
 
 /**
- * Checks --online and --offline for a query that the management API answers, which needs a running node.
+ * Validates the --online and --offline flags of a plugin command. --offline is rejected, because the management API
+ * needs a running node.
  *
  * @param subject what --offline reads, such as `the enabled plugins file`
  * @throws MissingFromApi (69) for --offline

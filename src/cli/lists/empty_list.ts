@@ -17,10 +17,10 @@ interface EmptyList {
 }
 
 /**
- * Says why a list may be empty, since the API omits items that the user has no access to. On a terminal, it also reports
- * an unknown virtual host, for which rabbitmqctl prints an empty list.
+ * Tells the user why a list may be empty, for example because the API omits objects that the user has no access to. On
+ * a terminal, it also warns if the virtual host of --vhost does not exist, which rabbitmqctl does not report.
  *
- * @returns whether the empty list is still to be printed
+ * @returns whether the caller should print the empty list; false after the warning about the virtual host
  */
 export async function explainEmptyList({client, io, printer}: ConnectedCommand, list: EmptyList): Promise<boolean> {
   const {explicitVhost} = list

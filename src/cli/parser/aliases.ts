@@ -89,7 +89,11 @@ export function splitAlias(text: string): string[] | undefined {
   return arg === '' ? argv : [...argv, arg]
 }
 
-/** Reads the first character of a text, with the backslash that escapes it. @param quote the open quote, or '' */
+/**
+ * Reads the first character of `text`. An escaped quote or space, such as `\"`, is one character with a `length` of 2.
+ *
+ * @param quote the opening quotation mark if `text` is inside quotes, otherwise ''
+ */
 function readCharacter(text: string, quote: string): {character: string; isEscaped: boolean; length: number} {
   const escaped = /^\\(["' ])/.exec(text)?.[1]
   if (escaped !== undefined && (quote === '' || escaped === quote))

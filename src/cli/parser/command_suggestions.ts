@@ -85,9 +85,9 @@ export function suggestCommand(guess: Guess): string | undefined {
 }
 
 /**
- * Whether a command may be suggested as the correct spelling of `guess`, the unknown name that the user typed. A read
- * command always may, and a write command only if `guess` begins with a similar verb. One-word commands that need --via
- * never may, so that `stomp` does not lead to `stop`.
+ * Whether a command may be suggested as the correct spelling of `guess`, the unknown name that the user typed. Always
+ * true for a read-only command. For a command that makes changes, `guess` must begin with a similar verb. If such a
+ * command is a single word and needs --via, it is never suggested, so that `stomp` does not lead to `stop`.
  */
 function mayBeMisspelled({name, entry}: Command, guess: string): boolean {
   if (entry.effect === 'read') return true

@@ -14,8 +14,8 @@ const processTitle = 'rmqctl --via'
 const depthVariable = '_RMQCTL_VIA_DEPTH'
 
 /**
- * Returns the flags that mark a command line as started by --via: `--script-name=TOOL` twice, since a user or a wrapper
- * script would pass it only once. They have no effect on RabbitMQ's own tool.
+ * Returns the flags that mark a command line as started by --via: `--script-name=TOOL` twice. The repetition is the
+ * marker, since a user or a wrapper script would pass the flag only once. It has no effect on RabbitMQ's own tool.
  */
 const toMarkerFlags = (tool: string) => [`--script-name=${tool}`, `--script-name=${tool}`]
 
@@ -46,9 +46,10 @@ export async function whileDelegating<T>(
 }
 
 /**
- * Returns the flags to add to a --via command line, so that the started program can detect a loop if it is rmqctl again.
- * They are needed only in two cases, in which `countDelegations` would miss a loop: rmqctl runs in an ssh session and uses
- * ssh again, or SUDO_COMMAND is set although no ancestor process is visibly sudo. Otherwise the result is empty.
+ * Returns the flags that tell a program that --via has started it, so that it can stop a loop if it is rmqctl itself.
+ * The result is normally empty, because `countDelegations` detects loops without flags. It can miss them in two cases:
+ * - rmqctl runs in an ssh session, and --via uses ssh again.
+ * - rmqctl runs under sudo (SUDO_COMMAND is set), but cannot see sudo among its ancestor processes.
  */
 export function listMarkerFlags(env: NodeJS.ProcessEnv, tool: string, usesSsh: boolean): string[] {
   const ancestors = listAncestorNames()

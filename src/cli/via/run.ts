@@ -57,9 +57,9 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
 }
 
 /**
- * Runs RabbitMQ's real CLI tool when --via has started this rmqctl by mistake, through a symlink or wrapper script named
- * `tool` that comes earlier in PATH. If the chosen program is yet another wrapper, the rmqctl that it starts tries the next
- * in PATH.
+ * Runs RabbitMQ's real CLI tool, such as rabbitmqctl, when a symlink or wrapper script for rmqctl shadows it in PATH.
+ * In that case --via has started this rmqctl by mistake, so it hands over to the next program named `tool` in PATH. If
+ * that one is rmqctl too, it does the same.
  *
  * @param linkCount how many programs with the name of the tool have turned out to be rmqctl
  * @throws ConfigError (78) if PATH has no further program named `tool`

@@ -37,9 +37,10 @@ export const describeUntrusted = (source: string, queues: readonly string[]): st
 ]
 
 /**
- * Creates the error for messages that were not requeued, because their original queue is unknown, or because the user has
- * not agreed (--yes) to an original queue that only a forgeable header names. The exit code is 2 if nothing was moved for
- * lack of that agreement, and otherwise 3.
+ * Creates the error for the messages that `requeue_messages` has left in the source queue. There are two causes:
+ * - Their headers name no usable queue of origin. The exit code is 3.
+ * - Their headers may be forged, and the user has not confirmed the queue of origin with --yes. The exit code is 2 if
+ *   no message was moved, otherwise 3.
  */
 export function createRemainderError(
   client: HttpClient,

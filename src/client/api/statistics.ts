@@ -23,12 +23,14 @@ export const noStatistics = {disable_stats: 'true'} as const
 export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
 /**
- * Whether management statistics are enabled on the serving node. They are disabled in the plain Docker image, for example.
- * The result is not cached, because another node may serve the next request.
+ * Whether management statistics are enabled on the node that serves the request. They are disabled in the plain Docker
+ * image, for example. The result is not cached, because another node may serve the next request.
  *
- * `GET /api/overview` has the answer in `disable_stats`, but is slow on a large broker. For a user with the monitoring tag,
- * it is inferred from the error for a made-up channel (`GET /api/channels/none`), or from 4.3 on from the uptimes in
- * `GET /api/nodes`. Other users need the overview, because the broker fails on their channel lookup (3.10.8 to 4.3.6).
+ * Reading `disable_stats` from `GET /api/overview` is slow on a large broker, so users with the monitoring tag take a
+ * shortcut:
+ * - Before 4.3, a request for a nonexistent channel (`GET /api/channels/none`) gets 404 only if statistics are enabled.
+ *   The broker fails on this request for users without the tag (3.10.8 to 4.3.6).
+ * - From 4.3 on, `GET /api/nodes` reports uptimes only if statistics are enabled.
  */
 export async function hasStatistics(client: HttpClient): Promise<boolean> {
   if (session.canMonitor(await session.whoami(client))) {

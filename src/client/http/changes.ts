@@ -25,7 +25,10 @@ export class ChangeTracker {
     return this.completedCount > 0 || this.effectiveCount > 0 || this.inFlight.size > 0
   }
 
-  /** Stops counting one successful write, which the broker turns out to have ignored. */
+  /**
+   * Subtracts one write from the counts. Call it if the broker reported success but did nothing, as when it skips a
+   * definitions import.
+   */
   discardIgnored(): void {
     this.completedCount--
     this.effectiveCount--

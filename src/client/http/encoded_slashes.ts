@@ -18,10 +18,11 @@ interface Probe extends RequestLine {
 const slashProbe: Probe = {method: 'GET', path: '/api/whoami%2F', status: 400}
 
 /**
- * The encoded slashes that reverse proxies may alter, each with the test request (probe) that detects it. Neither probe path
- * is an API endpoint, so RabbitMQ treats it as the name of a static file. It responds with 400 if the decoded name has a
- * slash (`%2F`), and otherwise with 404 (`%252F`). If a proxy decodes the probe `/api/whoami%2F` to `/api/whoami/`, the
- * response is 200 instead.
+ * Pairs each form of encoded slash with a test request (probe) that shows whether a reverse proxy alters it.
+ *
+ * If the path of a probe arrives unaltered, RabbitMQ takes it for a static file, and responds with 400 for `%2F` and
+ * 404 for `%252F`. An altered path gets another status: for example, `/api/whoami%2F` decoded to `/api/whoami/` gets
+ * 200.
  */
 const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
   [/%2F/, slashProbe],

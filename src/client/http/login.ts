@@ -3,7 +3,10 @@ import {isTransient, LoginRefused} from '../../lib/errors.js'
 import {type Credentials, readExpiry} from './auth.js'
 import {describeFailedLogin, type HttpResponse, isFailedLogin, type RequestAttempt, readDenial} from './response.js'
 
-/** How long a node gets to finish booting or stopping, before credentials that it has refused are tried once more. */
+/**
+ * How long to wait before retrying credentials that worked before but have now been refused. A node may refuse valid
+ * credentials while it is booting or stopping.
+ */
 const confirmationDelayMs = 3000
 /** How long before its expiry a token is renewed. A short-lived token is renewed after half its lifetime instead. */
 const renewalMarginMs = 60_000
@@ -18,8 +21,9 @@ const maxRenewalOutageMs = 60_000
  */
 const maxUnconfirmedRequests = 3
 /**
- * How long credentials count as correct after the broker has accepted them. After that, only `maxUnconfirmedRequests`
- * requests are sent at once, so that a changed password does not cause enough failed logins to lock the account.
+ * How long after a successful login the credentials are assumed to be still valid. Once this time has passed,
+ * concurrent requests are limited to `maxUnconfirmedRequests`: if the password has changed, a burst of failed logins
+ * could lock the account.
  */
 const confirmedForMs = 400
 /**
@@ -30,8 +34,8 @@ const confirmedForMs = 400
 const maxQueueingMs = 1000
 
 /**
- * Returns the safety margin before a token expires: a minute, or half of `remainingMs` if that is less. When the margin
- * begins, the token is renewed or, if it is not renewable, work under `withExpirySignal` is told to stop.
+ * Returns how long before a token's expiry rmqctl renews it: a minute, or half of `remainingMs` if that is less. If the
+ * token cannot be renewed, `withExpirySignal` aborts its signal at that time instead.
  */
 export const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, remainingMs / 2)
 
@@ -59,8 +63,8 @@ export class Login {
   #renewalFailedAt = Number.NEGATIVE_INFINITY
   readonly #inFlight = new Set<Promise<unknown>>()
   /**
-   * The call of `#recover` for the latest failed login, which renews the token or retests the credentials. All requests wait
-   * for it.
+   * The attempt to recover from the latest refused login, by renewing the token or testing the credentials again
+   * (`#recover`). All requests wait for it.
    */
   #recovery: Promise<void> | undefined
   #refusal: LoginRefused | undefined
@@ -160,9 +164,9 @@ export class Login {
   }
 
   /**
-   * Decides whether a refused login is final. A renewable token is renewed and tested once with `probe`. Credentials that
-   * have worked before are tested once too. If the test is refused, or the credentials have never worked and cannot be
-   * renewed, sets `#refusal`, which stops all further requests.
+   * Handles a refused login. If the token is renewable, or the credentials have worked before, it tests them once with
+   * `probe`, after renewing the token if possible. If that login is refused too, or no test is warranted, the refusal
+   * is final: `#refusal` is set, which stops all further requests.
    */
   async #recover(probe: Send, refusal: HttpResponse): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)

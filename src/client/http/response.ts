@@ -145,9 +145,9 @@ export const describeFailedLogin = ({label, identity}: Pick<HttpResponse, 'label
 })
 
 /**
- * Creates the error (77) for a write whose login was refused twice, although its credentials worked for a test GET. That
- * happens behind a read-only gateway. The error is deliberately not an HttpError: callers could mistake that for a missing
- * permission, and fall back to another write.
+ * Creates the error (77) for a write that has twice failed authentication, although the same credentials work for a
+ * GET. That happens behind a read-only gateway. It is not an HttpError, so that callers do not mistake it for a missing
+ * permission and try another write instead.
  */
 export function refusedWriteError(request: RequestLine, response: HttpResponse): ToolError {
   const {summary, detail} = describeFailedLogin(response)
@@ -227,8 +227,9 @@ function describeError(request: RequestLine, response: HttpResponse, reason: str
 }
 
 /**
- * Names the user tag that a refused request requires, or returns `undefined`. Source:
- * rabbit_web_dispatch_access_control.erl, whose reasons do not use the names of the tags.
+ * Returns a hint such as `that requires the monitoring tag.` for a refused request, or `undefined` if the broker's
+ * `reason` does not point to a missing user tag. The reasons, such as `Not monitor user`, come from
+ * rabbit_web_dispatch_access_control.erl.
  */
 function describeMissingTag(
   {path}: RequestLine,

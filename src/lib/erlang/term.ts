@@ -113,7 +113,10 @@ export function getPairs(term: Term): ReadonlyArray<readonly [key: Term, value: 
   return term.every(isPair) ? term.map(({elements}) => elements as [Term, Term]) : undefined
 }
 
-/** A row that is a map in Erlang. Such rows can have different columns. */
+/**
+ * A row that rabbitmqctl represents as an Erlang map instead of a property list. The map rows of one listing need not
+ * have the same columns.
+ */
 export class MapRow extends Array<readonly [column: string, value: Term]> {}
 
 /** Returns the term that rabbitmqctl passes to its formatters for a row. */

@@ -32,8 +32,8 @@ export interface TargetVhost {
   /** The current or planned policies of the virtual host that will contain the converted or migrated queues. */
   rules: PolicyRules
   /**
-   * The queues that the virtual host already has. `derivePreservingPolicies` does not copy policies with their patterns if
-   * the copies would affect one of these queues.
+   * The queues that the virtual host already has. `derivePreservingPolicies` adds no policy that would apply to one of
+   * them.
    */
   existingQueues: readonly QueueDefinition[]
   /** Whether the new policies should also cover queues that are declared later, as when a whole virtual host is converted. */
@@ -41,12 +41,13 @@ export interface TargetVhost {
 }
 
 /**
- * Returns the additional policies under which queues keep their settings when they get another type or move to another
- * RabbitMQ version. Without them, a queue would ignore a policy that has a key which its type does not support, and get the
- * next matching policy by priority.
+ * Returns the policies to add so that queues keep their settings after a conversion to another type or a migration to
+ * another RabbitMQ version. They are needed because a queue ignores a whole policy if its type does not support one of
+ * the keys, and gets the next matching policy instead.
  *
- * Policies are copied with their patterns if that affects no existing queue. Queues whose settings would still change get a
- * policy that matches their exact names. `compareSettings` reports what no policy can preserve.
+ * It first makes adapted copies of the old policies, with the same patterns, unless they would affect an existing
+ * queue. Queues whose settings would still change then get a policy that matches their exact names. `compareSettings`
+ * reports the settings that no policy can preserve.
  */
 export function derivePreservingPolicies(transitions: readonly QueueTransition[], target: TargetVhost): NamedPolicy[] {
   let {rules} = target
@@ -82,7 +83,10 @@ export function describePreservingPolicies(policies: readonly NamedPolicy[]): st
   return notes
 }
 
-/** A queue that gets another type or version, with the policy definition that would preserve its settings. */
+/**
+ * A queue that is converted to another type or migrated to another RabbitMQ version, and the policy definition that it
+ * needs to keep its settings.
+ */
 interface Goal extends QueueTransition {
   /** The policy that applies to the queue before its conversion or migration. */
   source: NamedPolicy | undefined
@@ -122,8 +126,8 @@ function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
 }
 
 /**
- * Whether the policies in `rules` give a converted or migrated queue the same settings as `Goal.definition` would, however
- * the broker breaks a priority tie.
+ * Whether the policies in `rules` already give a converted or migrated queue its desired settings (`definition`). If
+ * several policies may apply, as with equal priorities, each of them must give those settings.
  */
 function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
   return listPossiblePolicies({queue, rules}).every((actual) => {
@@ -134,12 +138,12 @@ function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
 }
 
 /**
- * Copies the policies of the old queue type and adapts them to the new type, so that converted queues keep their settings.
- * The copies keep the priority order of the originals. That includes originals that match no queue yet, because a queue
- * that is declared later may match them.
+ * Copies the policies of the old queue type and adapts them to the new type, so that converted queues keep their
+ * settings. The copies keep the priority order of the originals. The order is kept even for policies that match no
+ * queue yet, since they may match one that is declared later.
  *
  * @param goals the queues to convert, which all have the same old and new type
- * @returns no copies if one would override a policy that exists only for the new type
+ * @returns the copies; an empty array if any of them would override a policy that applies only to the new type
  */
 function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const [{before, after}] = goals
@@ -233,8 +237,8 @@ function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
 }
 
 /**
- * For each queue type, a policy definition that has no effect, whatever the queue's arguments. The broker rejects an
- * empty one.
+ * For each queue type, a policy definition that has no effect, whatever the queue's arguments. It stands in for an
+ * empty definition, which the broker rejects.
  */
 const neutralDefinitions: Readonly<Record<string, JsonObject>> = {
   classic: {overflow: 'drop-head'},

@@ -32,11 +32,11 @@ interface Transition {
 }
 
 /**
- * Finds the ways in which a queue loses messages that it would have kept: because it is deleted, or because its settings
- * or its dead-letter route change. If several policies may apply, the worst case counts.
+ * Finds the risks of message loss that a change causes for the queue `name`, by deleting it or by altering its settings
+ * or its dead-letter route. If several policies may apply, the worst case is assumed.
  *
- * @param before the current virtual host, loaded with the queue, and with all routes if the queue has or gets a dead-letter
- *   exchange
+ * @param before the current state of the virtual host, which must include the queue. If the queue has or gets a
+ *   dead-letter exchange, all routes must be loaded too.
  * @param after a result of `before.withChanges`, or a virtual host of another cluster
  */
 export function findChangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
@@ -71,9 +71,9 @@ export function deadLettersExcess(before: VhostState, after: VhostState, name: s
 }
 
 /**
- * Returns the possible message loss from deleting a queue. The result is empty only if the queue is proven to have neither
- * messages nor consumers. A count of 0 that is seconds old is no proof, and consumers suggest that more messages are on the
- * way.
+ * Returns the possible message loss from deleting a queue. The result is empty only if the queue is proven to have no
+ * messages and no consumers. A message count of 0 is not enough if it may be stale. Consumers matter because a queue
+ * that is in use may receive a message at any moment.
  */
 function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   const {queue} = state.queueState(name)
@@ -105,8 +105,8 @@ function listRetentionPairs(before: VhostState, after: VhostState, name: string,
 }
 
 /**
- * Serialises the policies that may apply to a queue, to detect a change. If there are several, their patterns count too,
- * because a new pattern may put another policy into effect.
+ * Serialises the definitions of the policies that may apply to a queue, so that two states can be compared. If several
+ * policies may apply, their patterns are included, because a changed pattern may put another of them into effect.
  */
 function serializePolicies(state: VhostState, name: string): string {
   const {queue, rules} = state.queueState(name)
@@ -143,8 +143,9 @@ function findLengthHazards(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds the possible losses when a queue is longer than its new length limit, and so sheds the excess at once. Nothing is
- * lost if the excess is certain to be dead-lettered to queues that have no limits and are not being changed themselves.
+ * Finds the possible message loss when a queue holds more messages than its new length limit allows. The queue drops or
+ * dead-letters the excess immediately. That is safe only if the messages are certain to reach dead-letter queues that
+ * have no limits and are not being changed.
  */
 function followExcess(transition: Transition, hazard: Hazard): Hazard[] {
   const {name, after, to} = transition
@@ -189,9 +190,11 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds how a change may lose held dead letters. With at-least-once dead-lettering, a queue holds them while no dead-letter
- * queue accepts them. They cannot be consumed, so they are lost if the queue is replaced. If the queue gets a new
- * dead-letter queue instead, they go there, and may expire under its TTL.
+ * Finds how a change may lose the dead letters that a queue has been unable to deliver. With at-least-once
+ * dead-lettering, the queue keeps them, hidden from consumers, until a dead-letter queue accepts them. They are at risk
+ * in two cases:
+ * - The queue is replaced, and a shovel cannot move them.
+ * - The queue gets a new dead-letter queue, whose TTL may expire them.
  */
 function findHeldHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to, isMoved} = transition
@@ -238,8 +241,9 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds the dead-letter queues of the queue `name` that a change makes reject publishes when full, or reject them at a
- * lower limit. Rejected dead letters are lost, so each such queue yields a possible loss for `name`.
+ * Finds the ways in which the queue `name` may lose dead letters because a full dead-letter queue rejects them. Returns
+ * one hazard for each dead-letter queue that did not reject publishes before the change, or rejects them sooner after
+ * it.
  */
 function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
   if (to.deadLettersAtLeastOnce || !after.hasRejectingQueues) return []

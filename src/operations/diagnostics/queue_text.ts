@@ -133,8 +133,8 @@ function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescrip
 }
 
 /**
- * Formats the unacknowledged count of a consumer. The broker counts unacknowledged messages per channel, and the
- * channel may have other consumers.
+ * Formats the number of unacknowledged messages for a consumer. The broker reports it only for the whole channel. A
+ * number above the consumer's prefetch limit is therefore labelled "on its channel".
  */
 function formatUnacked(unackedCount: number, prefetchCount: number): string {
   if (prefetchCount === 0) return `${formatCount(unackedCount)} unacknowledged`

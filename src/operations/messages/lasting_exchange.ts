@@ -95,8 +95,8 @@ const formatNames = (names: readonly string[]) =>
   )
 
 /**
- * Returns a note, without a full stop, that names the exchanges through which moved messages arrive; none if there are no
- * names.
+ * Returns a note that tells the user through which `QUEUE.rmqctl` exchanges moved messages arrive. The array has one
+ * note, without a full stop, or is empty if `exchangeNames` is.
  */
 export function describeLastingExchanges(exchangeNames: Iterable<string>): string[] {
   const names = [...new Set(exchangeNames)]

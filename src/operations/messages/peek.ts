@@ -21,7 +21,10 @@ import {withRouteCleanup} from './move/route.js'
 // A peek fetches messages and requeues them. A quorum queue drops those that are at its delivery limit. RabbitMQ 4.3
 // does not count requeues, but still drops them if the request is aborted, or fetches more than about 30 messages.
 
-/** Sends a request that fetches and requeues messages, after raising the queue's delivery limit if that is planned. */
+/**
+ * A wrapper that runs `request`, which fetches and requeues messages. If the `PeekPlan` has a temporary policy that
+ * raises the queue's delivery limit, the wrapper sets that policy first.
+ */
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
 /**
@@ -50,9 +53,10 @@ export interface PeekPlan extends DeliveryLimitPlan {
    */
   deadLetterQueues: readonly string[]
   /**
-   * How a peek changes the order of messages, if it does. A quorum queue puts requeued messages behind the other
-   * redelivered ones (`redelivered`; seen on 3.10.8 to 4.3.6). On 3.10.8 it also shuffles them (`requeued`). Later
-   * versions put them at the tail if there is no delivery limit (`all`).
+   * How fetching and requeuing messages changes their order in a quorum queue; `undefined` if the order is kept.
+   * - `redelivered`: they go behind the other redelivered messages (seen on 3.10.8 to 4.3.6).
+   * - `requeued`: as for `redelivered`, but they are also shuffled (3.10.8).
+   * - `all`: they go to the tail of the queue (later versions, if the queue has no delivery limit).
    */
   reorders?: 'redelivered' | 'requeued' | 'all' | undefined
 }
@@ -98,8 +102,8 @@ function findReordering(version: string, limits: readonly number[]): PeekPlan['r
 }
 
 /**
- * Returns how often a message was requeued in its current queue, from `x-delivery-count`. The header is ignored unless the
- * message is redelivered, since it then stems from a previous queue.
+ * Returns how often a message was requeued in its current queue, from its `x-delivery-count` header. Returns 0 if the
+ * message is not marked as redelivered, because any such header was then set by a previous queue.
  */
 export const countRequeues = (message: ReceivedMessage): number =>
   message.redelivered ? Number(getProperties(message).headers?.['x-delivery-count']) || 0 : 0
@@ -112,8 +116,8 @@ export const selectExceeded = ({risk, limit, uncounted}: PeekPlan, peeked: reado
   risk ? peeked.slice(uncounted).filter((message) => countRequeues(message) >= limit) : []
 
 /**
- * Whether the broker may still hold the messages of a failed peek. It requeues them before it responds, but may hold
- * the messages of an abandoned request indefinitely.
+ * Whether messages may still be unacknowledged after a peek (fetch and requeue) has failed with `error`. If the broker
+ * has responded, it has already requeued them. If the request was abandoned, it may hold them indefinitely.
  */
 function mayHoldMessages(error: unknown): boolean {
   if (!(error instanceof ToolError) || error instanceof TooLarge) return false

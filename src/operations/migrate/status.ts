@@ -4,8 +4,8 @@ import {listHiddenVhosts} from './requirements.js'
 import type {ClusterClients} from './sides.js'
 
 /**
- * A queue whose shovel is not known to deliver its messages to the cluster with its consumers. `migrate status` prints these
- * fields.
+ * A migrating queue whose messages may be stuck, because its shovel is not running or cannot be checked.
+ * `migrate status` prints these fields.
  */
 export interface BlockedTransfer {
   vhost: string
@@ -20,8 +20,8 @@ export interface BlockedTransfer {
 export const hiddenShovelReason = 'the user has no permissions in that virtual host on the new cluster'
 
 /**
- * Whether a migrating queue is missing on its active cluster (the one for its consumers), or may still have messages on the
- * other cluster.
+ * Whether a migrating queue may still have messages to transfer to the active cluster, where its consumers belong.
+ * False only if the queue exists on the active cluster and is known to be empty on the other one.
  */
 export function isTransferPending(queue: LinkProgress): boolean {
   const inactive = queue.active === 'new' ? 'old' : 'new'

@@ -6,8 +6,8 @@ import {isTemporary} from '../temporary.js'
 import type {ItemRef} from './item.js'
 
 /**
- * Fetches the bindings of the queue or exchange `from`, and pairs each with a copy that has the name `to` in its place.
- * Skips bindings whose source is one of rmqctl's temporary exchanges, unless that is `from` itself.
+ * Fetches the bindings of the queue or exchange `from`, and returns each (`old`) with the equivalent binding for `to`
+ * (`new`). Creates nothing. Skips bindings whose source is a temporary rmqctl exchange other than `from`.
  */
 export async function listBindingCopies(client: HttpClient, from: ItemRef, to: string) {
   const liveBindings = (await bindings.listAttached(client, from)).filter(

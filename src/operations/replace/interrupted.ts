@@ -50,7 +50,10 @@ export const interruptionRules = {
         }
       }),
   } satisfies DiagnosticRule<readonly Journal[]>,
-  /** Reports invalid or unverified journals. Any policymaker can write such a journal, so `doctor` does not fail for it. */
+  /**
+   * Reports replacement journals that are invalid, or whose authenticity cannot be verified. This does not make
+   * `doctor` fail, because any user with the policymaker tag could otherwise cause a failure by writing such a journal.
+   */
   unverifiedJournal: {
     name: 'unverified-journal',
     category: 'unknown',
@@ -77,9 +80,9 @@ export const interruptionRules = {
       })),
   } satisfies DiagnosticRule<readonly deletionMarks.DeletionMark[]>,
   /**
-   * Reports a temporary policy that raises a queue's delivery limit while rmqctl moves its messages, if the queue has no
-   * shovel for such a move. It is only a warning: a running backup has no shovel, nor has a move that is between two
-   * shovels.
+   * Reports temporary policies that an interrupted command seems to have left behind. rmqctl sets them to raise a
+   * queue's delivery limit, and one counts as left behind if no shovel is moving that queue's messages. This is only a
+   * warning, because the policy may still be in use by a backup, or by a move that is about to start its next shovel.
    */
   temporaryPolicy: {
     name: 'temporary-policy',
@@ -161,7 +164,10 @@ export async function findInterrupted(
   ]
 }
 
-/** Selects the temporary queues of replacements that hold messages. */
+/**
+ * Finds the non-empty temporary queues of queue replacements, and pairs each with the queue that its messages belong
+ * to.
+ */
 export function selectLeftoverMessages(snapshot: Snapshot): LeftoverMessages[] {
   const tempQueues = snapshot.queues.filter(({name, messages}) => messages && isTemporary(name))
   return tempQueues.flatMap((tempQueue) => {
@@ -173,8 +179,11 @@ export function selectLeftoverMessages(snapshot: Snapshot): LeftoverMessages[] {
 }
 
 /**
- * Selects the `candidates` whose temporary queue still exists, since their replacement may have ended after they were
- * listed. Returns none unless the user is an administrator, as other users may not see that a replacement is still running.
+ * Rechecks temporary queues that seemed to hold leftover messages, and returns those that still exist. A queue
+ * replacement may have finished and deleted its temporary queue in the meantime.
+ *
+ * Returns an empty array for non-administrators, who may be unable to tell a running replacement from an interrupted
+ * one.
  */
 async function confirmLeftovers(client: HttpClient, candidates: readonly LeftoverMessages[]) {
   const leftovers: LeftoverMessages[] = []
@@ -199,8 +208,8 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
 }
 
 /**
- * Whether the replacement with the journal `name` may still be running: its lock queue (`Lease`) is held, or the user may
- * not see it.
+ * Whether the replacement with the journal `name` may still be running. True if its lock (`Lease`) is held, or if the
+ * user lacks the permission to check the lock.
  */
 const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
   isLeaseHeld(client, {vhost, name}).catch((error) => {

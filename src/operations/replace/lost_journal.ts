@@ -37,10 +37,11 @@ export const describeOrphans = (
   )
 
 /**
- * Rebuilds the deleted journal of an interrupted replacement from the temporary queues that belong to none of `journals`, so
- * that their messages can be moved back. Does not store the journal.
+ * Rebuilds the journal of an interrupted queue replacement whose journal was deleted, so that its messages can be moved
+ * back. It is derived from the orphaned temporary queues: those that none of `journals` accounts for. The result is not
+ * stored on the broker.
  *
- * @returns `undefined` if no queue in the virtual host has such a temporary queue
+ * @returns `undefined` if no queue in the virtual host has an orphaned temporary queue
  * @throws ToolError (75) if a replacement is running in the virtual host, since the temporary queues may belong to it
  */
 export async function reconstructJournal(

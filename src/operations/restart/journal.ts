@@ -152,12 +152,11 @@ export async function listInterrupted(client: HttpClient): Promise<StoredRestart
 }
 
 /**
- * Stores the progress of a rolling restart in a global parameter. Rewritten periodically, the parameter is also a lock
- * (lease) against other rolling restarts. A lock queue, which `convert_queues` uses, would not work, because a queue goes
- * down with its node.
+ * Stores the progress of a rolling restart in a global parameter.
  *
- * Each rolling restart writes a parameter of its own and then looks for others, so that at least one of two concurrent ones
- * sees the other.
+ * The parameter is also a lock (lease) against concurrent rolling restarts, and is rewritten periodically to renew it.
+ * Each rolling restart first writes its own parameter and then looks for others, so if two start together, at least one
+ * notices. A queue cannot serve as the lock, as it does for `convert_queues`, because it would go down with its node.
  */
 export class RestartJournal {
   readonly name = generateTemporaryName(purpose)

@@ -38,10 +38,10 @@ export function findState(states: readonly NodeState[], name: string): NodeState
 }
 
 /**
- * Creates the check that a node can be stopped: all others are in service, and all their replicas have caught up.
+ * Creates the check that a node can be stopped: all other nodes are in service, and their replicas have caught up.
  *
- * @param current the node's journal entry if this restart may already have taken it out of service, which the check then
- *   accepts
+ * @param current the journal entry of the node if its restart has already begun, otherwise `null`. With an entry, the
+ *   node itself may be drained or down.
  */
 export function canStop(name: string, {allowsLoss}: RestartOptions, current: CurrentNode | null): Check {
   const replicas = new ReplicaMonitor((node) => node !== name)
@@ -67,9 +67,9 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
 }
 
 /**
- * Lists the queues and components, such as Khepri, that would lose their quorum if a node stopped, by the broker's health
- * check. That check covers only the node that serves it, so it is sent to the node's own URL if there is one. Otherwise the
- * result describes whichever node responds, and covers only the Raft groups with a member there.
+ * Lists the queues and components, such as Khepri, that would lose their quorum if the node `name` stopped. It uses the
+ * broker's health check, which reports only on the node that receives the request. If none of the configured URLs leads
+ * to `name`, another node may answer, and Raft groups without a member on that node are missed.
  */
 async function listQuorumCritical(client: HttpClient, name: string): Promise<string[]> {
   const result = await health.checkQuorum((client.hasSeveralUrls && (await client.forNode(name))) || client)

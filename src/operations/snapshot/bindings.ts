@@ -16,9 +16,11 @@ interface VhostObjects extends Pick<Topology, 'exchanges'> {
 }
 
 /**
- * Lists the explicit bindings that are reachable from the dead-letter exchanges of a virtual host. If where a dead letter
- * goes depends on its original routing key, returns all explicit bindings of the virtual host, since they show which keys
- * are in use.
+ * Lists the bindings needed to work out where the dead letters of a virtual host go. Normally those are the bindings
+ * that are reachable from its dead-letter exchanges.
+ *
+ * If a route depends on a dead letter's original routing key, all bindings of the virtual host are returned, because a
+ * queue's bindings show which keys its messages have. Bindings of the default exchange are never included.
  */
 export async function listDeadLetterBindings(
   client: HttpClient,

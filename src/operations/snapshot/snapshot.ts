@@ -53,7 +53,7 @@ export interface Snapshot {
   bindings: BindingSnapshot[]
   policies: NamedPolicy[]
   operatorPolicies: NamedPolicy[]
-  /** The shovels and their states. `withLinks` fills in this field and `links`. */
+  /** The shovels and their states. Empty until `withLinks` adds the shovels and federation links. */
   shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
   links: federation.FederationLink[]
   /** The limits of virtual hosts and users. Filled in by `createLimitLoader`. */
@@ -169,12 +169,13 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
 }
 
 /**
- * Takes a snapshot of a cluster or a virtual host and passes it to `convert`, in about a dozen requests:
- * `GET /api/overview`, `/api/nodes` and `/api/health/checks/alarms`, and the connections, channels, queues, consumers,
- * exchanges, policies and operator policies. See `listDeadLetterBindings` for the bindings.
+ * Takes one or more snapshots of a cluster or a virtual host, and returns the result of `convert` for each. Normally
+ * there is one snapshot. A cluster that is too large to read at once gets one per virtual host, provided that the user
+ * can read them all. Those snapshots share their nodes and alarms.
  *
- * A large cluster would fit neither into those responses nor into memory. If the user can read all its virtual hosts, there
- * is then one snapshot for each, and all have the same nodes and alarms.
+ * A snapshot takes about a dozen requests: `GET /api/overview`, `/api/nodes` and `/api/health/checks/alarms`, and the
+ * connections, channels, queues, consumers, exchanges, policies and operator policies. See `listDeadLetterBindings` for
+ * the bindings.
  *
  * @param vhost defaults to all virtual hosts visible to the user
  * @param convert is called with each snapshot and the name of its virtual host, or `undefined` if it covers all of them
@@ -228,8 +229,9 @@ export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
 }
 
 /**
- * Lists channels, and waits until new ones report their unacknowledged messages. With `isSplit` (one request per virtual
- * host), average rates are omitted, because the broker would go through all of the cluster's channels for each request.
+ * Lists channels, and waits until new ones report their unacknowledged messages. Average rates are not requested if the
+ * cluster is read one virtual host at a time (`isSplit`), because the broker would then scan all channels of the
+ * cluster for every virtual host.
  */
 function listCountedChannels(
   client: HttpClient,
@@ -277,8 +279,9 @@ export async function addObjects(
 }
 
 /**
- * Checks that a virtual host still exists if some of its lists were inaccessible (`hidden`): `GET /api/vhosts/{vhost}`. A
- * user without the monitoring tag cannot tell a deletion from a lack of permissions.
+ * Checks that a virtual host was not deleted while its snapshot was taken: `GET /api/vhosts/{vhost}`. Does nothing if
+ * all its resources could be listed (`hidden` is empty). Also does nothing for a user without the monitoring tag, to
+ * whom a deleted virtual host looks like a missing permission.
  *
  * @throws VhostNotFound (65)
  */
@@ -325,8 +328,10 @@ export const createEmptySnapshot = (version: string): Snapshot => ({
 })
 
 /**
- * Lists the queues of a snapshot. Only administrators are certain to see all consumers and policies. For other users, both
- * are read with the queues, which needs statistics and takes ten times as long.
+ * Lists the queues of a snapshot.
+ *
+ * @param usesStatistics whether to read each queue's consumer count and effective policy too, which needs statistics
+ *   and takes ten times as long. It is for non-administrators, who may be unable to list all consumers and policies.
  */
 async function fetchQueues(
   client: HttpClient,

@@ -121,9 +121,11 @@ export async function awaitQuorumTick(client: HttpClient, since: number): Promis
   if (delayMs > 0) await client.pause('the message counts of quorum queues', delayMs)
 }
 
-/** A change to the messages of a quorum queue, which its count may not show yet. */
+/**
+ * Records that messages were added to or removed from a quorum queue, whose reported count may not reflect that yet.
+ */
 export interface PendingCount {
-  /** When the messages changed, as returned by `clock.now()`. */
+  /** When messages were added to the queue or removed from it, as returned by `clock.now()`. */
   changedAt: number
   /** The message count that the queue should report once it has refreshed, provided that no client publishes or consumes. */
   expected?: Count | undefined

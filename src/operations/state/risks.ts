@@ -51,12 +51,12 @@ export async function measureRisks(
 }
 
 /**
- * Finds the risks of message loss from changes to queues and their routing, and measures the message counts and sizes that
- * they depend on. It also finds out whether quorum queues are empty and idle, and does not wait again for those that are
- * unchanged since an earlier call.
+ * Finds the risks of message loss from changes to queues and their routing. Calls `findRisks`, measures what the risks
+ * depend on, and calls it again with the results. It measures message counts and sizes, and whether quorum queues are
+ * empty and idle. A quorum queue that an earlier call has proven empty is not measured again unless it has changed.
  *
- * @param since when the check began, as returned by `clock.now()`. A quorum queue that is to be deleted can be proven idle
- *   only if `observeQueues` had read its Raft log by then.
+ * @param since when the check began, as returned by `clock.now()`. A quorum queue that is to be deleted can be proven
+ *   idle only if `observeQueues` had read its Raft log by then.
  */
 export async function measureChangeRisks(
   client: HttpClient,
@@ -124,8 +124,8 @@ async function withProvenEmpty(client: HttpClient, state: VhostState): Promise<V
 }
 
 /**
- * Lists the queues to measure: those whose message count or size is unknown, and is needed to confirm or rule out one of the
- * `risks` of reaching a length limit.
+ * Lists the queues whose message count or size has to be measured: it is still unknown, and one of `risks` depends on
+ * whether a length limit is reached.
  */
 function listOpenVolumes(state: VhostState, risks: readonly Risk[]): VolumeRequest[] {
   const open = risks.flatMap((risk) => {
@@ -160,7 +160,10 @@ async function withCurrentConsumers(client: HttpClient, state: VhostState, names
   return state.withFacts({consumers: counts})
 }
 
-/** Marks the named quorum queues as `unreadable`, so that a count of 0 does not prove them empty. */
+/**
+ * Returns `state` with the `activity` of the named quorum queues set to `unreadable`: the broker does not report their
+ * Raft log. Recent traffic then cannot be ruled out, so a message count of 0 does not prove them empty.
+ */
 function withUnreadableLogs(state: VhostState, names: readonly string[]): VhostState {
   const activity = new Map(state.facts.activity)
   for (const name of names) activity.set(name, 'unreadable')
@@ -168,9 +171,10 @@ function withUnreadableLogs(state: VhostState, names: readonly string[]): VhostS
 }
 
 /**
- * Returns `state` with the `activity` of the quorum queues in `periods`. A queue is `active` if its Raft log has changed
- * since its period began. It is `idle`, and its message count exact, if the log has been unchanged since the time `since`.
- * Also updates `isEmpty` of each period.
+ * Checks whether the quorum queues in `periods` have had traffic, and returns `state` with the results in `activity`. A
+ * queue is `active` if its Raft log has moved past the position recorded in its `IdlePeriod`. It is `idle`, so that its
+ * message count is exact, if the log has not changed since the time `since`. Also sets each period's `isEmpty` to
+ * whether its queue is idle and has no messages.
  */
 async function withActivity(client: HttpClient, state: VhostState, periods: readonly IdlePeriod[], since: number) {
   const activity = new Map(state.facts.activity)
@@ -237,12 +241,11 @@ export async function fetchUpstreamRisks(
 }
 
 /**
- * Returns how many messages can be published before any of the queues in `receivers` rejects one; `Infinity` if there is no
- * such limit. Rejections can lose messages: a shovel requeues each in its source, and a quorum queue drops it at the
- * delivery limit.
+ * Returns how many more messages fit into every queue in `receivers` before one reaches its `max-length` and rejects
+ * publishes; `Infinity` if none has such a limit. Exceeding this number can lose messages: a shovel requeues rejected
+ * messages in its source queue, and a quorum queue drops them at its delivery limit.
  *
- * @param lossyQueues queues with `drop-head` overflow whose `max-length` also counts, although they drop messages instead of
- *   rejecting them
+ * @param lossyQueues the receivers whose `max-length` is considered even if their overflow behaviour is `drop-head`
  * @param since the time after which the counts must have been refreshed, as returned by `clock.now()`
  */
 export async function fetchMinCapacity(

@@ -186,9 +186,11 @@ async function toResult(output: Buffer): Promise<Json> {
 }
 
 /**
- * Returns the overall error of a command that ran on several clusters; `undefined` if it succeeded on all. If all have the
- * same exit code, the error has that code. Otherwise it has 2 if the unsuccessful ones only found differences, as `diff`
- * does, and else 3 (partial failure).
+ * Returns the overall error of a command that ran on several clusters; `undefined` if it succeeded on all. The exit
+ * code is the first of these that applies:
+ * - the clusters' own exit code, if it is the same for all
+ * - 2, if each cluster either succeeded or only reported differences, as `diff` does
+ * - 3 (partial failure)
  */
 function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
   const codes = new Set(runs.map(({exitCode = 0}) => exitCode))

@@ -11,8 +11,8 @@ import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
 
 /**
- * The most columns with which the connections or channels of a large cluster are listed in one request. With more, several
- * hundred thousand items would not fit into one response.
+ * The maximum number of columns for listing all connections or channels of a large cluster in one request. A list with
+ * more columns is requested per virtual host, because several hundred thousand items would not fit into one response.
  */
 const maxNarrowColumns = 7
 

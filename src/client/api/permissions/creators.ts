@@ -29,14 +29,14 @@ export class PermissionCleanupError extends ToolError {
 }
 
 /**
- * Creates virtual hosts and undoes a side effect of the API, which grants the authenticated user `.*` in each (except on
- * 3.6; rabbitmqctl does not). Afterwards that user has the permissions configured in `default_users`, or none:
- * `GET /api/config/effective`, then `GET` and `PUT` or `DELETE /api/permissions/{vhost}/{user}`. With
- * `keep_creator_permissions`, nothing is undone.
+ * Creates virtual hosts without leaving the authenticated user with full permissions in them. Unlike rabbitmqctl, the
+ * API grants the creator `.*` (except on 3.6). This function resets those permissions to what `default_users`
+ * configures, or else removes them: `GET /api/config/effective`, then `GET` and `PUT` or
+ * `DELETE /api/permissions/{vhost}/{user}`. The setting `keep_creator_permissions` skips the reset.
  *
  * @param vhosts the names of virtual hosts that do not exist yet
- * @param create sends the request that creates the virtual hosts, which must not modify the authenticated user. It receives
- *   a function to pass as the `outcomeIfLost` option of `client.put` or `client.post`.
+ * @param create sends the request that creates the virtual hosts, which must not modify the authenticated user. It
+ *   receives a function to pass as the `outcomeIfLost` option of `client.put` or `client.post`.
  * @throws PermissionCleanupError (3) if the permissions could not be reset; any error of `create`
  */
 export async function withoutCreatorPermissions(
@@ -113,9 +113,11 @@ type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read',
 export const grantTimeoutMs = 5000
 
 /**
- * Waits until the user `caller` has full permissions in each of `vhosts` that exists. Call it if the response to their
- * creation was lost, since the broker may still be at work. Its last step is to grant these permissions to the creator,
- * which would undo an earlier `resetPermissions`.
+ * Waits until the broker has granted `caller` full permissions in each of `vhosts` that exists. This grant is the last
+ * step of creating a virtual host.
+ *
+ * Call it if the response to a request that creates virtual hosts was lost. Otherwise `resetPermissions` might run too
+ * early, and the broker's grant would overwrite its result.
  */
 async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
   const hasAllGrants = async () => {

@@ -15,8 +15,9 @@ import {normalizeQueue} from './single.js'
 import {listWithTotals} from './totals.js'
 
 /**
- * Returns the extra fields to request if `fields` include a message count: those such as `state` that show whether the queue
- * is down, which makes its count unknown. They need no statistics, and a response need not have all of them.
+ * Returns the fields that show whether a queue is down, such as `state`, if `fields` include a message count. They are
+ * requested as well because the counts of a queue that is down are unknown. They need no statistics, and the broker may
+ * omit some of them.
  */
 export const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
 

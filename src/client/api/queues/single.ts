@@ -21,7 +21,7 @@ export const queueTimeoutMs = 15_000
 /** The shortened timeout for querying a queue again after an `HttpClient` has found it unresponsive. */
 export const recheckTimeoutMs = 1000
 
-/** The queues that were unresponsive when a client last queried them. */
+/** For each `HttpClient`, the queues that did not respond to its latest query. */
 const unresponsiveQueues = new WeakMap<HttpClient, Set<string>>()
 
 /**
@@ -79,9 +79,9 @@ export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): 
 }
 
 /**
- * Whether the message counts in the response to `GET /api/queues/{vhost}/{name}` are present and can be trusted. That holds
- * only for a classic queue, or if `GET /api/nodes` (cached) shows a single node. For a quorum queue, a node that does not
- * host the leader reports either 0 or an old count from when it last did (3.13.7, 4.2.5).
+ * Whether a response to `GET /api/queues/{vhost}/{name}` has reliable message counts. They are reliable for a classic
+ * queue, and for any queue on a single-node cluster (`GET /api/nodes`, cached). For a quorum queue whose leader is on
+ * another node, the responding node reports 0 or an outdated count (3.13.7, 4.2.5).
  */
 export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
   countOf(queue, field) !== 'unknown' && (queue.type === 'classic' || (await countNodes(client)) === 1)

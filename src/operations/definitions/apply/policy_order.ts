@@ -5,12 +5,13 @@ import {temporaryPolicyPrefix} from '../kinds/policies.js'
 import type {Change} from '../plan/plan.js'
 
 /**
- * Orders policy changes so that every queue has either its old or its new policy at all times. New policies are set first,
- * by descending priority; then old ones are deleted, by ascending priority. If an update may change which queues a policy
- * applies to, and other policies of its virtual host change too, a temporary copy of its old version is created first and
- * deleted with the old policies.
+ * Orders policy changes so that every queue has either its old or its new policy at all times:
+ * 1. Create temporary copies of the old versions of updated policies. A copy is needed only if the update may change
+ *    which queues the policy applies to, and other policies of its virtual host change too.
+ * 2. Set the new and updated policies, highest priority first.
+ * 3. Delete the obsolete policies and the copies, lowest priority first.
  *
- * @returns the steps, whose changes may be applied concurrently, and the temporary copies
+ * @returns the steps in order, and the temporary copies. The changes within one step may be applied concurrently.
  */
 export function orderPolicyChanges(changes: readonly Change[]) {
   const changesByVhost = groupBy(changes, ({kind, item}) => `${kind.name} ${item.vhost}`)
@@ -43,9 +44,10 @@ function mayChangeCoverage({action, item, live}: Change): boolean {
 }
 
 /**
- * Names the temporary copy of a policy after a hash of its contents, so that a repeated `apply` chooses the same name. A
- * broker with a busy disk may store the copy of an interrupted `apply` so late that the next `apply` does not see it when
- * planning (seen on 4.2.5). As the names are equal, that leftover is still deleted.
+ * Names the temporary copy of a policy after a hash of its contents, so that a repeated `apply` chooses the same name.
+ *
+ * This matters after an interrupted `apply`: a broker with a busy disk may store its copy only after the next `apply`
+ * has made its plan (seen on 4.2.5). The next `apply` still removes that leftover when it deletes its own copy.
  *
  * @param plannedNames the names to avoid: all policies that the plan changes, including leftover copies that it deletes
  */

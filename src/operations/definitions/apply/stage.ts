@@ -23,8 +23,8 @@ import {applyReplacements} from './replacements.js'
 import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
 
 /**
- * The bounds on the number of objects in one definitions import. A large broker takes seconds even for a small import,
- * and brokers limit the size of a request body.
+ * The bounds on the number of objects in one definitions import. There is a minimum because even a small import takes
+ * seconds on a large broker, and a maximum because brokers limit the size of a request body.
  */
 const minImportSize = 200
 const maxImportSize = 5000
@@ -45,7 +45,10 @@ export const isDefaultTypeSwitch = (
   differences.every(({path}) => path === 'default_queue_type') &&
   allChanges.some((other) => replacesQueue(other) && other.item.vhost === item.name)
 
-/** Returns an HTTP client for applying the given changes, which repeats their safety checks if a write is delayed. */
+/**
+ * Returns the HTTP client with which to apply `changes`. If a write is delayed, that client checks the changes again
+ * for concurrent modification and message loss.
+ */
 type GetClient = (...changes: Change[]) => HttpClient
 
 /**
@@ -87,8 +90,8 @@ export async function applyStage(
 }
 
 /**
- * Whether a change is included in the check for message loss at the start of `applyStage`. Two object types are checked
- * elsewhere: a virtual host right before its own request, and all policies together before the first is written.
+ * Whether `applyStage` checks a change for message loss before it starts writing. False for virtual hosts, which are
+ * each checked right before their request, and for policies, which are all checked before the first policy is written.
  */
 const hasRisksCheckedWithStage = ({kind}: Change) => kind !== vhost && !isPolicyKind(kind)
 

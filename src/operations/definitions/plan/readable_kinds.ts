@@ -9,9 +9,9 @@ import type {Kind} from '../kinds/kind.js'
 import {ItemFilter} from './item_filter.js'
 
 /**
- * Returns the user tag that rmqctl requires for reading the objects of a type. Everything in the `parameters` list of a
- * dump, including operator policies and limits, needs the same tag, `policymaker`. A dump could otherwise have a partial
- * list, and `apply --prune` would delete what it lacks.
+ * Returns the user tag that rmqctl requires for reading the objects of a type. All types that a definitions file lists
+ * under `parameters`, including operator policies and limits, require `policymaker`. If a user could dump only some of
+ * them, `apply --prune` with that dump would delete the others.
  */
 function tagToRead(kind: Kind): AccessLevel {
   if (kind === vhost) return 'management'

@@ -5,9 +5,11 @@ import {healthRule} from '../cluster_view.js'
 import {queueFinding} from '../finding.js'
 
 /**
- * The value of `expires - message-ttl` at or below which `doctor` reports a quorum delay queue that is in use as losing
- * messages. Such a queue is deleted `expires` after its creation, so this difference is how long it can accept messages and
- * still dead-letter them in time. A threshold is needed because the API does not report a queue's age.
+ * The threshold for reporting an expiring quorum delay queue as an error rather than a warning.
+ *
+ * Such a queue is deleted `expires` after its creation, so only messages that arrive in the first
+ * `expires - message-ttl` milliseconds are dead-lettered in time. The API does not report a queue's age. If that period
+ * is no longer than this threshold and the queue is in use, `doctor` assumes that it loses messages.
  */
 const shortSafePeriodMs = 60_000
 

@@ -73,8 +73,8 @@ export const upgradeRules = [
 ]
 
 /**
- * Runs those of the `selected` rules that have no `since` version, or whose `since` the upgrade crosses, in the order of
- * `upgradeRules`.
+ * Runs the `selected` rules in the order of `upgradeRules`. A rule with a `since` version runs only if the upgrade goes
+ * from an earlier version to that version or a later one.
  */
 function runApplicable(selected: readonly UpgradeRule[], upgrade: UpgradeContext): Finding[] {
   const isApplicable = ({name, since}: UpgradeRule) =>

@@ -46,8 +46,8 @@ export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeC
       )
 
 /**
- * The text with which `check_upgrade` reports transient non-exclusive queues. A 4.3 node does not boot while such a queue is
- * stored. The text says "may" because a single node with Mnesia discards these queues when it stops: it boots, but
+ * The text with which `check_upgrade` reports transient non-exclusive queues. A 4.3 node fails to start if its database
+ * has such a queue. A single node with Mnesia does start, because it discards these queues when it stops, but
  * applications can no longer declare them.
  */
 const transientProblem = 'neither durable nor exclusive, but 4.3 rejects such queues, and may fail to start with them'
@@ -123,8 +123,9 @@ export function toConversionCommand(cluster: ClusterView, vhost: string): string
 }
 
 /**
- * Advises running `convert_queues` on a whole virtual host, because only then does it make `quorum` the default queue type.
- * Otherwise, clients that declare a converted queue without `x-queue-type` get 406 PRECONDITION_FAILED.
+ * Returns the message and the suggested command for a `problem` that converting to quorum queues solves. The command
+ * converts the whole virtual host, because only then does `convert_queues` make `quorum` the default queue type.
+ * Without that default, clients that declare a converted queue without `x-queue-type` get 406 PRECONDITION_FAILED.
  */
 function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
   const command = toConversionCommand(cluster, vhost)
@@ -164,8 +165,8 @@ export const unsynchronisedMirrorsRule: UpgradeRule = {
 }
 
 /**
- * Lists the arguments of a queue that 4.3 rejects when it creates a queue. For an existing queue, 4.3 only checks that
- * the arguments are equivalent.
+ * Lists the arguments of a queue that RabbitMQ 4.3 would reject if the queue had to be created again. Redeclaring the
+ * queue with them still works as long as it exists.
  */
 const listRejectedArgumentNames = ({type, arguments: args}: Queue, {permittedFeatures}: UpgradeContext): string[] =>
   listRejectedArguments(type, args, '4.3').filter(
@@ -244,9 +245,9 @@ export const consumerTimeoutRule: UpgradeRule = {
 const undefinedTypeSource = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
 
 /**
- * Reports queues whose `x-queue-type` is the string `undefined`, which they got as the default type of their virtual host.
- * If a client redeclares one without a type, the old version fills in the same string and succeeds. The new version fills in
- * `classic`, and fails with 406 PRECONDITION_FAILED. `convert_queues` repairs both the queue and the default.
+ * Reports queues whose `x-queue-type` is the string `undefined`, copied from the default queue type of their virtual
+ * host. After the upgrade, a client that redeclares such a queue without a type gets 406 PRECONDITION_FAILED, because
+ * the broker then assumes `classic` instead of `undefined`. `convert_queues` repairs both the queue and the default.
  */
 export const undefinedQueueTypeRule: UpgradeRule = {
   name: 'undefined-queue-type',

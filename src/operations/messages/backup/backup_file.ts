@@ -23,7 +23,7 @@ export class BackupFileError extends ToolError {
 export class BackupFile {
   /** The number of messages on disk. */
   count = 0
-  /** The number of messages that were ready in the queue behind the last one on disk. */
+  /** The number of ready messages left in the queue when the most recently saved message was fetched. */
   remainingCount: number | undefined
   #sizeBytes = 0
   readonly #descriptor: number

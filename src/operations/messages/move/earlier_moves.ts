@@ -18,9 +18,11 @@ import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /**
- * How long another move out of the same queue must be seen without a shovel to count as ended, since polls can miss a
- * short-lived shovel. `withCounts` is for a move that may pause between shovels until message counts have refreshed twice:
- * one out of a quorum queue, or one that is returning messages from its staging queues.
+ * How long another message move out of the same queue must have no shovel before it is considered ended. One poll is
+ * not enough, because it can miss a short-lived shovel.
+ *
+ * The longer `withCounts` applies if the source is a quorum queue, or if the move is returning messages from its
+ * staging queues. Such a move may wait for two refreshes of the message counts before it starts its next shovel.
  */
 const quietPeriodsMs = {default: 6000, withCounts: 15_000}
 
@@ -32,11 +34,12 @@ const maxAttempts = 20
 const maxBackoffMs = 500
 
 /**
- * Calls `move` after all other moves out of the queue `source` have ended, and again if it throws CompetingMoveError. `move`
- * must count the messages on each call, since the competing move may have taken some.
+ * Waits until all other message moves out of the queue `source` have ended, and then calls `move`. Starts over if
+ * `move` throws CompetingMoveError. `move` must count the messages on each call, since the competing move may have
+ * taken some.
  *
- * @param vhost the virtual host of the destination, which has the temporary exchanges
- * @param move receives an error if the messages of an earlier move could not be returned to the source
+ * @param vhost the destination's virtual host, in which moves create their temporary exchanges
+ * @param move performs the move. Its argument is set if an earlier move's messages could not be returned to `source`.
  * @throws CompetingMoveError (75) if other moves keep starting
  */
 export async function runAfterEarlierMoves<T>(
@@ -56,8 +59,9 @@ export async function runAfterEarlierMoves<T>(
 }
 
 /**
- * Checks that a source queue is not empty merely because another move holds its messages in temporary queues. A move of no
- * messages skips the usual check for other moves.
+ * Checks that no other message move out of `source` is in progress. Call it if the queue looks empty: another move may
+ * be holding its messages in temporary queues, and the usual check for other moves runs only if there is something to
+ * move.
  *
  * @throws CompetingMoveError if the temporary exchange of another move out of the queue exists
  */
@@ -67,11 +71,13 @@ export async function assertNoOtherMove(client: HttpClient, source: ResourceRef)
 }
 
 /**
- * Waits for earlier moves out of a queue, returns the messages in their staging queues to it, and deletes the temporary
- * objects left by killed ones. An old shovel would otherwise compete for messages, or wait for more forever. An earlier move
- * that was only suspended fails before its next shovel; see `TemporaryRoute.assertOpen`.
+ * Cleans up after earlier message moves out of `source`, whose shovels would otherwise compete for messages or wait for
+ * more forever. Waits for those moves to end, returns the messages in their staging queues to `source`, and deletes
+ * their temporary objects. If an earlier rmqctl process was only suspended and resumes, it fails before it starts
+ * another shovel; see `TemporaryRoute.assertOpen`.
  *
- * @returns an error (3) if staged messages could not return. Throw it after the move, which may make room for them.
+ * @returns an error (3) if staged messages could not be returned. The caller should throw it only after its own move,
+ *   which may make room for them in `source`.
  * @throws ToolError as `waitForEarlierShovel` does
  */
 async function finishEarlierMoves(client: HttpClient, source: Source, vhost: string): Promise<ToolError | undefined> {
@@ -104,7 +110,10 @@ async function listMoveShovels(client: HttpClient, source: ResourceRef): Promise
   return (await parameters.listInVhost(client, source.vhost, 'shovel')).filter(({name}) => pattern.test(name))
 }
 
-/** Finds the moves out of a queue that have objects on the broker, and their shovels. */
+/**
+ * Finds the running or interrupted message moves out of `source`, by their temporary objects on the broker. Returns the
+ * names of the moves, their shovels, and whether one is returning staged messages to `source` (`isRollingBack`).
+ */
 async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readonly string[]) {
   const pattern = toMoveNamePattern(source)
   const [found, shovels] = await Promise.all([

@@ -35,10 +35,11 @@ export async function peekAll(
 const maxOrderedPeek = 30
 
 /**
- * Fetches and requeues up to 30 messages of a quorum queue, without their payloads. Its delivery limit is raised meanwhile.
+ * Fetches and requeues up to 30 messages of a quorum queue, without their payloads. The queue's delivery limit is
+ * raised meanwhile.
  *
- * @returns `undefined` in a dry run, if a peek would drop or reorder messages, or if the queue or its messages do not allow
- *   a get
+ * @returns `undefined` in a dry run, if a peek would drop or reorder messages, or if the API rejects the request (400)
+ *   or cannot return the messages
  */
 export async function peekAtQuorumQueue(
   client: HttpClient,

@@ -8,7 +8,10 @@ import {isDefined, poll} from '../../../lib/poll.js'
 import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {MoveInProgressError, type ShovelOutcome, type TemporaryRoute} from './route.js'
 
-/** Thrown if a shovel acknowledged none of the source's ready messages, and has been deleted. It may have published some. */
+/**
+ * Thrown after rmqctl has deleted a shovel that removed none of the ready messages from its source queue. The shovel
+ * may nevertheless have published copies of some to the destination.
+ */
 export class IdleShovelError extends ToolError {}
 
 export interface ChunkOptions {
@@ -53,23 +56,27 @@ const countIntervalMs = 500
  * moved twice (seen on 4.3.6).
  */
 const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
-/** How long a shovel may be idle before it is deleted. Only a classic queue reports immediately that it is empty. */
+/**
+ * Returns how long a shovel may be idle before rmqctl deletes it, given the counts of its source queue. The wait is
+ * short for an empty classic queue, because only classic queues report their counts without delay.
+ */
 const idleTimeoutMs = ({type, messages}: QueueDepth): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
 /**
  * How long a shovel may hold unacknowledged messages without progress. After a broker crash it may hang indefinitely.
  */
 const stallTimeoutMs = 15_000
 /**
- * How long a shovel counts as working while its source only grows. Publishers that are faster than a shovel make it
- * look like a stalled one.
+ * How long a shovel is assumed to be working while its source queue keeps growing with no sign of consumption. The
+ * counts cannot distinguish a stalled shovel from one that is slower than the publishers.
  */
 const outpacedTimeoutMs = 120_000
 /** How long to wait for an unavailable broker. */
 const outageTimeoutMs = 120_000
 
 /**
- * Whether a move's shovels may have a `reconnect-delay`, which is only before RabbitMQ 4.3.5. From then on, a finished shovel
- * with that setting runs again, with its old definition, if its name is reused before its Erlang process has exited.
+ * Whether it is safe to set a `reconnect-delay` on the shovels that move messages: true before RabbitMQ 4.3.5. From
+ * 4.3.5 on, the setting can make a finished shovel run again with its old definition. That happens if a new shovel
+ * reuses its name before its Erlang process has exited.
  */
 const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(client, 'transientShovels')
 
@@ -119,7 +126,10 @@ class ShovelMonitor {
   readonly #outcome: ShovelOutcome = {isStarved: false, wasDisrupted: false}
   #lastDepth: QueueDepth
   #countedAt = clock.now()
-  /** When the source queue's message counts last changed in a way that only a consumer can cause, or an outage last ended. */
+  /**
+   * When the source queue's counts last showed that messages are being consumed. It is also reset after a broker
+   * outage. `outpacedTimeoutMs` is measured from it.
+   */
   #consumedAt = clock.now()
   /**
    * The `clock.now()` time at which the source queue's counts last suggested that the shovel is moving messages.
@@ -259,12 +269,12 @@ const toShovelDefinition = ({
 })
 
 /**
- * Fetches the message counts of the source queue, then checks whether the shovel still exists. The order matters: a booting
- * broker loads shovels before queues, so a missing shovel has really ended only if the queue was found first.
+ * Fetches the message counts of the source queue, then checks whether the shovel still exists. The order matters while
+ * a broker boots: it loads shovels before queues, so once the queue is found, a missing shovel has really ended.
  *
  * @param isBrokerDown whether the previous poll failed
- * @param cachedDepth the counts to return if no recount is due
- * @returns `undefined` if the shovel has ended; the error if the broker is unavailable
+ * @param cachedDepth recent counts to use instead of fetching them
+ * @returns the counts if the shovel exists, `undefined` if it has ended, or the error if the broker is unavailable
  */
 async function pollShovel(
   client: HttpClient,

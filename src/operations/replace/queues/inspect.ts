@@ -43,9 +43,11 @@ export async function inspectQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Deletes the quorum queues that an interrupted request left half declared or half deleted, and removes the `pending`
- * records of those requests from the journal. Must run before any message is moved: after another crash, a queue with such a
- * record would be taken for empty, and might be deleted.
+ * Cleans up after queue declarations and deletions that were interrupted, which the journal records as `pending`.
+ * Deletes the quorum queues that they left half declared or half deleted, and then removes the records.
+ *
+ * Call it before moving any message. Recovery assumes that a queue with a `pending` record is empty, so after another
+ * crash it might delete a queue that has received messages.
  */
 async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<string, Queue>): Promise<void> {
   const pendingMembers = group.members.filter(({item}) => item.pending)
@@ -60,9 +62,9 @@ async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<strin
 }
 
 /**
- * Returns the last request that an interrupted replacement may have sent for a queue, normally `item.pending`. The journal
- * is not updated between deleting the old queue and declaring the new one, so if the new queue exists, the action is
- * `create`.
+ * Returns the queue declaration or deletion that may have been in flight when a replacement was interrupted. Normally
+ * that is the one recorded in the journal (`item.pending`). But the journal still records the old queue's deletion
+ * while the new queue is being declared, so if the new queue exists, the action is corrected to `create`.
  */
 function toLastRequest(member: QueueReplacement): PendingRequest {
   const request = member.item.pending as PendingRequest

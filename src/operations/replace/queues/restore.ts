@@ -44,9 +44,9 @@ class LossPredicted extends Error {
 }
 
 /**
- * Moves the messages and bindings back from the temporary queues. A replacement fails with LeftoverMessagesError (3) if its
- * queue rejects or would drop messages. That queue still gets its bindings, and the unmoved messages stay in the temporary
- * queue.
+ * Moves the messages and bindings from each temporary queue back to the redeclared queue. If a redeclared queue rejects
+ * messages or would drop them, its replacement fails with LeftoverMessagesError (3). Its bindings are still moved, but
+ * the remaining messages stay in the temporary queue.
  *
  * @param moveBacklog moves the messages of one queue, before its bindings are moved
  */
@@ -108,8 +108,9 @@ async function restoreBacklog(
 }
 
 /**
- * Restores, from the journal, the bindings of a queue that was deleted while it was unavailable. If a source exchange is
- * gone, as an auto-delete one may be, its bindings are skipped with a warning. Only `QUEUE.rmqctl` is redeclared.
+ * Recreates the bindings that the journal has saved for a queue that was deleted while it was unavailable. Bindings
+ * from an exchange that no longer exists, such as an auto-delete one, are skipped with a warning. If the missing
+ * exchange is rmqctl's own `QUEUE.rmqctl`, it is declared and bound again instead.
  */
 async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueReplacement): Promise<void> {
   for (const [source, saved] of groupBy(item.bindings ?? [], (binding) => binding.source)) {
@@ -155,12 +156,12 @@ function createLeftoverError(
 }
 
 /**
- * Loads the queues that are to receive the messages of the temporary queues, and returns a function that tells whether one
- * would lose messages. This was checked when the replacement was planned, but messages may have arrived since, and arguments
- * or policies may have changed.
+ * Returns a function that predicts whether a replaced queue would lose messages when they are moved back from its
+ * temporary queue. It loads the current state of the virtual host, because messages, arguments and policies may have
+ * changed since the replacement was planned.
  *
- * @param destination whether to check the queues' new definitions (`planned`), or the queues as last listed on the broker
- *   (`live`)
+ * @param destination whether to check the queues' new definitions (`planned`), or the queues as last listed on the
+ *   broker (`live`)
  * @param candidates the replacements whose queues to load
  */
 export async function loadDestinations(

@@ -62,8 +62,9 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Declares the exchanges through which messages will return to their queues (`QUEUE.rmqctl`), if the user's permissions
- * cannot be read. A missing permission then shows before any message is moved.
+ * Tests that the user may declare the `QUEUE.rmqctl` exchanges, through which messages return to their queues, by
+ * declaring them early. A missing permission then fails the replacement before any message is moved. Does nothing if
+ * rmqctl can read the user's permissions instead.
  */
 async function proveLastingExchanges(group: QueueGroup, members: readonly QueueReplacement[]): Promise<void> {
   const {client} = group
@@ -72,9 +73,11 @@ async function proveLastingExchanges(group: QueueGroup, members: readonly QueueR
 }
 
 /**
- * Returns the queues being replaced that need a temporary queue to hold their messages and bindings, each with its message
- * count. Only a classic queue with neither needs none: its counts are current, and its deletion with `if-empty` fails if a
- * message arrives. An empty queue with bindings needs one, since an exchange can route a message to it at any moment.
+ * Selects the queues being replaced that need a temporary queue, and returns the message count of each.
+ *
+ * Only an empty classic queue without bindings can do without one: its count is current, and deleting it with
+ * `if-empty` fails safely if a message arrives. A queue with bindings always needs one, to receive the messages that
+ * are routed to it during the replacement.
  */
 async function countOldQueues(group: QueueGroup): Promise<Map<QueueReplacement, number>> {
   const {client} = group
