@@ -292,6 +292,19 @@ describe('move_messages', () => {
     expect(contents().a).toHaveLength(1)
   })
 
+  it.each([
+    [['b'], false],
+    [['b', 'c'], true],
+  ])('after a rejection behind an exchange with the queues %j, mentions copies: %s', async (names, isMentioned) => {
+    broker.addExchange('events', 'fanout')
+    broker.addQueue('c')
+    const {messages} = broker.addQueue('b', [], {'x-max-length': 3, 'x-overflow': 'reject-publish'})
+    for (const name of names) broker.bind('events', name)
+    broker.on(/^PUT \/parameters\/shovel/, () => void messages.push({payload: 'other'}))
+    const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange')
+    expect([exitCode, stderr.includes('may also be in the other queues')]).toEqual([3, isMentioned])
+  })
+
   it('publishes to an exchange', async () => {
     broker.addExchange('events', 'fanout')
     broker.bind('events', 'b')

@@ -186,6 +186,23 @@ describe.concurrent('move_messages', () => {
     expect((await drainQueue(broker, vhost, 'strict')).length).toBe(30)
   })
 
+  it('reports the copies that one queue of an exchange gets of messages that another rejects', async ({
+    isolatedVhost,
+  }) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    const small = ['--argument', 'x-max-length-bytes=20', '--argument', 'x-overflow=reject-publish']
+    await Promise.all([declare('parked'), declare('roomy'), declare('small', ...small)])
+    for (const queue of ['roomy', 'small']) await rmqctl('declare_binding', 'amq.fanout', queue)
+    await fillQueue(broker, vhost, 'parked', 30)
+    expect(await rmqctl('move_messages', '--to-exchange', 'parked', 'amq.fanout')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('may also be in the other queues of the exchange'),
+    })
+    const rejected = await drainQueue(broker, vhost, 'parked')
+    expect(new Set([...(await drainQueue(broker, vhost, 'small')), ...rejected])).toEqual(new Set(numbers(30)))
+    expect((await drainQueue(broker, vhost, 'roomy')).filter((id) => rejected.includes(id))).not.toEqual([])
+  })
+
   it('leaves messages in the source that no binding of an exchange matches', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('mixed'), declare('errors'), rmqctl('declare_exchange', 'logs', '--type', 'topic')])

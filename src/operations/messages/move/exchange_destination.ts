@@ -143,9 +143,10 @@ export async function openExchangeDestination(
     if (hasWaited) return openExchangeDestination(client, exchangeRef, {...request, since: clock.now()})
   }
   await warnOfUnroutableDeadLetters(client, state, receivers, {...request, exchange: name})
-  if (unroutable !== 'returned') return openUnsortedDestination(client, exchange, destination, request)
-  const open = bypassReason ? openExchangeCopy : openSortedDestination
-  return open(client, exchange, destination, request)
+  const openSorting = bypassReason ? openExchangeCopy : openSortedDestination
+  const open = unroutable === 'returned' ? openSorting : openUnsortedDestination
+  const opened = await open(client, exchange, destination, request)
+  return {...opened, mayDeliverRejected: receivers.length > 1 && destination.mayRequeue}
 }
 
 /** The destination exchange of a move, with the bindings and queues that it had before the move began. */

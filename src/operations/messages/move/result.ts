@@ -12,7 +12,7 @@ interface MoveReport {
   source: ResourceRef
   cancellation: Cancellation
   /** The destination queue or exchange; `undefined` if there are several, as with `requeue_messages`. */
-  destination?: Pick<MoveDestination, 'name' | 'queue' | 'countUnroutable'>
+  destination?: Pick<MoveDestination, 'name' | 'queue' | 'countUnroutable' | 'mayDeliverRejected'>
 }
 
 /**
@@ -31,8 +31,11 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   const wasCutShort = cancellation.signal.aborted && moved + rejected < total
   if (rejected > 0 && !wasCutShort) {
     const reason = describeRejection(destination)
+    const duplicates = destination?.mayDeliverRejected
+      ? ' A message that one queue has rejected may also be in the other queues of the exchange.'
+      : ''
     throw new ToolError(
-      `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.`,
+      `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.${duplicates}`,
       'partial',
     )
   }

@@ -104,6 +104,11 @@ export interface MoveDestination {
   stillRoutes?: TransferTarget['stillRoutes']
   /** Whether a receiving queue may reject messages, which the shovel then requeues in the source queue. */
   mayRequeue: boolean
+  /**
+   * Whether one queue of the destination exchange may accept a message that another rejects. The message then also stays in
+   * the source. A move stops before a queue reaches `max-length`, but cannot foresee `max-length-bytes` or other publishers.
+   */
+  mayDeliverRejected?: boolean
   /** Returns how many unroutable messages have been returned to the source so far. */
   countUnroutable?: () => number
   /**
