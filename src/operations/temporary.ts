@@ -30,7 +30,8 @@ export const movePrefix = `${prefix}move-`
 export const migrationPrefix = `${prefix}migrate-`
 
 /**
- * Returns whether a name is that of a temporary or migration object. Such objects do not belong in a definitions file.
+ * Returns whether a name is that of a helper object that rmqctl creates for a move, a replacement, a restart or a
+ * migration, such as `rmqctl-move-…`. Such objects do not belong in a definitions file.
  */
 export const isRmqctlObject = (name: string): boolean => isTemporary(name) || name.startsWith(migrationPrefix)
 

@@ -22,8 +22,8 @@ export interface Output {
   /** The file descriptor, unless the stream is in memory. */
   readonly fd?: number | undefined
   /**
-   * Whether the stream is a terminal, and rmqctl does not run under the name of one of RabbitMQ's CLI tools. It may then
-   * print more than rabbitmqctl does.
+   * Whether rmqctl may add hints and formatting that rabbitmqctl does not print. True if the stream is a terminal and
+   * rmqctl was not invoked under the name of a RabbitMQ CLI tool.
    */
   readonly isInteractive: boolean
   /** Whether text can be redrawn in place. Editors and simple consoles set TERM=dumb. */

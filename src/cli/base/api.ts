@@ -21,7 +21,10 @@ import {BaseCommand, type CommandFlags} from './base.js'
 
 export type ApiFlags<T extends typeof Command> = CommandFlags<T> & {vhost: string}
 
-/** A command that uses the management API. With --via, the node's CLI tool takes over where the API cannot serve it. */
+/**
+ * A command that uses the management API. If the API is unreachable or lacks a feature, and --via is set, the command
+ * runs RabbitMQ's own CLI tool, such as rabbitmqctl, on a broker node instead.
+ */
 export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T> {
   static override singleClusterReason: string | undefined = undefined
   /**

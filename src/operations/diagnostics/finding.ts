@@ -171,7 +171,10 @@ export const isError = ({severity}: Finding): boolean => severity === 'error'
 export const prependCommandFlags = (findings: readonly Finding[], flags: readonly string[]): Finding[] =>
   findings.map((finding) => (finding.command ? {...finding, command: [...flags, ...finding.command]} : finding))
 
-/** Returns one finding per virtual host for objects of one kind. Objects without one, such as nodes, form one group. */
+/**
+ * Groups objects by virtual host, and returns a finding for each group. Objects that have no virtual host, such as nodes,
+ * share one finding.
+ */
 export const findingsByVhost = <T extends {vhost?: string; name: string}>(
   kind: FindingSubject['kind'],
   objects: readonly T[],

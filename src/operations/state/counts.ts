@@ -110,8 +110,8 @@ export const fetchQuorumRefreshMs = (client: HttpClient): Promise<number> =>
   })
 
 /**
- * Waits until all quorum queues have refreshed their counts after `since`, a time from `clock.now()`:
- * `GET /api/config/effective` (cached).
+ * Sleeps until one `quorum_tick_interval` has passed after `since`, a time from `clock.now()`, so that all quorum queues
+ * have refreshed their message counts. Reads the interval from `GET /api/config/effective` (cached).
  *
  * @throws ToolError (75) if the timeout would expire first
  */

@@ -159,7 +159,7 @@ export class Drain {
    * If `DrainOptions.findBlocker` says that a message must stay in the queue, only the messages before it are selected.
    * If peeking also reorders the queue, none are, because a removal might then take the message that must stay.
    *
-   * @param firstSeen the original position of each reordered message, by fingerprint
+   * @param firstSeen the original position of each reordered message, by content hash
    */
   async #selectChunk(peeked: Received[], firstSeen: ReadonlyMap<string, number>): Promise<PeekResult> {
     const {findBlocker, plan} = this.#options
@@ -179,8 +179,9 @@ export class Drain {
    * A quorum queue may reorder its redelivered messages on each peek, so a removal could take others than those just
    * seen. In that case, the peek is repeated with twice the count until it covers all redelivered messages.
    *
-   * @param firstSeen is filled with the original position of each reordered message, by fingerprint
-   * @returns `undefined` if the queue has more redelivered messages than are to be removed, or than `plan.maxCount`
+   * @param firstSeen is filled with the original position of each reordered message, by content hash
+   * @returns `undefined` if the queue has more redelivered messages than are to be removed, or than one request may
+   *   safely requeue
    */
   async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
     const {reorders, maxCount} = this.#options.plan
