@@ -207,9 +207,11 @@ export class Drain {
     if (!head?.message_count) return head ? [head] : []
     if (head.message_count >= Math.min(this.#wantedCount, maxWholeQueue)) return undefined
     const peeked = await this.#fetchAndRequeue(head.message_count + 1)
-    if (peeked.at(-1)?.message_count !== 0) return undefined
-    // The first peek has put the head at the tail.
-    return [...peeked.slice(-1), ...peeked.slice(0, -1)]
+    const last = peeked.at(-1)
+    if (last?.message_count !== 0) return undefined
+    // The first peek usually puts the head at the tail, but occasionally leaves it in place (seen on 4.3.6 under load).
+    const isHeadAtTail = fingerprintMessage(last) === fingerprintMessage(head)
+    return isHeadAtTail ? [last, ...peeked.slice(0, -1)] : peeked
   }
 
   /**

@@ -101,6 +101,20 @@ describe('get_messages --remove from a quorum queue', () => {
     expect(ackModes).toEqual(readAndRemoved)
   })
 
+  it.each([
+    ['moves the head to the tail', 'bca'],
+    ['leaves the head in place', 'abc'],
+  ])('prints all messages in order if the first peek %s', async (_, order) => {
+    const message = {exchange: '', routing_key: 'jobs', properties: [], payload_encoding: 'string'}
+    for (const payloads of ['a', order, order]) {
+      const response = [...payloads].map((payload, index) => ({...message, payload, message_count: 2 - index}))
+      management().post('/api/queues/%2F/jobs/get').reply(200, response)
+    }
+    mockQueue('3.13.7', {})
+    const {stdout} = await run('get_messages', 'jobs', '--remove', '--count', '3', '--formatter', 'json')
+    expect(JSON.parse(stdout)).toMatchObject([{payload: 'a'}, {payload: 'b'}, {payload: 'c'}])
+  })
+
   it('removes the only message without a delivery limit', async () => {
     const ackModes = mockQueue('3.13.7', {}, 0)
     expect(await remove()).toMatchObject({exitCode: 0})
