@@ -62,7 +62,7 @@ jobs:
       matrix:
         rabbitmq: ['3.6.15', '3.8.19', '3.9.9', '3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3']
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     container:
       image: node:22-bookworm
       # Some versions run in a Debian tree, which needs mount and chroot.
