@@ -119,7 +119,8 @@ export async function runTestShovel(client: HttpClient, queue: ResourceRef): Pro
     'reconnect-delay': 0,
   }
   await shovels.start(client, vhost, name, definition).catch((error) => {
-    if (!UnknownOutcome.findInCauses(error)) throw error
+    // After a timeout, the shovel may be missing only because the broker has not created it yet.
+    if (!UnknownOutcome.findInCauses(error)?.isSettled) throw error
   })
   const hasEnded = async () => !(await shovels.isDefined(client, vhost, name))
   const wait = () => poll(hasEnded, {until: Boolean, intervalMs: 100, timeoutMs: probeTimeoutMs})

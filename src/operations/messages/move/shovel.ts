@@ -72,6 +72,12 @@ const stallTimeoutMs = 15_000
 const outpacedTimeoutMs = 120_000
 /** How long to wait for an unavailable broker. */
 const outageTimeoutMs = 120_000
+/**
+ * How long to watch for a shovel after the request that creates it has timed out. A network partition blocks the metadata
+ * store until the lost node is declared down, by default for up to 75 seconds. The broker then stores the shovel, but starts
+ * it only when a node restarts (seen on 3.13.7).
+ */
+const lateShovelTimeoutMs = 60_000
 
 /**
  * Whether it is safe to set a `reconnect-delay` on the shovels that move messages: true before RabbitMQ 4.3.5. From
@@ -91,15 +97,15 @@ const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(c
 export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
   const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName}
   const definition = {...toShovelDefinition(chunk), 'reconnect-delay': (await mayReconnect(client)) ? 1 : 0}
-  const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, definition).then(
-    () => false,
-    (error) => {
-      if (!UnknownOutcome.findInCauses(error)) throw error
-      return true
-    },
-  )
-  const outcome = await waitForShovel(client, shovel, chunk)
-  return {...outcome, wasDisrupted: wasDisrupted || outcome.wasDisrupted}
+  try {
+    await shovels.start(client, shovel.vhost, shovel.name, definition)
+  } catch (error) {
+    const unknownOutcome = UnknownOutcome.findInCauses(error)
+    if (!unknownOutcome) throw error
+    const outcome = await waitForShovel(client, shovel, {...chunk, mayAppearLate: !unknownOutcome.isSettled})
+    return {...outcome, wasDisrupted: true}
+  }
+  return waitForShovel(client, shovel, chunk)
 }
 
 /**
@@ -119,7 +125,10 @@ export async function waitForShovel(
   return (await client.waitFor(() => monitor.describeWait(), wait)) as ShovelOutcome
 }
 
-type WatchedChunk = Omit<ChunkOptions, 'route' | 'size' | 'shovelName'>
+interface WatchedChunk extends Omit<ChunkOptions, 'route' | 'size' | 'shovelName'> {
+  /** Whether the broker may still be creating the shovel, so that its absence does not prove that it has ended. */
+  mayAppearLate?: boolean
+}
 
 /** Infers the progress of one shovel from the message counts of its source. All times come from `clock.now()`. */
 class ShovelMonitor {
@@ -138,6 +147,8 @@ class ShovelMonitor {
   #activeAt = clock.now()
   /** The start and the latest error of the current outage of the broker. */
   #outage: {since: number; summary: string} | undefined
+  /** Until when to wait for a shovel that the broker may still be creating. `undefined` once it is known to have existed. */
+  #expectedUntil: number | undefined
 
   constructor(
     readonly client: HttpClient,
@@ -145,6 +156,10 @@ class ShovelMonitor {
     readonly chunk: WatchedChunk,
   ) {
     this.#lastDepth = chunk.initialDepth
+    if (chunk.mayAppearLate) {
+      this.#expectedUntil = clock.now() + lateShovelTimeoutMs
+      this.#outcome.wasDisrupted = true
+    }
   }
 
   /** Polls the shovel once. @returns its outcome, or `undefined` if it has not ended */
@@ -153,12 +168,13 @@ class ShovelMonitor {
     const isCountDue = isBrokerDown || clock.now() - this.#countedAt > countIntervalMs
     const cachedDepth = isCountDue ? undefined : this.#lastDepth
     const pollResult = await pollShovel(this.client, this.chunk.source, this.shovel, {isBrokerDown, cachedDepth})
-    if (pollResult === undefined) return this.#outcome
+    if (pollResult === undefined) return this.#interpretAbsence()
     if (isCountDue) this.#countedAt = clock.now()
     if (pollResult instanceof ToolError) {
       this.#recordOutage(pollResult)
       return undefined
     }
+    this.#expectedUntil = undefined
     this.#recordDepth(pollResult)
     return this.#removeIfCancelledOrStuck(pollResult)
   }
@@ -166,8 +182,22 @@ class ShovelMonitor {
   /** Says what the command is waiting for, for the progress line. Empty while the shovel makes progress. */
   describeWait(): string {
     if (this.#outage) return `the broker, up to ${outageTimeoutMs / 1000} seconds: ${this.#outage.summary}`
+    if (this.#expectedUntil !== undefined)
+      return `the broker to create the shovel, up to ${lateShovelTimeoutMs / 1000} seconds`
     const isSlow = clock.now() - this.#activeAt > 2 * countIntervalMs
     return isSlow ? `the shovel to move messages out of '${this.chunk.source.name}'` : ''
+  }
+
+  /** Handles a poll that has not found the shovel. @returns its outcome, or `undefined` if it may still appear */
+  #interpretAbsence(): ShovelOutcome | undefined {
+    if (this.#expectedUntil === undefined) return this.#outcome
+    this.#outage = undefined
+    this.#activeAt = clock.now()
+    if (clock.now() < this.#expectedUntil && !this.chunk.signal?.aborted) return undefined
+    const {vhost, name} = this.shovel
+    const command = this.client.formatCommand(['delete_shovel', '--vhost', vhost, name])
+    this.client.warn(`a request to create a shovel has timed out. If the shovel appears later, run ${command}`)
+    return this.#outcome
   }
 
   /**

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {MoveInProgressError} from '../../../../src/operations/messages/move/route.js'
-import {waitForShovel} from '../../../../src/operations/messages/move/shovel.js'
+import {moveChunk, waitForShovel} from '../../../../src/operations/messages/move/shovel.js'
 import {fetchDepth} from '../../../../src/operations/state/counts.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
@@ -168,5 +168,45 @@ describe('the loop that polls a shovel', () => {
     })
     await expect(followShovel()).rejects.toThrow("there is no queue 'source'")
     expect(broker.shovels.size).toBe(0)
+  })
+})
+
+describe('a shovel whose creation gets no response', () => {
+  async function move(status: number, signal?: AbortSignal) {
+    broker.shovels.clear()
+    broker.on(/^PUT \/parameters/, () => [status])
+    const warn = vi.spyOn(client, 'warn')
+    const source = {vhost: '/', name: 'source'}
+    const initialDepth = await fetchDepth(client, source)
+    const route = {vhost: '/', exchange: 'out'}
+    const outcome = await moveChunk(client, {source, route, size: 3, shovelName: 'shovel', initialDepth, signal})
+    expect(outcome).toEqual({isStarved: false, wasDisrupted: true})
+    return warn.mock.calls.flat()
+  }
+
+  it('is deleted if the broker stores it after a timeout without starting it', async () => {
+    onPoll(() => void (seconds() > 20 && seconds() < 22 && broker.shovels.set('shovel', {})))
+    expect(await move(504)).toEqual([])
+    expect(broker.writes.at(-1)).toMatch(/^DELETE \/parameters\/shovel/)
+    expect(broker.shovels.size).toBe(0)
+  })
+
+  it('may finish if the broker starts it after a timeout', async () => {
+    onPoll(() => void (seconds() > 20 && seconds() < 25 ? broker.shovels.set('shovel', {}) : broker.shovels.clear()))
+    expect(await move(504)).toEqual([])
+    expect([Math.floor(seconds()), broker.writes.length]).toEqual([25, 1])
+  })
+
+  it.each([
+    ['it does not appear within a minute', undefined, 60],
+    ['the move is cancelled', AbortSignal.abort(), 0],
+  ])('is named in a warning if %s', async (_, signal, waited) => {
+    expect(await move(504, signal)).toEqual([expect.stringContaining('delete_shovel --vhost / shovel')])
+    expect(Math.floor(seconds())).toBe(waited)
+  })
+
+  it('is not awaited if the broker cannot still be creating it', async () => {
+    expect(await move(502)).toEqual([])
+    expect(seconds()).toBeLessThan(1)
   })
 })

@@ -224,6 +224,16 @@ describe('a temporary queue', () => {
     expect(broker.queues.has(temporary)).toBe(false)
   })
 
+  it.each([
+    [504, false],
+    [502, true],
+  ])('after a %i for the test shovel, is declared: %s', async (status, isDeclared) => {
+    broker.addQueue('orders', createMessages(1), classic)
+    broker.on(/^PUT \/parameters\/shovel/, () => [status])
+    await runPhases(createItem(), createTemporaryQueues)
+    expect(broker.queues.has(temporary)).toBe(isDeclared)
+  })
+
   it('is journaled as empty only during its declaration', async () => {
     broker.addQueue('orders', createMessages(1), classic)
     let journal = ''
