@@ -305,7 +305,7 @@ async function openSortedDestination(
  */
 function recountRouted({returned}: StagedRoute, result: MoveResult, moved: number): MoveResult {
   const total = result.total - returned.unselected
-  const rejected = result.wasRejected ? total - moved : Math.max(result.rejected, returned.unmatched)
+  const rejected = result.isBlocked ? total - moved : Math.max(result.rejected, returned.unmatched)
   return {...result, total, moved, returned: returned.unselected, rejected}
 }
 

@@ -187,8 +187,8 @@ class Move {
 
   /** Whether all messages are moved, the source has run empty, or the destination rejects messages. */
   get #isFinished(): boolean {
-    const {moved, total, isStarved, wasRejected = false} = this.result
-    return moved >= total || isStarved || wasRejected
+    const {moved, total, isStarved, isBlocked = false} = this.result
+    return moved >= total || isStarved || isBlocked
   }
 
   /**
@@ -255,7 +255,7 @@ class Move {
   async #countRejected(): Promise<void> {
     const {result, options} = this
     const {source, queue, signal} = options
-    const isFull = (this.#capacity === 0 || result.wasRejected) && result.moved < result.total && !signal.aborted
+    const isFull = (this.#capacity === 0 || result.isBlocked) && result.moved < result.total && !signal.aborted
     const rejectedCount = options.mayRequeue
       ? await fetchRejectedCount(this.client, {source, destination: queue, size: result.moved}, this.initial)
       : 0

@@ -32,10 +32,10 @@ export interface ShovelOutcome {
   /** Whether the shovel was deleted because the move was interrupted; see `ChunkOptions.isCancellable`. */
   wasCancelled?: boolean
   /**
-   * Whether the destination has rejected messages, for example because it is full. Only set by moves that collect messages
-   * in a temporary staging queue before delivering them.
+   * Whether the destination accepts no more messages, for example because it is full. Only set by moves that collect
+   * messages in a temporary staging queue before delivering them.
    */
-  wasRejected?: boolean
+  isBlocked?: boolean
 }
 
 export interface MoveResult extends ShovelOutcome {

@@ -156,7 +156,7 @@ export class StagedRoute extends TemporaryRoute {
    */
   recount(sorted: MoveResult): MoveResult {
     const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
-    const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.wasRejected
+    const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.isBlocked
     const undelivered = isEstimate ? 0 : Math.max(0, sorted.moved - moved - this.returnedCount)
     const returned = this.returnedCount
     return {...sorted, total: sorted.total - returned, moved, returned, rejected: sorted.rejected + undelivered}
@@ -312,9 +312,9 @@ export class StagedRoute extends TemporaryRoute {
     // A later move may have emptied the staging queues, which would falsify the counts.
     await this.assertOpen()
     const wasDisrupted = outcome.wasDisrupted || results.some((result) => result?.wasDisrupted)
-    const wasRejected = results.some((result) => result && result.remaining > 0)
-    this.#hasFailed = wasDisrupted || wasRejected
-    return {...outcome, wasDisrupted, wasRejected}
+    const isBlocked = results.some((result) => result && result.remaining > 0)
+    this.#hasFailed = wasDisrupted || isBlocked
+    return {...outcome, wasDisrupted, isBlocked}
   }
 
   /**
