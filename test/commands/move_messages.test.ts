@@ -292,17 +292,59 @@ describe('move_messages', () => {
     expect(contents().a).toHaveLength(1)
   })
 
-  it.each([
-    [['b'], false],
-    [['b', 'c'], true],
-  ])('after a rejection behind an exchange with the queues %j, mentions copies: %s', async (names, isMentioned) => {
-    broker.addExchange('events', 'fanout')
-    broker.addQueue('c')
-    const {messages} = broker.addQueue('b', [], {'x-max-length': 3, 'x-overflow': 'reject-publish'})
-    for (const name of names) broker.bind('events', name)
-    broker.on(/^PUT \/parameters\/shovel/, () => void messages.push({payload: 'other'}))
-    const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange')
-    expect([exitCode, stderr.includes('may also be in the other queues')]).toEqual([3, isMentioned])
+  // Messages reach a headers exchange through a staging queue, and a fanout exchange directly.
+  describe.each(['fanout', 'headers'])('to a %s exchange with a full queue', (type) => {
+    const headers = {kind: 'paid'}
+    const copiesNote = 'may also be in the other queues'
+
+    /** Binds the named queues, and returns the messages of `b`, which rejects publishes beyond `limit`. */
+    function bindQueues(names: string[], limit: number) {
+      broker.addQueue('a', createMessages(3, headers))
+      broker.addExchange('events', type)
+      broker.addQueue('c')
+      const {messages} = broker.addQueue('b', [], {'x-max-length': limit, 'x-overflow': 'reject-publish'})
+      for (const name of names) broker.bind('events', name, '', {arguments: headers})
+      return messages
+    }
+
+    it.each([
+      [['b'], false],
+      [['b', 'c'], true],
+    ])('after a rejection with the queues %j, mentions copies: %s', async (names, isMentioned) => {
+      const messages = bindQueues(names, 3)
+      broker.on(/^PUT \/parameters\/shovel/, () => void messages.push({payload: 'other'}))
+      const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange')
+      expect([exitCode, stderr.includes(copiesNote)]).toEqual([3, isMentioned])
+    })
+
+    it.each([[[]], [['--header', 'kind=paid']]])(
+      'mentions no copies if it stops at max-length, with %j',
+      async (flags) => {
+        bindQueues(['b', 'c'], 2)
+        const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange', ...flags)
+        expect([exitCode, stderr.includes(copiesNote)]).toEqual([3, false])
+        expect(contents()).toEqual({a: ['m3'], b: ['m1', 'm2']})
+        expect(broker.getPayloads('c')).toEqual(['m1', 'm2'])
+      },
+    )
+
+    it.each([
+      [['b'], false],
+      [['b', 'c'], true],
+    ])('after repeating a rejected delivery to the queues %j, warns of duplicates: %s', async (names, isWarned) => {
+      const messages = bindQueues(names, 3)
+      broker.addQueue('a', createMessages(3, headers), {'x-queue-type': 'quorum'})
+      // Another publisher fills the queue just before the delivery, and a consumer then makes room.
+      broker.on(/^PUT \/parameters\/shovel/, () => {
+        if (broker.startedShovels.length === 1) messages.push({payload: 'other'})
+      })
+      broker.on(/^GET/, () => {
+        if (messages.length === 3 && messages[0]?.payload === 'other') messages.shift()
+      })
+      const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange', '--header', 'kind=paid')
+      expect([exitCode, stderr.includes('may have duplicates')]).toEqual([0, isWarned])
+      expect(broker.getPayloads('c')).toEqual(isWarned ? ['m1', 'm2', 'm3', 'm3'] : [])
+    })
   })
 
   it('publishes to an exchange', async () => {

@@ -259,7 +259,9 @@ class Move {
     const rejectedCount = options.mayRequeue
       ? await fetchRejectedCount(this.client, {source, destination: queue, size: result.moved}, this.initial)
       : 0
-    const requeued = Math.min(result.moved, Math.max(rejectedCount, options.countUnroutable?.() ?? 0))
+    const unroutableCount = options.countUnroutable?.() ?? 0
+    result.wasRejected ||= rejectedCount > unroutableCount
+    const requeued = Math.min(result.moved, Math.max(rejectedCount, unroutableCount))
     result.moved -= requeued
     result.rejected = isFull ? result.total - result.moved : requeued
   }

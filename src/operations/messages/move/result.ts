@@ -31,9 +31,10 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   const wasCutShort = cancellation.signal.aborted && moved + rejected < total
   if (rejected > 0 && !wasCutShort) {
     const reason = describeRejection(destination)
-    const duplicates = destination?.mayDeliverRejected
-      ? ' A message that one queue has rejected may also be in the other queues of the exchange.'
-      : ''
+    const duplicates =
+      result.wasRejected && destination?.mayDeliverRejected
+        ? ' A message that one queue has rejected may also be in the other queues of the exchange.'
+        : ''
     throw new ToolError(
       `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.${duplicates}`,
       'partial',

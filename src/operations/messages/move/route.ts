@@ -36,6 +36,8 @@ export interface ShovelOutcome {
    * messages in a temporary staging queue before delivering them.
    */
   isBlocked?: boolean
+  /** Whether a queue has rejected a message that was published to it. False if the move stopped before a length limit. */
+  wasRejected?: boolean
 }
 
 export interface MoveResult extends ShovelOutcome {

@@ -314,7 +314,7 @@ export class StagedRoute extends TemporaryRoute {
     const wasDisrupted = outcome.wasDisrupted || results.some((result) => result?.wasDisrupted)
     const isBlocked = results.some((result) => result && result.remaining > 0)
     this.#hasFailed = wasDisrupted || isBlocked
-    return {...outcome, wasDisrupted, isBlocked}
+    return {...outcome, wasDisrupted, isBlocked, wasRejected: results.some((result) => result?.wasRejected)}
   }
 
   /**

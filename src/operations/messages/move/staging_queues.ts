@@ -139,7 +139,8 @@ async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: Transfe
  * Moves the messages of the staging queue `from` to the queue or exchange `to`.
  *
  * @param guard repeats the caller's check for message loss if the request that starts the first shovel is delayed
- * @returns the exchange through which the messages arrive, and how many remain because the destination has rejected them
+ * @returns the exchange through which the messages arrive, and how many remain because the destination is full or has
+ *   rejected them. For `wasDisrupted` and `wasRejected`, see `ShovelOutcome`.
  * @throws ToolError as `moveChunk` does, (69) if the destination is unavailable
  */
 export async function transferStaged(
@@ -147,12 +148,12 @@ export async function transferStaged(
   {shovelName}: Staging,
   {from, to, count}: Transfer,
   {guard, signal}: {guard?: Guard; signal?: AbortSignal},
-): Promise<{exchange: string; remaining: number; wasDisrupted: boolean}> {
+): Promise<{exchange: string; remaining: number; wasDisrupted: boolean; wasRejected: boolean}> {
   await assertAvailable(client, to.vhost, to.receivers)
   const route = await to.openRoute(client, from)
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
   return withRouteCleanup(route, async () => {
-    const result = {exchange: route.exchange, remaining: count, wasDisrupted: false}
+    const result = {exchange: route.exchange, remaining: count, wasDisrupted: false, wasRejected: false}
     let isRepeating = false
     while (result.remaining > 0) {
       const capacity = await fetchSafeCapacity(client, to)
@@ -166,9 +167,11 @@ export async function transferStaged(
       await assertAvailable(client, to.vhost, to.receivers)
       const unsent = Math.max(0, result.remaining - capacity)
       const remaining = Math.max(unsent, await countStaged(client, from))
+      result.wasRejected ||= remaining > unsent
       if (remaining >= result.remaining) break
-      // A classic queue on another node than the shovel can miss its last acknowledgements.
-      if (isRepeating && from.type === 'classic')
+      // A classic queue on another node than the shovel can miss its last acknowledgements. Behind an exchange, one queue
+      // may have accepted a message that another rejected.
+      if (isRepeating && (from.type === 'classic' || to.receivers.length > 1))
         client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
       isRepeating = remaining > unsent
       result.remaining = remaining
