@@ -56,7 +56,7 @@ export interface PeekPlan extends DeliveryLimitPlan {
    * How fetching and requeuing messages changes their order in a quorum queue; `undefined` if the order is kept.
    * - `redelivered`: they go behind the other redelivered messages (seen on 3.10.8 to 4.3.6).
    * - `requeued`: as for `redelivered`, but they are also shuffled (3.10.8).
-   * - `all`: they go to the tail of the queue (later versions, if the queue has no delivery limit).
+   * - `all`: they usually go to the tail of the queue (later versions, if the queue has no delivery limit).
    */
   reorders?: 'redelivered' | 'requeued' | 'all' | undefined
 }

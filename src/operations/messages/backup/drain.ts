@@ -294,13 +294,13 @@ export class Drain {
 
   /**
    * Returns a sentence to append to an error, with a leading space, about the side effect of peeking at the queue: either
-   * each peek counts toward the delivery limit, or the first message is now at the tail. Returns '' if there is no such
+   * each peek counts toward the delivery limit, or the first message may be at the tail. Returns '' if there is no such
    * effect.
    */
   #describeAttempt(): string {
     const {risk, uncounted, limit, reorders} = this.#options.plan
     if (risk && uncounted === 0) return ` Each attempt counts toward the delivery limit of ${limit}.`
-    return reorders === 'all' ? ' This attempt has put the first message at the tail.' : ''
+    return reorders === 'all' ? ' This attempt may have put the first message at the tail.' : ''
   }
 
   #addProgressToError(error: unknown): unknown {
