@@ -10,7 +10,9 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {warnOfUnroutableDeadLetters} from './dead_letter_keys.js'
-import {dataLossError, fetchSourceNodes, type MoveResult, mayBecomeUnroutable, TemporaryRoute} from './route.js'
+import {dataLossError} from './errors.js'
+import {fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
+import {type MoveResult, TemporaryRoute} from './route.js'
 import {
   assertNoLoss,
   describeReceivers,

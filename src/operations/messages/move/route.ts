@@ -2,24 +2,23 @@ import * as bindings from '../../../client/api/bindings/index.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
-import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {toExactPattern} from '../../../model/byte_pattern.js'
-import {replicaFields} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {
   generateMoveName,
   isAbandoned,
   isTemporary,
-  maxTemporaryAgeMs,
   movePrefix,
   overridePriority,
   toMoveNamePattern,
 } from '../../temporary.js'
 import {declareLastingExchange} from '../lasting_exchange.js'
+import {CompetingMoveError, MoveInProgressError, StagedMessagesError} from './errors.js'
+import {defineRejectingQueue, fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
 
 export interface ShovelOutcome {
   /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
@@ -337,76 +336,6 @@ export class TemporaryRoute {
 
   #deleteExchange = ({vhost, name}: ResourceRef) => ignoreNotFound(exchanges.remove(this.#client, vhost, name))
 }
-
-// Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms a shovel's publishes
-// and drops the messages (seen on 3.10.8). Later versions reject them.
-
-/**
- * Returns up to two nodes that host the source queue of a shovel. A move declares a queue on each that rejects
- * unroutable messages, so that they stay in the source (`defineRejectingQueue`). With two, one such queue survives any
- * single node failure that the source survives.
- *
- * @returns an empty array from 3.13 on, where a node failure makes no queue unroutable
- */
-export async function fetchSourceNodes(client: HttpClient, {vhost, name}: ResourceRef): Promise<string[]> {
-  if (!(await treatsDownQueuesAsMissing(client))) return []
-  const {node, online, slave_nodes: mirrors} = await queues.get(client, vhost, name, replicaFields)
-  return [...new Set([node, online, mirrors].flatMap((names) => names || []))].slice(0, 2)
-}
-
-/**
- * Whether a single node failure could make a destination queue unroutable while the shovel's source queue keeps
- * running. Before 3.13, a classic queue without a synchronised mirror loses its bindings while its node is down.
- *
- * @param sourceNodes the result of `fetchSourceNodes`
- * @throws QueueNotFound
- * @throws QueueUnavailable
- */
-export async function mayBecomeUnroutable(
-  client: HttpClient,
-  {vhost, name}: ResourceRef,
-  sourceNodes: readonly string[],
-): Promise<boolean> {
-  if (sourceNodes.length === 0) return false
-  const queue = await queues.get(client, vhost, name, replicaFields)
-  const isReplicated = queue.type !== 'classic' || Boolean(queue.synchronised_slave_nodes?.length)
-  return !isReplicated && sourceNodes.some((node) => node !== queue.node)
-}
-
-/**
- * Defines, on the given node, a queue that rejects every publish. A move routes otherwise unroutable messages to it, so that
- * the shovel requeues them in the source. If rmqctl fails to delete the queue, it expires after a day or disappears when its
- * node stops.
- */
-function defineRejectingQueue(node: string): queues.QueueDeclaration {
-  const queueArguments = {
-    'x-queue-type': 'classic',
-    'x-queue-master-locator': 'client-local',
-    'x-max-length': 0,
-    'x-overflow': 'reject-publish',
-    'x-expires': maxTemporaryAgeMs,
-  }
-  return {node, durable: false, auto_delete: false, arguments: queueArguments}
-}
-
-/**
- * Thrown if the broker becomes unavailable during a move. The shovel still exists, and continues when the broker recovers.
- */
-export class MoveInProgressError extends ToolError {}
-
-/** Thrown (exit code 75), before anything is moved, if another move out of the same queue has started at the same time. */
-export class CompetingMoveError extends ToolError {
-  constructor(source: ResourceRef) {
-    super(`nothing was moved, because other moves out of '${source.name}' are running: try again later.`, 'temporary')
-  }
-}
-
-/** Thrown if messages may remain in the temporary staging queues of a move. */
-export class StagedMessagesError extends ToolError {}
-
-/** Creates the error (2) for a move that may lose messages, and so needs --allow-data-loss. */
-export const dataLossError = (reason: string) =>
-  new ToolError(`nothing was moved: ${reason}. To move the messages anyway, add --allow-data-loss.`, 'differs')
 
 /**
  * Runs a move and then closes its route. Leaves the route open after a `MoveInProgressError`, because the shovel still

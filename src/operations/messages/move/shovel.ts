@@ -6,7 +6,8 @@ import {clock} from '../../../lib/clock.js'
 import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
 import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
-import {MoveInProgressError, type ShovelOutcome, type TemporaryRoute} from './route.js'
+import {MoveInProgressError} from './errors.js'
+import type {ShovelOutcome, TemporaryRoute} from './route.js'
 
 /**
  * Thrown after rmqctl has deleted a shovel that removed none of the ready messages from its source queue. The shovel

@@ -21,9 +21,10 @@ import {
   fetchDeadLetterQueues,
   planDeliveryLimit,
 } from './delivery_limit.js'
+import {dataLossError} from './errors.js'
 import type {HeaderFilter} from './header_filter.js'
 import {smallestSelection} from './header_filter.js'
-import {dataLossError, type MoveResult, TemporaryRoute} from './route.js'
+import {type MoveResult, TemporaryRoute} from './route.js'
 import {StagedRoute} from './staged_route.js'
 import {type TransferTarget, toQueueTarget} from './staging_queues.js'
 

@@ -13,14 +13,9 @@ import type {Binding} from '../../../model/topology.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {chooseLastingExchange, declareLastingExchange, describeLastingExchanges} from '../lasting_exchange.js'
+import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
-import {
-  type BindingDestination,
-  MoveInProgressError,
-  type MoveResult,
-  type ShovelOutcome,
-  TemporaryRoute,
-} from './route.js'
+import {type BindingDestination, type MoveResult, type ShovelOutcome, TemporaryRoute} from './route.js'
 import {planStagingQueues, type StagingOptions, toStagingPolicy} from './staging_plan.js'
 import {
   assertKept,

@@ -8,8 +8,8 @@ import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {overridePriority} from '../../temporary.js'
 import {raisedLimit} from './delivery_limit.js'
+import {dataLossError} from './errors.js'
 import {assertUnselectedFit, type HeaderFilter, smallestSelection} from './header_filter.js'
-import {dataLossError} from './route.js'
 import {type Staging, toStagingPrefix} from './staging_queues.js'
 
 export interface StagingOptions {

@@ -1,6 +1,7 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {MoveInProgressError} from '../../../../src/operations/messages/move/errors.js'
 import {openExchangeDestination} from '../../../../src/operations/messages/move/exchange_destination.js'
-import {MoveInProgressError, TemporaryRoute, withRouteCleanup} from '../../../../src/operations/messages/move/route.js'
+import {TemporaryRoute, withRouteCleanup} from '../../../../src/operations/messages/move/route.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
 import {connectToMock} from '../../../helpers/mock_client.js'

@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
-import {MoveInProgressError} from '../../../../src/operations/messages/move/route.js'
+import {MoveInProgressError} from '../../../../src/operations/messages/move/errors.js'
 import {moveChunk, waitForShovel} from '../../../../src/operations/messages/move/shovel.js'
 import {fetchDepth} from '../../../../src/operations/state/counts.js'
 import {useFakeClock} from '../../../helpers/clock.js'
