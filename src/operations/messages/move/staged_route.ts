@@ -5,7 +5,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
@@ -15,6 +15,7 @@ import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {chooseLastingExchange, declareLastingExchange, describeLastingExchanges} from '../lasting_exchange.js'
 import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
+import {hasLostRoute, restageIfUnrouted} from './lost_routes.js'
 import {type BindingDestination, type MoveResult, type ShovelOutcome, TemporaryRoute} from './route.js'
 import {planStagingQueues, type StagingOptions, toStagingPolicy} from './staging_plan.js'
 import {
@@ -353,38 +354,16 @@ export class StagedRoute extends TemporaryRoute {
       : await runCheck(this.#client, check)
     if (await hasLostRoute(transfer.to))
       throw new ToolError('the routes of the exchange have changed. Run the command again.', 'partial')
+    const keepQueue = (name: string) => this.keepQueue(name)
+    const recover = () => restageIfUnrouted(this.#client, this.#staging, transfer, {signal, keepQueue})
     const result = await this.transfer(transfer, {guard, signal}).catch(async (error) => {
-      if (!(error instanceof MoveInProgressError)) await this.#restageIfUnrouted(transfer, signal)
+      if (!(error instanceof MoveInProgressError)) await recover()
       throw error
     })
-    await this.#restageIfUnrouted(transfer, signal)
+    await recover()
     if (transfer.copies) await queues.purge(this.#client, this.vhost, transfer.copies.name)
     if (listLastingNames(transfer.to.name).includes(result.exchange)) this.#lastingExchanges.add(result.exchange)
     return result
-  }
-
-  /**
-   * Recovers messages if the destination exchange lost a binding during their delivery, and so may have dropped them as
-   * unroutable. It moves their backups from the queue `copies` into the staging queue. `close` later returns them to
-   * the source queue.
-   *
-   * @throws ToolError (3) if the exchange may have dropped messages
-   */
-  async #restageIfUnrouted({from, to, copies, count}: Lane & Transfer, signal: AbortSignal): Promise<void> {
-    if (!copies || !(await hasLostRoute(to))) return
-    if ((await countStaged(this.#client, from).catch(ignoreError(ToolError))) === count) return
-    const source = this.#staging.source.name
-    const summary = `its routes changed during the delivery of ${pluralize(count, 'message')}`
-    const restaging = {from: copies, to: toQueueTarget(from), count}
-    const result = await this.transfer(restaging, {signal}).catch(ignoreError(ToolError))
-    if (result?.remaining === 0 && !result.wasDisrupted)
-      throw new ToolError(`${summary}. These return to '${source}', although some may have arrived.`, 'partial')
-    this.keepQueue(copies.name)
-    const command = this.#client.formatCommand(['move_messages', '-p', this.vhost, copies.name, source])
-    throw new ToolError(
-      `${summary}, and their copies could not be returned. The next move out of '${source}' deletes the copies, so first run ${command}`,
-      'partial',
-    )
   }
 
   protected async transfer(transfer: Transfer, options: {guard?: Guard; signal: AbortSignal}): Promise<TransferResult> {
@@ -427,8 +406,6 @@ export class StagedRoute extends TemporaryRoute {
     }
   }
 }
-
-const hasLostRoute = async ({stillRoutes}: TransferTarget) => stillRoutes !== undefined && !(await stillRoutes())
 
 /**
  * Rethrows an error. If it is a `MoveInProgressError`, adds the advice to run the command again. The broker finishes
