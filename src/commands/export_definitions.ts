@@ -10,7 +10,7 @@ import {
   writeDefinitionsText,
 } from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import * as definitions from '../client/api/definitions/index.js'
+import * as definitions from '../client/api/definitions/export.js'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'

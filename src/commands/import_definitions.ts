@@ -9,7 +9,8 @@ import {
   readDefinitionsText,
 } from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import * as definitions from '../client/api/definitions/index.js'
+import * as definitions from '../client/api/definitions/import.js'
+import {selectVhost} from '../client/api/definitions/items.js'
 import {parseTags} from '../client/api/session/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {termMap} from '../lib/erlang/term.js'
@@ -115,7 +116,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   #selectDefinitions(all: JsonObject): JsonObject {
     const {explicitVhost: name} = this
     if (name === undefined) return all
-    const inVhost = definitions.selectVhost(all, name)
+    const inVhost = selectVhost(all, name)
     assertNoForeignUri(inVhost.parameters ?? [], name)
     if (Object.values(inVhost).some((items) => items.length > 0)) return inVhost
     throw new ToolError(`The file has no definitions for virtual host '${name}'.`, 'dataError')

@@ -1,6 +1,6 @@
 import {existsSync} from 'node:fs'
 import * as Flags from '@oclif/core/flags'
-import {warnOfUnwritable} from '../../client/api/definitions/index.js'
+import {warnOfUnwritable} from '../../client/api/definitions/export.js'
 import * as session from '../../client/api/session/index.js'
 import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'

@@ -1,4 +1,6 @@
-import {assertImportable, getItems, serializeExport} from '../../client/api/definitions/index.js'
+import {serializeExport} from '../../client/api/definitions/export.js'
+import {assertImportable} from '../../client/api/definitions/import.js'
+import {getItems} from '../../client/api/definitions/items.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import {path} from '../../client/http/path.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'

@@ -1,4 +1,4 @@
-import {findVhostExport} from '../../../client/api/definitions/index.js'
+import {findVhostExport} from '../../../client/api/definitions/export.js'
 import * as deletionMarks from '../../../client/api/exchanges/deletion_marks.js'
 import * as parameters from '../../../client/api/parameters.js'
 import * as session from '../../../client/api/session/index.js'

@@ -1,4 +1,4 @@
-import {getItems} from '../../../client/api/definitions/index.js'
+import {getItems} from '../../../client/api/definitions/items.js'
 import {groupValues} from '../../../lib/collections.js'
 import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
 import {kindOf} from '../kinds/index.js'

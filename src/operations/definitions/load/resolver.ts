@@ -1,4 +1,4 @@
-import {mapItems} from '../../../client/api/definitions/index.js'
+import {mapItems} from '../../../client/api/definitions/items.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
 import {globalParameter, parameter, user} from '../kinds/index.js'

@@ -1,185 +1,19 @@
-import {compareBytes, sortEntries} from '../../../lib/byte_order.js'
-import {mapValues} from '../../../lib/collections.js'
-import {
-  HttpError,
-  InvalidName,
-  ignoreError,
-  ignoreStatus,
-  NothingChanged,
-  ToolError,
-  translateStatus,
-  UnexpectedResponse,
-} from '../../../lib/errors.js'
-import {isObject, isSameJson, type Json, type JsonObject, stringify} from '../../../lib/json.js'
+import {HttpError, ignoreError, NothingChanged, ToolError} from '../../../lib/errors.js'
+import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
 import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
 import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {rejectionError, suggestComponentPlugin, VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
 import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.js'
 import * as deletionMarks from '../exchanges/deletion_marks.js'
 import {listNamedVhosts} from '../lookup.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from '../permissions/creators.js'
-import {assertAllBindingsListed} from '../queues/unavailable.js'
 import * as session from '../session/index.js'
 import {checkRequest} from '../users/lockout.js'
 import {assertSupported, clusterSupports, nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts.js'
-
-/** All definitions by category, such as `users` and `queues`, and the RabbitMQ version. */
-export type Definitions = Record<string, Json>
-
-/** The fields that identify an object in each list of a definitions file. Exports are sorted by them, in this order. */
-const identityFields: Record<string, string[]> = {
-  users: ['name'],
-  vhosts: ['name'],
-  permissions: ['vhost', 'user'],
-  topic_permissions: ['vhost', 'user', 'exchange'],
-  parameters: ['vhost', 'component', 'name'],
-  global_parameters: ['name'],
-  policies: ['vhost', 'name'],
-  queues: ['vhost', 'name'],
-  exchanges: ['vhost', 'name'],
-  bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
-}
-
-/**
- * The lists of a definitions file that are exported and imported for a single virtual host. Permissions are excluded,
- * because they depend on users, which are cluster-wide.
- */
-const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges', 'bindings'] as const
-
-const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((category) => [category, 'list?' as const]))
-
-/**
- * Exports definitions in the form that rabbitmqctl does: `GET /api/definitions` and `GET /api/vhosts`. Up to 4.0, the API's
- * export lacks the queue types and the metadata and limits of virtual hosts, so they are added. Internal global parameters
- * are removed, and the objects are sorted. See `all_definitions` in rabbit_definitions.erl.
- *
- * @param vhost limits the export to this virtual host: `GET /api/definitions/{vhost}` and `GET /api/vhosts/{vhost}`
- * @throws VhostNotFound (65)
- */
-export async function exportAll(client: HttpClient, vhost?: string): Promise<Definitions> {
-  const [selected, existingVhosts] = await Promise.all([
-    vhost === undefined ? fetchExport(client) : fetchVhostExport(client, vhost),
-    vhost === undefined ? vhosts.list(client, ['name', 'metadata']) : listNamedVhosts(client, [vhost], ['metadata']),
-  ])
-  if (vhost !== undefined && existingVhosts.length === 0) throw new VhostNotFound(vhost)
-  await assertAllBindingsListed(
-    client,
-    existingVhosts.map(({name}) => name),
-  )
-  const metadata = new Map(existingVhosts.map((vhost) => [vhost.name, vhost.metadata as JsonObject | undefined]))
-  const limits = new Map(
-    (selected.parameters ?? []).flatMap(({component, vhost, value}) =>
-      component === 'vhost-limits' ? [[String(vhost), value as JsonObject] as const] : [],
-    ),
-  )
-  const normalizers: Record<string, (item: JsonObject) => JsonObject | undefined> = {
-    vhosts: ({name, ...vhost}) =>
-      withoutUndefinedDefaultType({
-        name: String(name),
-        limits: vhost.limits ?? limits.get(String(name)) ?? {},
-        metadata: metadata.get(String(name)) ?? vhost.metadata ?? {},
-      }),
-    queues: (queue) => ({
-      type: (withoutUndefinedQueueType(queue).arguments as JsonObject)['x-queue-type'] ?? 'classic',
-      ...queue,
-    }),
-    global_parameters: (parameter) => (String(parameter.name).startsWith('internal') ? undefined : parameter),
-  }
-  const categories = Object.keys(identityFields).map((category): [string, Json] => {
-    const normalize = normalizers[category] ?? ((item: JsonObject) => item)
-    const items = (selected[category] ?? []).map(normalize).filter((item) => item !== undefined)
-    return [category, sortBy(items, (item) => getKey(category, item))]
-  })
-  const {rabbit_version = '', rabbitmq_version = rabbit_version} = selected as Definitions
-  return sortKeys({...Object.fromEntries(categories), rabbit_version, rabbitmq_version}) as Definitions
-}
-
-type Export = Record<string, JsonObject[]>
-
-const fetchExport = (client: HttpClient) => client.get<Export>('/definitions', {}, categoriesShape)
-
-/**
- * Exports the definitions of one virtual host: `GET /api/definitions/{vhost}`. If `findVhostExport` cannot use that
- * endpoint, filters them from `GET /api/definitions`.
- */
-async function fetchVhostExport(client: HttpClient, vhost: string): Promise<Export> {
-  const response = (await findVhostExport(client, vhost, vhostCategories)) ?? (await fetchExport(client))
-  const {rabbit_version, rabbitmq_version} = response
-  const vhostList = 'vhosts' in response ? {} : {vhosts: [{name: vhost}]}
-  return {...selectVhost(response, vhost), ...vhostList, rabbit_version, rabbitmq_version} as Export
-}
-
-/**
- * Exports some categories of definitions, such as `queues`, from one virtual host: `GET /api/definitions/{vhost}`
- * (administrators only). The exported objects may lack the field `vhost`. Requesting fewer categories shortens the response,
- * but the broker still reads all queues and bindings of the virtual host.
- *
- * @returns `undefined` if the endpoint does not deliver all the categories: 3.6 omits runtime parameters, and 4.x fails for
- *   some virtual host names that are not ASCII
- * @throws VhostNotFound (65)
- */
-export async function findVhostExport(
-  client: HttpClient,
-  vhost: string,
-  categories: readonly (typeof vhostCategories)[number][],
-): Promise<Export | undefined> {
-  // The columns omit `explanation`, in which 4.2.5 mangles the name.
-  const query = {columns: ['rabbit_version', 'rabbitmq_version', ...categories].join()}
-  const request = async () => client.get<Export>(path`/definitions/${vhost}`, query, categoriesShape)
-  const response = await request()
-    .catch(translateStatus({400: (error) => (error.reason === 'vhost_not_found' ? new VhostNotFound(vhost) : error)}))
-    .catch(ignoreStatus(500))
-    .catch(ignoreError(InvalidName))
-    .catch(ignoreError(UnexpectedResponse))
-  return response && categories.every((category) => category in response) ? response : undefined
-}
-
-const listArgumentOwners = (definitions: Record<string, unknown>) =>
-  ['queues', 'exchanges', 'bindings'].flatMap((category) => getItems(definitions, category))
-
-const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
-  `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
-
-/**
- * Warns about each exported object that a later import could not recreate intact, because an argument is null, binary or
- * nested too deeply. Call it before writing the definitions to a file.
- */
-export function warnOfUnwritable(client: HttpClient, definitions: Record<string, unknown>): void {
-  for (const item of listArgumentOwners(definitions)) {
-    const reason = describeUnwritable(item.arguments)
-    if (reason) client.warn(`these definitions cannot restore ${describeOwner(item)}: ${reason}.`)
-  }
-}
-
-/**
- * Serialises exported definitions as JSON. As in RabbitMQ's own exports, a null argument is written as a string, because
- * null would make a later import of the whole file fail.
- */
-export function serializeExport(client: HttpClient, definitions: JsonObject): Promise<string> {
-  warnOfUnwritable(client, definitions)
-  return stringify(withNullsAsText(definitions))
-}
-
-/**
- * Selects the definitions that belong to `vhost`. A file without a `vhosts` list is the export of a single virtual
- * host. All its objects are then selected and assigned to `vhost`, even if they name another virtual host.
- */
-export function selectVhost(definitions: JsonObject, vhost: string): Record<string, JsonObject[]> {
-  const selected: Record<string, JsonObject[]> = {
-    vhosts: getItems(definitions, 'vhosts').filter(({name}) => name === vhost),
-  }
-  const isClusterExport = 'vhosts' in definitions
-  for (const category of vhostCategories) {
-    const items = getItems(definitions, category)
-    selected[category] = isClusterExport
-      ? items.filter((item) => item.vhost === vhost)
-      : items.map((item) => ({...item, vhost}))
-  }
-  return selected
-}
+import {exportAll} from './export.js'
+import {describeOwner, getItems, getKey, identityFields, listArgumentOwners, mapItems} from './items.js'
 
 /**
  * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
@@ -306,15 +140,6 @@ function toVhostMetadata(item: JsonObject) {
 }
 
 /**
- * Returns the objects in one category of definitions, such as `queues`. Other values are skipped; the broker rejects
- * them.
- */
-export const getItems = (definitions: Record<string, unknown>, category: string): JsonObject[] => {
-  const items = definitions[category]
-  return Array.isArray(items) ? items.filter((item) => item !== null && typeof item === 'object') : []
-}
-
-/**
  * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`. A field or
  * category that is absent from the export counts as changed.
  *
@@ -375,16 +200,6 @@ function repairOperatorPolicy(parameter: JsonObject): JsonObject {
   return {...parameter, value: {...value, definition: Object.fromEntries(value.definition)}}
 }
 
-/**
- * Returns a copy of definitions in which each object is converted by the function that `maps` has for its category, such
- * as `queues`.
- */
-export const mapItems = (definitions: JsonObject, maps: Record<string, (item: JsonObject) => JsonObject>): JsonObject =>
-  mapValues(definitions, (items, category) => {
-    const map = Object.hasOwn(maps, category) && maps[category]
-    return map && Array.isArray(items) ? items.map((item) => (isObject(item) ? map(item) : item)) : items
-  })
-
 function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
   const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []
   if (vhost !== undefined) return new VhostNotFound(JSON.parse(vhost) as string)
@@ -407,24 +222,3 @@ function unquoteBinary(reason: string): string {
     return reason
   }
 }
-
-const getKey = (category: string, item: JsonObject) =>
-  (identityFields[category] ?? [])
-    .map((name) => (typeof item[name] === 'string' ? item[name] : stringifyField(sortKeys(item[name] ?? ''))))
-    .join('\0')
-
-const sortBy = <T>(items: T[], key: (item: T) => string): T[] =>
-  items
-    .map((item) => ({item, key: key(item)}))
-    .sort((a, b) => compareBytes(a.key, b.key))
-    .map(({item}) => item)
-
-/** Sorts the keys of every object recursively, like small maps in Erlang. */
-function sortKeys(value: Json): Json {
-  if (Array.isArray(value)) return value.map(sortKeys)
-  if (!isObject(value) || Object.getPrototypeOf(value) !== Object.prototype) return value
-  return Object.fromEntries(sortEntries(value).map(([name, field]) => [name, sortKeys(field)]))
-}
-
-const stringifyField = (value: Json) =>
-  JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? `${item}n` : item)) as string
