@@ -153,6 +153,9 @@ export async function transferStaged(
   await assertAvailable(client, to.vhost, to.receivers)
   const route = await to.openRoute(client, from)
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
+  // A classic queue on another node than the shovel can miss its last acknowledgements. Behind an exchange, one queue
+  // may have accepted a message that another rejected.
+  const mayRepetitionDuplicate = from.type === 'classic' || to.receivers.length > 1
   return withRouteCleanup(route, async () => {
     const result = {exchange: route.exchange, remaining: count, wasDisrupted: false, wasRejected: false}
     let isRepeating = false
@@ -170,9 +173,7 @@ export async function transferStaged(
       const remaining = Math.max(unsent, await countStaged(client, from))
       result.wasRejected ||= remaining > unsent
       if (remaining >= result.remaining) break
-      // A classic queue on another node than the shovel can miss its last acknowledgements. Behind an exchange, one queue
-      // may have accepted a message that another rejected.
-      if (isRepeating && (from.type === 'classic' || to.receivers.length > 1))
+      if (isRepeating && mayRepetitionDuplicate)
         client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
       isRepeating = remaining > unsent
       result.remaining = remaining
