@@ -10,9 +10,9 @@ import type {Queue} from '../model/queue.js'
 const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
 
 /**
- * Chooses the `node` of a queue declaration: the one with the fewest leaders in the virtual host, with ties broken by the
- * leaders in the whole cluster. Later calls count the queues placed by earlier ones. A classic queue that is redeclared
- * stays on `previousNode`.
+ * Chooses the `node` of a queue declaration: the one with the fewest leaders in the virtual host, with ties broken by
+ * the leaders in the whole cluster. Later calls count the queues placed by earlier ones. Classic queues are not spread
+ * or counted: they stay on `previousNode` if it is in service, and otherwise the broker chooses.
  *
  * By default, the broker puts every queue that is declared over HTTP on the node that serves the request. Unlike
  * `x-queue-leader-locator`, `node` is not stored, so clients need not repeat it.

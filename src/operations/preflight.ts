@@ -91,7 +91,7 @@ export async function preflight(client: HttpClient, requirements: Requirements, 
 }
 
 /**
- * Checks the requirements of an operation that is about to be resumed or rolled back. Unlike `preflight`, it accepts an
+ * Checks the requirements of a step that follows earlier changes, such as a rollback. Unlike `preflight`, it accepts an
  * access token that is about to expire.
  *
  * @throws ToolError (77) for a missing tag or permission, (69) for anything else

@@ -70,11 +70,11 @@ export const plainPeek: PeekPlan = {
 }
 
 /**
- * Determines how to keep a queue from dropping messages at its delivery limit when they are fetched and requeued. Changes
- * nothing.
+ * Determines how to keep a queue from dropping messages at its delivery limit when they are fetched and requeued.
+ * Changes nothing.
  *
- * @param requiredCount how many messages the caller wants per peek. If they may exceed the delivery limit, the room in the
- *   dead-letter queues is measured, which can take seconds.
+ * @param requiredCount how many messages the caller wants per peek. If that many are allowed only with a dead-letter
+ *   queue (see `PeekPlan.maxCount`), the room in the dead-letter queues is measured, which can take seconds.
  */
 export async function planPeek(client: HttpClient, queue: Queue, requiredCount = 0): Promise<PeekPlan> {
   if (queue.type !== 'quorum') return plainPeek
@@ -125,8 +125,9 @@ function mayHoldMessages(error: unknown): boolean {
 }
 
 /**
- * Runs `work` with a wrapper for requests that fetch and requeue messages. The wrapper first sets `plan.temporaryPolicy`, if
- * any, to raise the queue's delivery limit. The policy is deleted afterwards, or before an early exit.
+ * Runs `work` with a wrapper for requests that fetch and requeue messages. The wrapper first sets
+ * `plan.temporaryPolicy`, if any, to raise the queue's delivery limit. The policy is deleted afterwards, or before an
+ * early exit. It stays, with a warning, if the last request has failed and the broker may still requeue its messages.
  */
 export async function withPeeks<T>(
   client: HttpClient,

@@ -50,13 +50,16 @@ interface MigrationTarget {
   /** Whether the new cluster rejects transient non-exclusive queues. */
   rejectsTransientQueues: boolean
   /**
-   * The value of `--queue-type`: the type that durable queues get on the new cluster. Without it, they keep their type,
-   * but become quorum queues if that is the default of their virtual host on the new cluster.
+   * The value of `--queue-type`: the type that durable classic queues get on the new cluster. Without it, they stay
+   * classic, unless quorum is already the default type of their virtual host on the new cluster.
    */
   queueType?: string | undefined
 }
 
-/** Returns the default queue type to use in a virtual host of the new cluster, or `undefined` to leave it unchanged. */
+/**
+ * Returns the type for a virtual host's durable classic queues on the new cluster, which is also its default queue type
+ * there. Returns `undefined` if the types of the old cluster apply.
+ */
 const resolveQueueType = ({queueType, vhosts}: MigrationTarget, vhostName: unknown): string | undefined =>
   queueType ?? (vhosts.get(String(vhostName)) === 'quorum' ? 'quorum' : undefined)
 

@@ -25,8 +25,8 @@ import type {ClusterClients, ClusterSide} from './sides.js'
 import {listMigrationExchanges, type MigrationLink, markerName, type StoredLinks, toLinkName} from './stored_links.js'
 
 /**
- * The address and credentials with which migration shovels connect to the old cluster. They are never read from an existing
- * shovel, which another user could have altered.
+ * The address and credentials with which migration shovels connect to the old cluster. Do not take them from an
+ * existing shovel without verifying them: another user could have altered it.
  */
 interface ShovelAccess {
   credentials: PasswordCredentials
@@ -205,7 +205,10 @@ export async function switchLinks(
 /** A migrating queue whose shovel is not running. */
 export interface LinkFailure {
   link: MigrationLink
-  /** Why the shovel is not running, as a clause: the error that the broker reports, or else the shovel's state. */
+  /**
+   * Why the shovel is not running, as a clause: a resource alarm, the error that the broker reports, or else the
+   * shovel's state.
+   */
   reason: string
 }
 

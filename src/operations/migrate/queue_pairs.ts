@@ -64,7 +64,8 @@ function toPairedQueues(loaded: VhostState, receivers: Map<string, QueueClient[]
 }
 
 /**
- * Whether a queue is a delay queue (message TTL and dead-lettering) that has `expires` set and no consumers.
+ * Whether a queue is a delay queue (message TTL and dead-lettering) that has `expires` set and no consumers on the old
+ * cluster.
  *
  * Such a queue gets no migration shovel, and each cluster dead-letters its own messages. Publishers keep the queue
  * alive by redeclaring it, but only on their own cluster. Its copy on the other cluster would expire, and lose any

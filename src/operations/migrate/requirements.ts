@@ -21,8 +21,8 @@ const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true}
 
 export interface MigrationStep {
   /**
-   * The clusters to which the migration's shovels will publish after this `migrate` subcommand. Empty if it starts no
-   * shovel.
+   * The clusters at which this `migrate` subcommand points the shovels that it creates or switches. Empty if it starts
+   * no shovel.
    */
   destinations: readonly ClusterSide[]
   createsQueues?: boolean
@@ -56,11 +56,11 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
 }
 
 /**
- * Checks that shovels can connect to the old cluster with the credentials of this command.
+ * Checks that the credentials of this command let shovels publish on the old cluster (--no-create-user).
  *
  * @param onlyVhost `undefined` for all virtual hosts
  * @throws ToolError (78) if the credentials are a token
- * @throws NothingChanged (77) if the user has no permissions in a virtual host that has queues
+ * @throws NothingChanged (77) if the user lacks write permission on a queue's exchange `QUEUE.rmqctl`
  */
 export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
   await old.getCredentials()

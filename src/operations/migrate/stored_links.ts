@@ -59,8 +59,8 @@ function parseLink({vhost, name: shovel, value}: parameters.Parameter): Migratio
 export interface StoredLinks {
   links: MigrationLink[]
   /**
-   * The shovels whose names start with `rmqctl-migrate-`, but that are malformed or do not lead to the old cluster
-   * (`--from`).
+   * The shovels whose names start with `rmqctl-migrate-`, but that are malformed, or are in a virtual host where no
+   * migration shovel leads to the old cluster (`--from`).
    */
   ignored: ResourceRef[]
 }

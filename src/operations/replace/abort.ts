@@ -35,7 +35,8 @@ interface AbortResult {
   items: AbortedItem[]
   unblockedUsers: string[]
   /**
-   * The errors of the replacement runs that could not be aborted completely. A run that is still active has exit code 75.
+   * The errors that concern a whole replacement, such as one that is still running (exit code 75). Failures of
+   * individual queues and exchanges are in `items`.
    */
   errors: ToolError[]
 }

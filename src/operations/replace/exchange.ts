@@ -63,8 +63,8 @@ export function matchesExchange(exchange: Exchange | undefined, definition: Reso
 }
 
 /**
- * Describes the risk that clients publish to an exchange while it is replaced; `undefined` if its statistics show no
- * publishes.
+ * Describes the risk that clients publish to an exchange while it is replaced; `undefined` if the broker collects
+ * message rates and has recorded no publish to the exchange.
  */
 export async function describePublishers(client: HttpClient, {vhost, name}: ResourceRef): Promise<string | undefined> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, name)) ?? {}

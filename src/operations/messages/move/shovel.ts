@@ -88,8 +88,8 @@ const lateShovelTimeoutMs = 60_000
 const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(client, 'transientShovels')
 
 /**
- * Moves one chunk of messages with a self-deleting dynamic shovel. The shovel is not deleted while it makes progress,
- * because the messages in flight would end up in both queues.
+ * Moves one chunk of messages with a self-deleting dynamic shovel. Unless `isCancellable` is set, the shovel is not
+ * deleted while it makes progress, because the messages in flight would end up in both queues.
  *
  * @throws ToolError (69) if the shovel does not start
  * @throws MoveInProgressError (3) if the broker becomes unavailable and does not recover
@@ -113,8 +113,8 @@ export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promis
  * Polls a self-deleting shovel until it ends. Deletes it if it is idle or stalled.
  *
  * @throws IdleShovelError (69) if the shovel takes none of the source's ready messages
- * @throws MoveInProgressError (3) if the broker refuses the credentials or is unavailable for two minutes, or when the
- *   wait for it is cancelled
+ * @throws MoveInProgressError (3) if the broker refuses the credentials or is unavailable for two minutes, or if
+ *   `chunk.signal` is aborted while the broker is unavailable
  */
 export async function waitForShovel(
   client: HttpClient,

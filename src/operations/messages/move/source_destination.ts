@@ -53,7 +53,7 @@ async function fetchAvailableQueue(client: HttpClient, {vhost, name}: ResourceRe
  * Fetches the source queue of a move and checks that a shovel can consume from it.
  *
  * @throws ToolError (65) if it does not exist, (69) if it is unavailable, a stream or an auto-delete queue, (2) if it
- *   may drop messages during the move
+ *   may drop messages during the move and `isLossAllowed` is false
  */
 export async function fetchMoveSource(
   client: HttpClient,
@@ -83,12 +83,16 @@ export async function fetchMoveSource(
 export interface MoveDestination {
   name: string
   route: TemporaryRoute
-  /** The queue that the shovel publishes to, if there is exactly one. */
+  /** The destination queue. Not set for a move to an exchange or through staging queues. */
   queue?: ResourceRef | undefined
-  /** The names of all queues that may receive the moved messages, in the destination's virtual host. */
+  /**
+   * The names of all queues that may receive the moved messages, in the destination's virtual host. Empty if the
+   * messages reach them through staging queues.
+   */
   receivers: readonly string[]
   /**
-   * Returns how many more messages fit within the length limits of the receiving queues.
+   * Returns how many more messages fit within the `max-length` of the receiving queues that reject publishes when full;
+   * `Infinity` if there are no such queues.
    *
    * @param since a `clock.now()` time, by default now. Queue lengths measured before it are too old to use.
    */
@@ -143,8 +147,8 @@ export interface MoveRequest {
   routingKey?: string | undefined
   isLossAllowed: boolean
   /**
-   * Shows a warning before the move changes anything, and throws if the user declines to continue. The user is asked at most
-   * once per move, however many warnings there are.
+   * Shows a warning before the move changes anything, and throws if the user declines to continue. Only the first call
+   * of a move has an effect.
    *
    * @returns whether the user was asked. If so, the caller must check the destination again, since it may have changed
    *   meanwhile.

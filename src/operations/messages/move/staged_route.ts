@@ -409,7 +409,8 @@ export class StagedRoute extends TemporaryRoute {
 
 /**
  * Rethrows an error. If it is a `MoveInProgressError`, adds the advice to run the command again. The broker finishes
- * the running shovel by itself, but messages then stay in the staging queues until rmqctl delivers them.
+ * the running shovel by itself, but messages then stay in the staging queues until the next move out of the source
+ * queue returns them.
  */
 function explainOutage(error: unknown): never {
   if (!(error instanceof MoveInProgressError)) throw error

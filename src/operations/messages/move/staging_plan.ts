@@ -35,9 +35,9 @@ export function toStagingPolicy(moveName: string) {
 }
 
 /**
- * Returns the declaration for the temporary queues in which a move sorts messages, after checking that they would lose none.
- * They are quorum queues if the source queue is replicated. They get its dead-letter settings, in case a message with a
- * per-message TTL expires in them.
+ * Returns the declaration for the temporary queues in which a move sorts messages. Unless `isLossAllowed` is set,
+ * checks that no operator policy makes them lose any. The queues are quorum queues if the source queue is replicated.
+ * They get its dead-letter settings, in case a message with a per-message TTL expires in them.
  *
  * @param count the number of queues that the move needs
  * @throws ToolError as `StagedRoute.openStaged` does

@@ -85,7 +85,10 @@ export async function ensureTracing(client: HttpClient, vhost: string, mayEnable
   return autoDisableTapPrefix
 }
 
-/** Disables tracing in a virtual host, unless another rmqctl process still has a tap queue that needs it. */
+/**
+ * Disables tracing in a virtual host, unless it still has a queue whose name starts with `autoDisableTapPrefix`. A
+ * `trace_tail` without --enable does not keep tracing on.
+ */
 export async function disableTracingIfUnused(client: HttpClient, vhost: string): Promise<void> {
   const [tap] = await listAutoDisableTaps(client, vhost)
   if (tap)
