@@ -51,8 +51,9 @@ export interface DeclareOptions {
  * again, because that would restart it.
  *
  * @returns a sentence that says what was done, or would be done in a dry run
- * @throws ToolError (65) if it exists with other settings, (69) if the plugin is disabled or the broker rejects it
- * @throws NothingChanged (2) if it may lose messages
+ * @throws ToolError (65) if it exists with other settings and --replace is not given, (69) if the plugin is disabled or
+ *   the broker rejects the definition
+ * @throws NothingChanged (2) if it may lose messages and --allow-data-loss is not given
  */
 export async function declareLink(
   client: HttpClient,

@@ -134,8 +134,9 @@ export function describeDeniedConsumers(
 }
 
 /**
- * Returns warnings about consumers that may not republish moved messages to the exchange through which they arrived: `GET
- * /api/vhosts/{vhost}/permissions`. Only administrators can list permissions, so other users get a general warning.
+ * Returns warnings about consumers that lack permission to republish moved messages to the exchange through which the
+ * messages arrived: `GET /api/vhosts/{vhost}/permissions`. Only administrators can list permissions, so other users get
+ * a general warning.
  */
 export async function listPermissionWarnings(
   client: HttpClient,

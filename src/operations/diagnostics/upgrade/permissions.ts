@@ -69,7 +69,8 @@ const groupObjects = ({queues, exchanges}: Snapshot) =>
 /**
  * Finds an object that a user may declare passively before the upgrade, but not afterwards.
  *
- * @returns `undefined` if the upgrade denies the user nothing
+ * @returns `undefined` if the upgrade denies the user none of `objects`; `{}` if a permission pattern cannot be
+ *   evaluated
  */
 function assessGrant(
   {from, to}: UpgradeContext,

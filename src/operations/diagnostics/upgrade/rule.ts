@@ -34,7 +34,7 @@ export interface UpgradeContext {
 
 /** Detects one effect of an upgrade on a cluster. `upgradeRules` gives it its category. */
 export interface UpgradeRule extends Omit<DiagnosticRule<UpgradeContext>, 'category'> {
-  /** The version that introduces the change; `undefined` if the rule applies to every upgrade. */
+  /** The version that introduces the change. If set, the rule runs only for an upgrade that crosses this version. */
   since?: string
   /** Where the RabbitMQ change behind this rule is documented, or the versions on which it was observed. */
   source: string

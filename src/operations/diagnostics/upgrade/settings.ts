@@ -14,8 +14,8 @@ interface RejectedSetting {
    */
   paths: readonly string[]
   /**
-   * A value for which `check_upgrade` does not report the setting. It is either the old version's default, which the
-   * API shows even if `rabbitmq.conf` omits the setting, or the only value that the new version accepts.
+   * A value for which `check_upgrade` does not report the setting as a blocker. It is either the old version's default,
+   * which the API shows even if `rabbitmq.conf` omits the setting, or the only value that the new version accepts.
    */
   harmlessValue?: string | number | boolean
   replacement?: string

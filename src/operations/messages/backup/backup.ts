@@ -18,7 +18,8 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile'
 }
 
 /**
- * Prints messages and then removes them from the queue. If the process is interrupted, reports how many were removed.
+ * Prints messages, or writes them to `file`, and then removes them from the queue. If the process is interrupted,
+ * reports how many were removed.
  *
  * @returns the number of messages that were ready in the queue after the last removal
  * @throws ToolError (65) if `isBackup` is set and a later restore could not republish the next message intact; see also

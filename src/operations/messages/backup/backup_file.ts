@@ -52,7 +52,7 @@ export class BackupFile {
   /**
    * Appends messages, and resolves once they are on disk.
    *
-   * @throws BackupFileError; the file then ends with the previous message
+   * @throws BackupFileError; the file is then truncated to its size before the call, if possible
    */
   async append(messages: readonly ReceivedMessage[]): Promise<void> {
     const lines = await Promise.all(messages.map(stringify))

@@ -52,8 +52,8 @@ const maxWholeQueue = 1000
  * Removes messages from a queue in chunks. The HTTP API cannot fetch messages and acknowledge them in a later request,
  * so each chunk is first fetched and requeued, then saved, and only then removed.
  *
- * With competing consumers, the removed messages may differ from the saved ones. Such messages are saved after their
- * removal.
+ * With competing consumers, the removed messages may differ from the saved ones. A removed message that was not saved
+ * beforehand is saved afterwards.
  */
 export class Drain {
   removed = 0
@@ -105,7 +105,9 @@ export class Drain {
   /**
    * Saves and removes up to `count` messages.
    *
-   * @throws ToolError whose message states how many messages were removed, or may have been
+   * @throws BackupFileError if the backup file cannot be written
+   * @throws ToolError if a request fails or a message must stay in the queue. If any messages were removed, or may have
+   *   been, the error says so.
    */
   async run(): Promise<void> {
     const {count, isChunked} = this.#options
@@ -157,7 +159,8 @@ export class Drain {
    * Selects the peeked messages to save and remove. Normally that is all of them, in their original order.
    *
    * If `DrainOptions.findBlocker` says that a message must stay in the queue, only the messages before it are selected.
-   * If peeking also reorders the queue, none are, because a removal might then take the message that must stay.
+   * If `PeekPlan.reorders` is `requeued` or `all`, none are, because a removal might then take the message that must
+   * stay.
    *
    * @param firstSeen the original position of each reordered message, by content hash
    */

@@ -82,8 +82,8 @@ export class Publications {
   }
 
   /**
-   * Says what was published, such as `12 messages were published, up to line 24 except lines 20, 22`. All other lines
-   * remain to be published.
+   * Says what was published, such as `12 messages were published, up to line 24 except lines 20, 22`. `caveat` names
+   * any other lines that the broker may have received.
    */
   get summary(): string {
     const text = `${pluralize(this.count, 'message')} ${this.count === 1 ? 'was' : 'were'} published`

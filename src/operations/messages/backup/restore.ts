@@ -26,7 +26,10 @@ export class MessageRestorer {
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
   /** By queue name, the exchange (`QUEUE.rmqctl`) for messages that cannot be restored through their original exchange. */
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
-  /** The names of the exchanges (`QUEUE.rmqctl`) that the restore has declared. Each lasts as long as its queue. */
+  /**
+   * The names of the exchanges (`QUEUE.rmqctl`) that the restore has declared or reused. Each lasts as long as its
+   * queue.
+   */
   readonly lastingExchanges = new Set<string>()
   #arrivals: ArrivalCheck
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
@@ -79,10 +82,11 @@ export class MessageRestorer {
   }
 
   /**
-   * Checks that a queue would lose neither this message nor those restored before it. `publish` repeats the check if a retry
-   * or a rate limiter delays the message.
+   * Checks that a queue would lose neither this message nor those restored before it. `publish` repeats the check if a
+   * retry or a rate limiter delays the message. Does nothing with --allow-data-loss.
    *
-   * @param target the queue to restore to; `undefined` for all that the message's own exchange and routing keys may reach
+   * @param target the queue to restore to; `undefined` for all that the message's own exchange and routing keys may
+   *   reach
    * @throws ToolError (2) if a receiving queue would lose messages
    */
   async assertKept(target: string | undefined, message: messages.Message): Promise<void> {

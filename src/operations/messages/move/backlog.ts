@@ -18,8 +18,8 @@ export interface Backlog extends QueueDepth {
  * Counts the messages in the source queue of a move. A quorum queue refreshes its counts only every few seconds, so
  * this normally waits for a refresh.
  *
- * A move that temporarily raises the queue's delivery limit counts again when it ends. For such a move, the wait is
- * skipped in two cases:
+ * A move that temporarily raises the queue's delivery limit waits for a refresh when it ends, so the next move finds
+ * current counts. For such a move, the wait at the start is skipped in two cases:
  *
  * - The queue already reports at least `wanted` ready messages.
  * - It reports one message, and a peek finds one. Peeking marks messages as redelivered, so it is not used for more.

@@ -37,7 +37,8 @@ interface KeyedRoute {
   isRouted: (messages: Messages) => Promise<boolean>
   /**
    * Whether the dead-letter exchange has a route for the routing key that equals the name of `queue`. If so, the queue
-   * probably expects messages from the default exchange, since those have the queue's name as their key.
+   * probably expects messages from the default exchange, since those have the queue's name as their key. False if the
+   * dead-letter exchange is itself the default exchange.
    */
   isKeyedByName: boolean
 }

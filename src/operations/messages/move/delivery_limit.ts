@@ -35,8 +35,8 @@ export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
   temporaryPolicy?: NamedPolicy
   /**
-   * Set if no policy can raise the source queue's delivery limit, so that it may drop or dead-letter messages that the move
-   * requeues.
+   * Set if rmqctl cannot raise the source queue's delivery limit, so that the queue may drop or dead-letter messages
+   * that the move requeues.
    */
   risk?: Risk
 }

@@ -39,7 +39,8 @@ const maxBackoffMs = 500
  * `move` throws CompetingMoveError. `move` must count the messages on each call, since the competing move may have
  * taken some.
  *
- * @param vhost the destination's virtual host, in which moves create their temporary exchanges
+ * @param vhost the destination's virtual host, which is searched for the temporary objects of other moves, as is the
+ *   source's
  * @param move performs the move. Its argument is set if an earlier move's messages could not be returned to `source`.
  * @throws CompetingMoveError (75) if other moves keep starting
  */
@@ -61,8 +62,8 @@ export async function runAfterEarlierMoves<T>(
 
 /**
  * Checks that no other message move out of `source` is in progress. Call it if the queue looks empty: another move may
- * be holding its messages in temporary queues, and the usual check for other moves runs only if there is something to
- * move.
+ * be holding its messages in temporary queues, and `TemporaryRoute` checks for other moves only if there is something
+ * to move.
  *
  * @throws CompetingMoveError if the temporary exchange of another move out of the queue exists
  */

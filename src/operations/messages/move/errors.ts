@@ -2,7 +2,8 @@ import {ToolError} from '../../../lib/errors.js'
 import type {ResourceRef} from '../../state/counts.js'
 
 /**
- * Thrown if the broker becomes unavailable during a move. The shovel still exists, and continues when the broker recovers.
+ * Thrown (exit code 3) if rmqctl stops monitoring a shovel, because the broker is unavailable or refuses the
+ * credentials. The shovel is left in place, and may go on moving messages.
  */
 export class MoveInProgressError extends ToolError {}
 

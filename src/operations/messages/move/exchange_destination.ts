@@ -95,8 +95,9 @@ const loadRoutes = (client: HttpClient, {vhost, name}: ResourceRef, request: Mov
   loadVhost(client, vhost, {exchanges: [name], queues: withKeyedQueue([], request)})
 
 /**
- * Whether an exchange still has all the bindings that it had before a move (`earlier`), and all of them lead straight
- * to queues. This is a quick test, with one request, that the exchange still routes the moved messages.
+ * Whether an exchange's bindings before a move (`earlier`) all led straight to queues, and each still has a
+ * counterpart: a binding to any queue, with the same routing key and arguments. This is a quick test, with one request,
+ * that the exchange still routes the moved messages.
  */
 async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef, earlier: readonly Binding[]) {
   const isToQueue = (binding: Binding) => binding.destination_type === 'queue'
@@ -110,14 +111,14 @@ async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef
  *
  * Messages that the exchange cannot route return to the source queue if all of these hold:
  *
- * - The exchange is of a built-in type, and is in the source's virtual host.
+ * - The exchange is a direct, fanout, topic or headers exchange in the source's virtual host.
  * - All its bindings lead to queues.
  * - --routing-key is not given.
  *
  * Otherwise the exchange drops them, which needs --allow-data-loss.
  *
- * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
- *   unavailable, (2) if it or a queue behind it may drop messages
+ * @throws ToolError (65) if the exchange does not exist, (69) if it has no route (see `assertHasRoute`) or a queue
+ *   behind it is unavailable, (2) if it or a queue behind it may drop messages and --allow-data-loss is not given
  */
 export async function openExchangeDestination(
   client: HttpClient,

@@ -40,7 +40,7 @@ export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listNotes' 
   total: number
   /** The message counts of the source queue from `countBacklog`. They may be outdated when the first shovel starts. */
   backlog: Backlog
-  /** Ends the move after the messages in flight. */
+  /** Ends the move early. The running shovel finishes its chunk, unless `Chunk.isCancellable` is set. */
   signal: AbortSignal
   /** Replaces the routing keys of the messages. */
   routingKey?: string | undefined
@@ -57,8 +57,8 @@ export const createResult = (total: number): MoveResult => ({
 })
 
 /**
- * The number of messages that each shovel of a move transfers; Ctrl-C lets the current shovel finish. A shovel that restarts
- * after a node or connection failure resets its count, so it may move up to this many extra messages.
+ * The most messages that one shovel of a move normally transfers; Ctrl-C lets the current shovel finish. A shovel that
+ * restarts after a node or connection failure resets its count, so it may move up to this many extra messages.
  */
 const defaultChunkSize = 1000
 
@@ -122,7 +122,7 @@ class Move {
   readonly shovelName: string
   readonly #guard: Guard
   #progressCount = 0
-  /** The number of messages that the destination is known to accept. */
+  /** The number of further messages that the destination is known to accept. */
   #capacity = 0
 
   constructor(
@@ -193,8 +193,8 @@ class Move {
   }
 
   /**
-   * Decides how many messages one shovel may move, normally `defaultChunkSize`. A single shovel moves all messages in
-   * two cases:
+   * Decides how many messages one shovel may move, normally `defaultChunkSize`. A single shovel may move all messages
+   * in two cases:
    * - The source has a delivery limit that cannot be raised. Each shovel requeues the extra messages that it has
    *   prefetched, which counts towards that limit.
    * - Each shovel may leave duplicates in the source; see `mayMissAcknowledgements`.

@@ -32,8 +32,9 @@ export interface Origin {
  */
 export class Origins {
   /**
-   * The queues that dead-letter to the queue being emptied. Shared delay queues are omitted, because messages only wait
-   * in them and do not fail there. A queue counts as one if it has a `message-ttl` and several dead-letter queues.
+   * The possible origins that dead-letter to the queue being emptied. Shared delay queues are omitted, because messages
+   * only wait in them and do not fail there. A queue counts as a shared delay queue if it has a `message-ttl` and
+   * several dead-letter queues.
    */
   readonly deadLettering: readonly string[]
   /**

@@ -35,8 +35,9 @@ export interface RequeueResult {
   /** The number of messages returned to each queue of origin, by queue name. */
   requeued: Map<string, number>
   /**
-   * The number of messages that stay in the source queue, because the queue in which they failed is unknown, or the user has
-   * not agreed to send them there. Excludes those that --header does not select.
+   * The number of messages that stay in the source queue, because the queue in which they failed is unknown or
+   * unsuitable (see `Origin.queue`), or the user has not agreed to send them there. Excludes those that --header does
+   * not select.
    */
   unmatched: number
   /** The queues that message headers name as their origin, but that the user has not confirmed as destinations. */
@@ -94,7 +95,11 @@ class Requeue {
     return this.#move(approved, selected.length)
   }
 
-  /** Reads the first messages, so that the queues that they came from can be checked and confirmed before any change. */
+  /**
+   * Reads the first messages, so that the queues that they came from can be checked and confirmed before any change.
+   *
+   * @returns `undefined` if the peek is skipped, or the messages cannot be read
+   */
   async #peek() {
     const {source, total, backlog, filter, confirm} = this.options
     const {expected} = this.#origins
@@ -131,8 +136,8 @@ class Requeue {
   }
 
   /**
-   * Returns why one of `queues` would lose messages if it received the full number of `messages`. Returns `undefined` if none
-   * would, or with --allow-data-loss.
+   * Returns why one of `queues` would lose messages if it alone received all `messages` (with --header, one empty
+   * message). Returns `undefined` if none would, or with --allow-data-loss. Ignores `max-length`; see `isLengthRisk`.
    */
   async #findLoss(state: VhostState, queues: readonly string[], messages: number, since?: number) {
     const {source, filter, isLossAllowed} = this.options

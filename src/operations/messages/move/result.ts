@@ -19,8 +19,8 @@ interface MoveReport {
  * Returns the summary of a move. If the move was interrupted, prints the summary, exits the process and returns
  * `undefined`.
  *
- * @throws ToolError (3) if messages were rejected or the broker was unavailable during the move, (75) if the timeout
- *   expired
+ * @throws ToolError (3) if messages were rejected, or the broker or a shovel failed during the move; see also
+ *   `Cancellation.report`
  */
 export async function summarizeMove(client: HttpClient, report: MoveReport): Promise<string | undefined> {
   const {result, source, cancellation, destination} = report

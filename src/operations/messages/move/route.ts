@@ -35,7 +35,10 @@ export interface ShovelOutcome {
    * messages in a temporary staging queue before delivering them.
    */
   isBlocked?: boolean
-  /** Whether a queue has rejected a message that was published to it. False if the move stopped before a length limit. */
+  /**
+   * Whether a queue has rejected a message that was published to it. A move that stops by itself to stay within a
+   * length limit does not count as rejected.
+   */
   wasRejected?: boolean
 }
 
@@ -61,8 +64,8 @@ export interface BindingDestination {
 }
 
 /**
- * The exchange to which the shovel of a move publishes, and the temporary exchanges, queues and policies behind it. The
- * route keeps messages in the source queue if the destination queue disappears:
+ * The exchange to which the shovel of a move publishes, and the temporary exchanges, queues and policies behind it. A
+ * route from `toQueue` keeps messages in the source queue if the destination queue disappears:
  * - If the destination is deleted, the exchange is auto-deleted, which stops the shovel.
  * - If the destination's node goes down, the broker rejects the messages; see `#addRejectingExchange`.
  */
@@ -72,7 +75,10 @@ export class TemporaryRoute {
    * objects.
    */
   readonly name: string
-  /** The exchange to which the shovel publishes. Consumers see its name as the `exchange` of the moved messages. */
+  /**
+   * The exchange to which the shovel publishes. Consumers see its name as the `exchange` of the moved messages, unless
+   * the messages pass through a staging queue.
+   */
   exchange: string
   /** The destination queue, if the shovel publishes to that queue's own exchange (`QUEUE.rmqctl`). */
   #queue: string | undefined
@@ -152,8 +158,8 @@ export class TemporaryRoute {
   }
 
   /**
-   * Declares an unbound exchange named `this.name`, whose existence tells other moves out of the source queue that this one
-   * is running.
+   * Declares an unbound exchange named `this.name`, whose existence tells other moves out of the source queue that this
+   * one is running. Does nothing if the constructor was given a `name`.
    */
   async #announce(): Promise<void> {
     if (this.#hasGeneratedName) await this.addExchange('fanout')
@@ -209,7 +215,8 @@ export class TemporaryRoute {
    * Declares an auto-delete exchange and returns its name.
    *
    * @param suffix appended to `this.name`. Omit it for the move's first exchange, by which other moves detect this one.
-   * @throws CompetingMoveError if `suffix` is omitted and another move out of the same queue is running
+   * @throws CompetingMoveError if the route has generated its own name, `suffix` is omitted, and another move out of
+   *   the same queue is running
    */
   async addExchange(
     type: string,
@@ -302,11 +309,11 @@ export class TemporaryRoute {
   }
 
   /**
-   * Checks that the exchanges of the move still exist. A shovel that publishes to a missing exchange requeues its messages
-   * until they reach their delivery limit.
+   * Checks that `this.exchange` still exists, and so does the exchange by which other moves detect this one. A shovel
+   * that publishes to a missing exchange requeues its messages until they reach their delivery limit.
    *
-   * @throws ToolError (3) if one is gone, for example because rmqctl was suspended and a later move cleaned up after it, or
-   *   if the exchange `QUEUE.rmqctl` is no longer bound to exactly its queue
+   * @throws ToolError (3) if one is gone, for example because rmqctl was suspended and a later move cleaned up after
+   *   it, or if the exchange `QUEUE.rmqctl` is no longer bound to exactly its queue
    */
   async assertOpen(): Promise<void> {
     const createError = (reason: string) =>
