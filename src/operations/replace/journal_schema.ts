@@ -5,7 +5,10 @@ import {temporaryObjectName} from './item.js'
 
 type Value = Json | undefined
 
-/** Whether rmqctl could have given this name to a journal. Such a name is safe to print in a suggested command. */
+/**
+ * Whether a name has the length and characters allowed for a journal. Such a name is safe to print in a suggested
+ * command.
+ */
 export const isJournalName = (name: string): boolean => /^[\w-]{1,64}$/.test(name)
 
 /**
@@ -19,8 +22,8 @@ const journalFields = ['vhost', 'items', 'blockedUsers', 'defaultType', 'hasStop
 const itemFields = ['kind', 'vhost', 'name', 'from', 'to', 'allowsLoss', 'discardsIfUnavailable', 'bindings', 'pending']
 
 /**
- * Whether a value has exactly the shape of a `Journal`. The bindings and the pending request recorded for a queue must
- * concern only that queue or its temporary queue, so that a forged journal cannot affect other queues.
+ * Whether a value has the shape of a `Journal`, without unknown fields. The bindings and the pending request recorded
+ * for a queue must concern only that queue or its temporary queue, so that a forged journal cannot affect other queues.
  */
 export function isJournal(value: JsonObject): boolean {
   const {vhost, items, blockedUsers, defaultType = 'classic'} = value

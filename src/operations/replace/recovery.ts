@@ -21,20 +21,22 @@ import {
 import {comparedFields, isReplaced} from './queues/definition.js'
 
 /**
- * The queues, exchanges and virtual hosts that a command line names. They select the interrupted replacements to recover.
+ * The queues, exchanges and virtual hosts that a command covers, through its arguments or its definitions files. They
+ * select the interrupted replacements to recover.
  */
 export interface RunSelection {
   includes(item: ItemRef): boolean
   /**
-   * Whether the command line names this virtual host. An interrupted replacement is selected by its virtual host only
-   * if its journal lists no queues or exchanges.
+   * Whether the command covers this virtual host. An interrupted replacement is selected by its virtual host only if
+   * its journal lists no queues or exchanges.
    */
   includesVhost(name: string): boolean
 }
 
 /**
- * Whether the command line selects an interrupted replacement for recovery. It must name one of the queues or exchanges
- * that the replacement's journal lists. If the journal lists none, it must name the journal's virtual host.
+ * Whether a command selects an interrupted replacement for recovery. The command must cover one of the queues or
+ * exchanges that the replacement's journal lists. If the journal lists none, the command must cover the journal's
+ * virtual host.
  */
 export const selectsRun = ({includes, includesVhost}: RunSelection, {vhost, items}: Journal): boolean =>
   items.length === 0 ? includesVhost(vhost) : items.some(includes)
@@ -66,7 +68,10 @@ export interface UnfinishedRun extends StoredJournal {
    * virtual host has been deleted.
    */
   leaseVhost: string
-  /** The users that the interrupted replacement has blocked from connecting, and whose connection limit is still 0. */
+  /**
+   * The users that the interrupted replacement has blocked from connecting, and whose connection limit is still 0.
+   * Empty unless the current user is an administrator.
+   */
   blockedUsers: Journal['blockedUsers']
 }
 

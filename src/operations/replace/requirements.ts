@@ -21,8 +21,8 @@ export const queueReplacementRequirements: Requirements = {
 export const minGroupSize = 8
 
 /**
- * Returns for how many extra queues the `max-queues` limit must leave room during a replacement: one lock queue (`Lease`),
- * and a temporary queue for each queue that is replaced at the same time.
+ * Returns for how many extra queues the `max-queues` limit must leave room during a replacement: one lock queue
+ * (`Lease`), and a temporary queue for each replaced queue, up to `minGroupSize`.
  */
 export const countAdditionalQueues = (replacedQueueCount: number): number =>
   1 + Math.min(replacedQueueCount, minGroupSize)

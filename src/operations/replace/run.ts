@@ -67,8 +67,7 @@ export class ReplacementRun {
   }
 
   /**
-   * Starts the replacement that `journal` describes, once no other replacement involves the same queues, exchanges or
-   * blocked users.
+   * Starts the replacement that `journal` describes, once no other replacement conflicts with it (see `listConflicts`).
    *
    * @throws ToolError (75) if the other replacement is still active after a timeout, (2) if it was interrupted
    */
@@ -220,8 +219,8 @@ const findJournal = async (client: HttpClient, name: string) =>
   (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal
 
 /**
- * Whether two replacements must not run together: they block the same user, or they are in the same virtual host and share a
- * queue, or either of them replaces an exchange or stops shovels there.
+ * Whether two replacements must not run together. They conflict if they block the same user. Within one virtual host,
+ * they also conflict if they share a queue, or if either replaces an exchange or stops shovels.
  */
 export function areConflicting(a: Journal, b: Journal): boolean {
   // The bindings of a replaced exchange are moved away from all queues of the virtual host.

@@ -20,12 +20,12 @@ export type NodeProcess = {
 export interface NodeState {
   name: string
   isRunning: boolean
-  /** Whether the node is in maintenance mode; `undefined` before 3.11.19, which does not report it. */
+  /** Whether the node is in maintenance mode; `undefined` if the API does not report it (before 3.11.19 and 3.12.1). */
   isDrained: boolean | undefined
   acceptsClients: boolean
   /** The nodes from which this node is partitioned. */
   partitions: string[]
-  /** The node's runtime; `undefined` while the node is down, and until its first statistics. */
+  /** The node's operating system process; `undefined` while the node is down, and until its first statistics. */
   process: NodeProcess | undefined
 }
 

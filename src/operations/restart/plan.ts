@@ -57,7 +57,7 @@ export interface RestartOptions {
   trustedChecksums: readonly string[]
   /**
    * The time limit for each of two waits per node: until `canStop` allows stopping it, and until it is back after the
-   * restart.
+   * restart. It also limits the drain and restart commands, and the final wait for the cluster.
    */
   timeoutMs: number
 }
@@ -84,16 +84,16 @@ export interface RestartPlan {
    */
   apiNode: string | undefined
   /**
-   * The queues that have no replica on another node. They are unavailable while their node restarts, and are lost if they
-   * are not durable.
+   * The non-exclusive classic queues without mirrors on the nodes that are to be restarted. They are unavailable while
+   * their node restarts, and are lost if they are not durable.
    */
   singleCopyQueues: ObservedQueue[]
-  /** Whether the broker confirms and drops messages for `singleCopyQueues` while they are unavailable. */
+  /** Whether the broker may confirm and drop messages for `singleCopyQueues` while they are unavailable. */
   dropsPublishes: boolean
   losses: MessageLoss[]
   /** The replicated components, such as `streams`, for which the API does not show whether a restarted node has caught up. */
   withUnknownLag: string[]
-  /** Why the restart must not begin, as clauses. */
+  /** The unmet preconditions of the restart, as clauses. `listRefusals` adds `upgradeBlockers` and `losses` to them. */
   refusals: string[]
   /** The findings of `check_upgrade` that block the upgrade. */
   upgradeBlockers: Finding[]

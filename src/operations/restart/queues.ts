@@ -80,7 +80,10 @@ export function countRequiredMirrors(queue: ObservedQueue, nodeNames: readonly s
   return undefined
 }
 
-/** Whether a queue exists on one node only, and its policy does not ask for more. */
+/**
+ * Whether a queue has no mirrors, and its policy asks for none. False for a quorum queue or a stream, even with one
+ * member.
+ */
 export const hasSingleCopy = (queue: ObservedQueue, nodeNames: readonly string[]): boolean =>
   !needsQuorum(queue) && !queue.slave_nodes?.length && countRequiredMirrors(queue, nodeNames) === 0
 

@@ -14,7 +14,7 @@ import {countRequiredMirrors, formatQueueName, hasSingleCopy, needsQuorum, type 
 const isReported = (members: string[] | undefined): members is string[] => members !== undefined && members.length > 0
 
 /**
- * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses with advice.
+ * Lists the quorum queues and streams that lose their majority when one more of their members stops, as clauses.
  *
  * @param isUsable whether a queue's member on a node counts towards its majority
  */
@@ -63,8 +63,8 @@ export class ReplicaMonitor {
   }
 
   /**
-   * Lists the replicas that are not ready, as clauses. From 3.13.7 on, it requests the status of each quorum queue until
-   * that queue has caught up.
+   * Lists the replicas that are not ready, as clauses, and starts to synchronise the mirrors among them. From 3.13.7
+   * on, it requests the status of each quorum queue until that queue has caught up.
    */
   async listLagging(
     client: HttpClient,

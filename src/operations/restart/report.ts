@@ -10,7 +10,10 @@ import type {ObservedQueue} from './queues.js'
 import type {RestartResult} from './restart.js'
 import {settlingTimeMs} from './wait.js'
 
-/** The most entries that each section of the text output of `rolling_restart` lists. The JSON output is not truncated. */
+/**
+ * The most entries that each section of the text output of `rolling_restart` lists. The list of nodes and the JSON
+ * output are not truncated.
+ */
 const maxListed = 20
 
 /**

@@ -22,7 +22,10 @@ interface RunContext {
 export interface RestartResult {
   /** Why the rolling restart stopped early, as a clause. `undefined` if it has completed. */
   failure?: string
-  /** Whether this rolling restart, or the interrupted one that it resumes, has begun to drain or restart any node. */
+  /**
+   * Whether this rolling restart, or the interrupted one that it resumes, has begun to drain or restart any node, or
+   * has passed the final check (`isComplete`).
+   */
   hasBegun: boolean
   /**
    * The node that was being drained or restarted when the rolling restart stopped early, and the state in which it was left.
@@ -96,8 +99,8 @@ export class RestartRun {
   }
 
   /**
-   * Waits until `canStop` passes for a node, records it in the journal as the node being restarted, and drains it if there
-   * is a drain command (only with --via).
+   * Waits until `canStop` passes for a node, records it in the journal as the node being restarted, and drains it if
+   * there is a drain command (only with --via). Does none of this for a node that an interrupted restart has left down.
    */
   async #takeOutOfService({name, commands}: PlannedNode): Promise<CurrentNode> {
     const {progress} = this.#journal
@@ -169,8 +172,9 @@ export class RestartRun {
   }
 
   /**
-   * After a failure or a signal, marks the node that was being restarted as failed, and takes it out of maintenance mode if
-   * it was drained. Does nothing if another `rolling_restart` command has taken over.
+   * After a failure or a signal, marks the node that was being restarted as failed, and takes it out of maintenance
+   * mode if it was drained. Does nothing if the node's restart has not begun, or if another `rolling_restart` command
+   * has taken over.
    */
   async #abandon(node: PlannedNode, reason: string): Promise<void> {
     const {current} = this.#journal.progress

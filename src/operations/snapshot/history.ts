@@ -18,8 +18,8 @@ export type RateStats<Name extends string> = Partial<Record<`${Name}_details`, M
 export type ChannelSnapshot = Channel & {
   message_stats?: RateStats<'publish' | 'drop_unroutable' | 'ack' | 'deliver_get'> & PollCounters
   /**
-   * Set if the channel is at its prefetch limit and not acknowledging, but its statistics samples were not fetched, because
-   * they are fetched for at most 50 channels.
+   * Set if the channel is stalled (see `isStalled`), but its statistics samples were not fetched, because they are
+   * fetched for at most 50 channels.
    */
   lacksHistory?: true
   /**
@@ -71,9 +71,9 @@ const merge = <T extends {message_stats?: object}>(item: T, history: Partial<T> 
   history ? {...item, ...history, message_stats: {...item.message_stats, ...history.message_stats}} : item
 
 /**
- * Adds ten minutes of delivery and acknowledgement samples to the 50 channels that hold most messages without acknowledging
- * any: `GET /api/channels/{name}` for each. The samples show how long a channel has been stalled. `idle_since` does not,
- * because the broker wakes every channel once a minute (3.10.8 to 4.3.6).
+ * Adds ten minutes of delivery and acknowledgement samples to the 50 stalled channels (see `isStalled`) that hold most
+ * messages: `GET /api/channels/{name}` for each. The samples show how long a channel has been stalled. `idle_since`
+ * does not, because the broker wakes every channel once a minute (3.10.8 to 4.3.6).
  */
 export function addChannelHistories(
   client: HttpClient,
@@ -90,7 +90,10 @@ export function addChannelHistories(
   return Promise.all(channels.map(addHistory))
 }
 
-/** Whether a channel is known to be at its prefetch limit and not acknowledging. */
+/**
+ * Whether a channel is known to be at its prefetch limit and not acknowledging. If it has no limit, one unacknowledged
+ * message is enough.
+ */
 export const isStalled = (channel: ChannelSnapshot) =>
   isKnownToReach(countOf(channel, 'messages_unacknowledged'), channel.prefetch_count || 1) &&
   Number(channel.message_stats?.ack_details?.rate ?? 0) === 0

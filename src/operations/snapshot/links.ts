@@ -9,7 +9,7 @@ type Links = Pick<Snapshot, 'shovels' | 'links' | 'hidden'>
 
 /**
  * Lists shovels and federation links: `GET /api/shovels`, `/api/parameters/shovel` and `/api/federation-links`, each
- * with `/{vhost}` if there is one. Polls for up to five seconds while any is starting.
+ * with `/{vhost}` if `vhost` is given. Polls for up to five seconds while any is starting.
  *
  * @param vhost defaults to all virtual hosts visible to the user, and the static shovels
  */
@@ -65,8 +65,8 @@ async function listAllShovels(
 }
 
 /**
- * Polls until all shovels or federation links have started, for at most five seconds. A shovel or link that cannot connect
- * restarts repeatedly, and on 3.10.8 such a shovel never reports another state.
+ * Polls until no shovel or federation link is `starting` or `not started`, for at most five seconds. A shovel or link
+ * that cannot connect restarts repeatedly, and on 3.10.8 such a shovel never reports another state.
  */
 async function pollWhileStarting<T>(list: () => Promise<T[]>, stateOf: (item: T) => string): Promise<T[]> {
   const until = (items: T[]) => !items.some((item) => ['starting', 'not started'].includes(stateOf(item)))

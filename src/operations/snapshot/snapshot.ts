@@ -37,8 +37,8 @@ import {
 import {listSettledQueues} from './starting_queues.js'
 
 /**
- * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
- * absent without traffic.
+ * A point-in-time view of the parts of a cluster that are visible to the user. The average rates (`avg_rate`) of
+ * channels and exchanges cover the last 20 seconds. Rates are absent without traffic.
  */
 export interface Snapshot {
   version: string
@@ -66,7 +66,10 @@ export interface Snapshot {
   lacksStatistics?: boolean
   /** Whether `management.rates_mode` is `none`. */
   lacksRates?: boolean
-  /** Whether the snapshot covers only one queue, and so may lack the queues that dead-letter to that queue. */
+  /**
+   * Whether the snapshot was taken to diagnose one queue without listing all queues, and so may lack the queues that
+   * dead-letter to that queue.
+   */
   isPartial?: boolean
   /** Whether the snapshot covers one virtual host of a cluster that is too large to read at once. */
   isSplit?: boolean
@@ -141,8 +144,8 @@ export const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: st
   items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
 
 /**
- * Creates the functions that list the parts of a snapshot, each with one request. If the user may not see a resource, its
- * list is empty and its name is appended to `hidden`.
+ * Creates the functions that list the parts of a snapshot. If the user may not see a resource, its list is empty and
+ * its name is appended to `hidden`.
  */
 export function createSnapshotLists(client: HttpClient, vhost: string | undefined, hidden: string[]) {
   const listInVhost = <T>(resource: VhostResource, query: Record<string, string> = {}) =>

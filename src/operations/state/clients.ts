@@ -84,8 +84,8 @@ export const listWithGlobalPrefetch = (
       )
 
 /**
- * Lists the consuming clients of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. Streams are
- * omitted.
+ * Lists the consuming clients of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. Consumers of
+ * streams are omitted, as are those without a user (see `isRealUser`).
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */

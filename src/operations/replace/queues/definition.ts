@@ -46,8 +46,8 @@ export const toPlannedQueue = (name: string, definition: ResourceDefinition): Qu
 })
 
 /**
- * Defines the temporary quorum queue that holds the messages of the queue `name` during its replacement, with the same
- * dead-letter settings. The arguments for overflow and the number of replicas are not included.
+ * Defines the temporary quorum queue that holds the messages of the queue `name` during its replacement, with the given
+ * dead-letter exchange and routing key. The arguments for overflow and the number of replicas are not included.
  */
 export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKey}: Retention): QueueDefinition {
   const args = omitUndefined({

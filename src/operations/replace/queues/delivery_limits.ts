@@ -36,8 +36,9 @@ const maxQueuesPerPolicy = 100
  * Plans how to keep a delivery limit from dropping messages while a queue is replaced. Moving messages to the temporary
  * queue and back can requeue them, which counts towards the limit.
  *
- * @returns a policy that raises the limit, or a risk of message loss if no policy can. `mayDeadLetter` is true if only
- *   `queue` itself is at risk, so that its dead-letter queue may keep the dropped messages.
+ * @returns a policy if one is needed to raise the limit of `queue`, and a risk of message loss if the limit of `queue`
+ *   or of its temporary queue cannot be raised. `mayDeadLetter` is true if only `queue` itself is at risk, so that its
+ *   dead-letter queue may keep the dropped messages.
  */
 export function planReplacementLimits(
   queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
@@ -65,10 +66,12 @@ export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean 
 }
 
 /**
- * Raises the delivery limits of the quorum queues that are about to be replaced, so that requeues during the move drop no
- * messages. It overrides their policies with temporary copies, which are deleted when the replacement ends. Idempotent.
+ * Raises the delivery limits of the quorum queues that are about to be replaced, so that requeues during the move drop
+ * no messages. It overrides their policies with temporary copies, which are deleted when the replacement ends.
+ * Idempotent.
  *
- * @throws ToolError (2) before any change, if a queue may lose messages at a limit that no policy can raise
+ * @throws ToolError (2) before any change, if a queue may lose messages at a limit that no policy can raise, unless its
+ *   replacement has `allowsLoss`
  */
 export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: readonly ItemRef[]): Promise<void> {
   const {client, journal} = run

@@ -46,9 +46,10 @@ export async function confirmQuorumQueuesEmpty(group: QueueGroup): Promise<void>
 
 /**
  * Moves the messages of an old queue to its temporary queue, if its counts show a ready message. The counts of a quorum
- * queue may be stale.
+ * queue may be stale. Does nothing for a stream.
  *
- * @returns whether the broker was unavailable or the shovel stalled or failed, so that messages may be left or duplicated
+ * @returns whether the broker was unavailable or the shovel stalled or failed, so that messages may be left or
+ *   duplicated
  */
 async function moveListedMessages(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   if (member.queue?.type === 'stream') return false
@@ -86,8 +87,9 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
 }
 
 /**
- * Whether an old queue can be deleted without loss. The broker's own conditions are not enough: `if-empty` ignores
- * unacknowledged messages, and a quorum queue supports neither `if-empty` nor `if-unused`.
+ * Whether an old queue has no messages and, if it is a quorum queue, no consumers. Always true for a stream, whose
+ * messages are not preserved. The broker's own deletion conditions are not enough: `if-empty` ignores unacknowledged
+ * messages, and a quorum queue supports neither `if-empty` nor `if-unused`.
  */
 export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, movedAt}: QueueReplacement) {
   if (queue?.type === 'stream') return true

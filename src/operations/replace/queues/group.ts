@@ -39,7 +39,10 @@ export interface QueueReplacement {
   hasBacklog?: boolean
   /** Whether the old queue has been deleted, even if a rollback has declared it again. */
   wasDeleted?: boolean
-  /** Whether another client has deleted the queue or its temporary queue. */
+  /**
+   * Whether both the queue and its temporary queue were found missing, although the journal records no deletion of the
+   * queue. One of them has then expired, or another client has deleted it.
+   */
   wasDeletedByOthers?: boolean
   /**
    * The `clock.now()` time from which the most recently declared queue (temporary or new) may get messages and
@@ -118,9 +121,11 @@ export class QueueGroup {
   }
 
   /**
-   * Runs a step for each of the given queues that has not failed, with limited concurrency.
+   * Runs a step for each of the given queues that has not failed, with limited concurrency. If the step throws a
+   * ToolError for a queue, the error is recorded in `failures`.
    *
-   * @throws ToolError if a step has failed because the broker is unreachable, so that the others need not time out too
+   * @throws ToolError if the broker is unreachable after a failed step, so that the remaining steps need not time out
+   *   too
    */
   async forEach(replacements: readonly QueueReplacement[], step: Step): Promise<void> {
     const members = replacements.filter((replacement) => !this.failures.has(replacement))

@@ -7,10 +7,12 @@ import {moveBindings} from '../bindings.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
- * Moves the messages that are currently in a queue being replaced to its temporary queue (`out`), or the reverse (`back`).
+ * Moves the messages that are currently in a queue being replaced to its temporary queue (`out`), or the reverse
+ * (`back`).
  *
  * @param guard runs before the request that starts the shovel, and throws to prevent the move
- * @returns whether the broker was unreachable or stalled during the move
+ * @returns whether the broker was unavailable or the shovel stalled or failed, so that messages may be left or
+ *   duplicated
  */
 export async function moveMemberMessages(
   {client, context: {shovels, signal, onQuorumQueueFilled}}: QueueGroup,

@@ -30,7 +30,8 @@ export function createPublisherCheck(group: QueueGroup): (member: QueueReplaceme
 
 /**
  * Checks, before any message is moved, that all users who may publish through the default exchange are blocked from
- * connecting. Their messages would be dropped between a queue's deletion and its redeclaration.
+ * connecting. Their messages would be dropped between a queue's deletion and its redeclaration. Replacements with
+ * `allowsLoss` are exempt.
  */
 export const assertPublishersBlocked = (group: QueueGroup): Promise<void> =>
   group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group))

@@ -66,15 +66,15 @@ export async function rollBackQueues(
 }
 
 /**
- * The result of aborting one replacement. It is `changed` if another client has deleted the queue or its temporary
- * queue, or declared a different queue.
+ * The result of aborting one replacement. It is `changed` if the queue had vanished (see `wasDeletedByOthers`), or
+ * matches neither its old nor its new definition.
  */
 export type AbortOutcome = 'rolled back' | 'replaced' | 'changed'
 
 /**
  * Rolls back the queues of an interrupted replacement; see `rollBackQueues`.
  *
- * @param onItemDone gets an error if a queue is unavailable or does not accept the messages of its temporary queue
+ * @param onItemDone is called for each queue with its outcome, or with the error that prevented its rollback
  * @throws LeaseLostError (3) if another rmqctl command has taken over the replacement
  */
 export async function abortQueues(

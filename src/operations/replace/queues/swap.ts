@@ -65,7 +65,12 @@ const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   queue: item.name,
 })
 
-/** Reads the definition, bindings and counts of the old queue again. @returns whether its deletion would lose nothing */
+/**
+ * Whether the old queue now has no bindings and passes `isEmptyAndUnused`.
+ *
+ * @throws ToolError (2) if its definition differs from the plan's, (69) if it is a quorum queue with a replica on a
+ *   node that is down
+ */
 async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   const {client, vhost} = group
   const {item, queue} = member

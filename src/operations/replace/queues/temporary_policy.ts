@@ -22,8 +22,8 @@ const setPolicy = ({client, journal}: ReplacementRun, name: string, pattern = te
   policies.set(client, 'policies', journal.vhost, name, {...temporaryQueuePolicy, pattern})
 
 /**
- * Sets a top-priority policy on the temporary queues of a replacement, so that no other policy, such as one with a length
- * limit, applies to them. Idempotent.
+ * Sets a top-priority policy on the temporary queues of a replacement, so that no other policy, such as one with a
+ * length limit, applies to them. Operator policies still apply. Idempotent.
  */
 export const setTemporaryPolicy = (run: ReplacementRun): Promise<void> => setPolicy(run, toPolicyName(run))
 

@@ -17,9 +17,9 @@ import {fetchReplicaArguments} from './members.js'
 import {setTemporaryPolicy} from './temporary_policy.js'
 
 /**
- * Creates a temporary queue for each old queue that needs one. It is a quorum queue, so that it survives the loss of a node.
- * A replacement fails (69) if the old queue is unavailable, or if an operator policy could make the temporary queue lose
- * messages.
+ * Creates a temporary queue for each old queue that needs one. It is a quorum queue, so that it survives the loss of a
+ * node. A replacement fails (69) if the old queue is unavailable, or if `allowsLoss` is not set and an operator policy
+ * could make the temporary queue lose messages.
  */
 export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   const {client, vhost, context} = group
@@ -94,8 +94,8 @@ async function countOldQueues(group: QueueGroup): Promise<Map<QueueReplacement, 
 }
 
 /**
- * The last phase of a replacement: deletes the temporary queues, whose messages and bindings have been moved back. If one
- * has received a message since, it is kept, and that queue's replacement fails (69).
+ * The last phase of a replacement: deletes the temporary queues, whose messages and bindings have been moved back. If
+ * one has received a message since, this phase keeps it and records a failure (69) for its replacement.
  */
 export const deleteTemporaryQueues = (group: QueueGroup): Promise<void> =>
   group.forEachJournaled(
