@@ -10,10 +10,10 @@ import {ClusterView} from './cluster_view.js'
  * Adds recent statistics samples to a snapshot, for the `doctor` rules. Samples are fetched for stalled channels, for
  * queues that have messages or may lose them, and for the dead-letter queues of those queues.
  *
- * A queue that has been deleted meanwhile is removed from the snapshot. Otherwise the rules would take it for a queue
- * without consumers and bindings.
+ * If one of these queues has been deleted meanwhile, it is removed from the snapshot. Otherwise the rules would take it
+ * for a queue without consumers and bindings.
  *
- * @param queueName restricts the queues to this one and its dead-letter queues
+ * @param queueName fetches queue samples only for this queue and its dead-letter queues
  */
 export async function addHistories(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
   if (snapshot.lacksStatistics) return snapshot
@@ -72,7 +72,10 @@ export const maxUsualDelayMs = 3_600_000
 export const hasHadConsumer = ({message_stats: stats}: QueueSnapshot): boolean =>
   Boolean(stats?.deliver || stats?.deliver_no_ack)
 
-/** Whether `basic.get` has ever been used to drain a queue. Peeking at messages requeues them, and does not count. */
+/**
+ * Whether the statistics of a queue show that `basic.get` has removed any messages. Peeking at messages requeues them,
+ * and does not count.
+ */
 export const hasBeenDrainedByPolling = ({message_stats: stats}: QueueSnapshot): boolean =>
   Boolean(stats?.get_no_ack || (stats?.get && stats.ack && !stats.deliver))
 
@@ -114,8 +117,8 @@ export const isAgeing = (cluster: ClusterView, queue: QueueSnapshot): boolean =>
   !isConsumed(cluster, queue)
 
 /**
- * Whether a queue dead-letters its expired messages only to itself. The broker drops them, as it does any message that
- * completes a dead-letter cycle without a consumer having rejected it.
+ * Whether a queue has a `message-ttl`, and dead-letters its expired messages only to itself. The broker drops them, as
+ * it does any message that completes a dead-letter cycle without a consumer having rejected it.
  */
 export function expiresToItself(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const targets = cluster.deadLetterRoute(queue)?.queues

@@ -12,8 +12,8 @@ const setsDeadLetterExchange = (policy: NamedPolicy | undefined) =>
   policy?.definition['dead-letter-exchange'] !== undefined
 
 /**
- * Describes the queues that lose their dead-letter exchange because a policy takes precedence over the one that sets
- * it: `GET /api/policies/{vhost}`, and `GET /api/queues/{vhost}` if a policy has that setting.
+ * Describes the queues that may lose their dead-letter exchange because `policy` displaces the policy that sets it:
+ * `GET /api/policies/{vhost}`, and `GET /api/queues/{vhost}` if another policy has that setting.
  *
  * @returns a sentence without a full stop for each displaced policy
  * @throws ToolError (65) if too many patterns cannot be evaluated

@@ -27,9 +27,9 @@ export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names
   names.length > 0 ? names.map((name) => ({kind, vhost, name})) : [vhostSubject(vhost)]
 
 /**
- * How serious a finding is. Only an error fails a command. For `doctor`, an error means that something is being lost, or is
- * stuck or down, now. A warning is for a future risk, or for a symptom that may be intended, such as messages left in an
- * error queue.
+ * How serious a finding is. Only an error fails `doctor` or `check_upgrade`. For `doctor`, an error means that
+ * something is being lost, or is stuck or down, now. A warning is for a future risk, or for a symptom that may be
+ * intended, such as messages left in an error queue.
  */
 export type Severity = 'error' | 'warning'
 
@@ -89,7 +89,10 @@ export interface DiagnosticRule<Input> {
   find(input: Input): RuleFinding[]
 }
 
-/** What a rule reports. `runRules` adds the category, the name of the rule and, by default, the severity of the category. */
+/**
+ * What a rule reports. `runRules` adds the category, the name of the rule and, by default, the severity of the rule or
+ * its category.
+ */
 export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
   Partial<Pick<Finding, 'clients' | 'severity'>> & {
     /** Rebuilds the finding for a subset of its objects, so that `--ignore` can hide the others. */
@@ -164,7 +167,7 @@ const mergeApplications = (applications: readonly ClientApplication[]): ClientAp
     connections: group.flatMap(({connections}) => connections),
   }))
 
-/** Whether a finding fails the command that reports it. */
+/** Whether a finding is an error rather than a warning. */
 export const isError = ({severity}: Finding): boolean => severity === 'error'
 
 /** Prepends connection flags to the suggested commands, so that they target the broker that was checked. */

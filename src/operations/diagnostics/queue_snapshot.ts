@@ -25,7 +25,8 @@ class NeedsFullSnapshot extends Error {}
 
 /**
  * Reads the data for diagnosing one queue, including recent statistics. Usually the snapshot has only the queue, its
- * dead-letter route and its clients. docs/internals/performance.md says when the whole virtual host is read instead.
+ * dead-letter route and its clients. The whole virtual host is read if that is insufficient or impractical, for example
+ * if the route has more than `maxNamedObjects` queues.
  *
  * @returns `undefined` if the queue does not exist
  * @throws the errors of `findDetails`

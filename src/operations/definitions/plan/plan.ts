@@ -43,7 +43,7 @@ export type Change = Readonly<{
   live?: JsonObject
   differences: readonly Difference[]
   isSecret: DesiredItem['isSecret']
-  /** The reason why the broker would reject the change. */
+  /** Why the change cannot be applied: the broker would reject it, or rmqctl cannot make it safely. */
   blocker?: string | undefined
   effects: Effects
 }>
@@ -60,11 +60,14 @@ export type Effects = Readonly<{
   outage?: string | undefined
   /** The identities (`itemKeyOf`) of all objects in a virtual host that is being deleted. */
   contents?: ReadonlySet<string>
-  /** The number of queues that a policy applies to, or that a deleted virtual host contains. */
+  /**
+   * The number of queues in a deleted virtual host or, for a policy, of the existing queues that it applies to before
+   * or after the plan.
+   */
   queues?: number
   /**
    * The users whose clients are blocked while a queue is replaced. Never includes the user that rmqctl authenticates
-   * as.
+   * as. An empty array means that only that user's clients are interrupted, which still needs `--disconnect`.
    */
   blockedUsers?: string[]
   /** The shovels that are deleted while a queue is replaced, and then restored. */
@@ -133,7 +136,8 @@ export const isRiskOf = ({kind, action, item}: Change, risk: Risk): boolean =>
     : item.name === risk.name && item.vhost === risk.vhost && kind.name === risk.kind
 
 /**
- * Whether a change replaces a queue and preserves its messages. A shovel cannot drain a stream or an unavailable queue.
+ * Whether a change is a replacement, other than of a stream or an unavailable queue. Those lose their messages, because
+ * a shovel cannot drain them.
  */
 export const keepsMessages = ({action, live, effects}: Change): boolean =>
   action === 'replace' && live?.type !== 'stream' && effects.outage === undefined
@@ -192,7 +196,7 @@ export type Plan = Readonly<{
    * they are marked on the broker as protected from deletion.
    */
   protectedItems: DefinitionItem[]
-  /** The number of objects in the files that RabbitMQ creates itself. */
+  /** The number of objects in the files that are ignored, because RabbitMQ or rmqctl manages them. */
   builtIn: number
   /** The number of bindings in an exported definitions file that are ignored, because their queue or exchange does not exist. */
   dangling: number

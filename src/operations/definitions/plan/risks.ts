@@ -25,12 +25,12 @@ import {findReplacementRisks} from './replacement_risks.js'
 export const removesObject = ({kind, action}: Step): boolean =>
   [queue, exchange, binding, vhost].includes(kind) && (action === 'replace' || action === 'delete')
 
-/** Whether checking a change for message loss needs a `VhostState`: it changes a policy, or deletes or replaces an object. */
+/** Whether checking a change for message loss needs a `VhostState`: it changes a policy, or `removesObject` is true. */
 export const needsState = (change: Step): boolean => isPolicyKind(change.kind) || removesObject(change)
 
 /**
- * Loads a virtual host to check changes for message loss: its policies and queues, and all exchanges and bindings if the
- * changes can affect routing.
+ * Loads a virtual host to check changes for message loss: its policies and queues, and all exchanges and bindings if a
+ * change satisfies `removesObject` or concerns a policy that affects routing.
  */
 export async function loadPlanState(
   client: HttpClient,
@@ -135,7 +135,10 @@ function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
 
 interface QueueRisk {
   risk: Risk
-  /** True if the risk arises while the queue is kept, as from a new policy; false if it is replaced or deleted. */
+  /**
+   * True if the risk arises while the original queue exists, as from a new policy. False if it arises from replacing or
+   * deleting the queue, or afterwards.
+   */
   isUpdate: boolean
 }
 

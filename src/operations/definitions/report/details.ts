@@ -14,7 +14,12 @@ export function redactDifference({isSecret, item}: Change, {path, from, to}: Dif
   return {path, ...(before !== undefined && {from: before}), ...(after !== undefined && {to: after})}
 }
 
-/** Redacts the credentials in each string of a value, judging each by the name of its field. */
+/**
+ * Redacts the credentials in each string of a value. A URL is recognised by its scheme, and other strings are judged by
+ * the name of their field.
+ *
+ * @param name the name of the field that holds `value`
+ */
 const redactCredentials = (value: Json, name: string): Json =>
   mapScalars(value, (scalar, path) => {
     if (typeof scalar !== 'string') return scalar

@@ -29,7 +29,10 @@ type PlanTone = ChangeAction | 'failed'
 export interface PlanEntry {
   tone: PlanTone
   mark: string
-  /** Whether the change deletes an object, loses data or disconnects clients. */
+  /**
+   * Whether the entry is a deletion, may lose messages, disconnects or may break clients, or relies on an untrusted
+   * journal. A replacement alone is not destructive.
+   */
   isDestructive: boolean
   kind: string
   title: string

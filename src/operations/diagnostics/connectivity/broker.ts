@@ -95,8 +95,8 @@ async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, cre
 }
 
 /**
- * Warns if rmqctl is not tested with the RabbitMQ version in a `GET /api/overview` response. Returns `undefined` if the
- * response is not from RabbitMQ.
+ * Reports the RabbitMQ version in a `GET /api/overview` response, as a warning if rmqctl is not tested with it. Returns
+ * `undefined` if the response is an error, or is not from RabbitMQ.
  */
 function checkVersion(response: HttpResponse): ConnectivityResult | undefined {
   if (response.status !== 200 || isHtml(response)) return undefined

@@ -11,9 +11,9 @@ import {checkDns, checkTcp, toSocketAddress} from './network.js'
 const maxStepTimeout = 10
 
 /**
- * Checks one management API endpoint step by step, and stops at the first failure: DNS and TCP (or the SSH, Kubernetes or
- * SOCKS5 tunnel, if there is one), TLS, and the broker. Each step times out after at most 10 seconds, except logging in to
- * open a tunnel.
+ * Checks one management API endpoint step by step, and stops at the first failure: DNS and TCP (or the SSH, Kubernetes
+ * or SOCKS5 tunnel, if there is one), TLS, and the broker. The TCP connection, the TLS handshake and the first request
+ * each time out after at most 10 seconds.
  */
 export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<ConnectivityResult[]> {
   const timeoutMs = Math.min(settings.timeout ?? maxStepTimeout, maxStepTimeout) * 1000

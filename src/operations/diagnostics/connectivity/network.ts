@@ -102,5 +102,5 @@ function toErlangReason(error: NodeJS.ErrnoException): string {
   return erlangReasons[first.code] ?? first.code?.toLowerCase() ?? first.message
 }
 
-/** Erlang's names for Node.js error codes, where they differ. */
+/** Erlang's names for Node.js error codes, where they differ by more than case. */
 const erlangReasons: Readonly<Record<string, string>> = {ENOTFOUND: 'nxdomain', EAI_AGAIN: 'nxdomain'}

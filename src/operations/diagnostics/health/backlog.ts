@@ -79,8 +79,8 @@ const mayHoldOnPurpose = (cluster: ClusterView, queue: QueueSnapshot) =>
     )
 
 /**
- * Reports a queue that grew in every sample, and whose backlog would take more than `maxBacklogSeconds` to consume. The
- * finding is an error only if nothing is consumed.
+ * Reports a queue that grew in every sample despite a consumer or a polling client, and whose backlog would take more
+ * than `maxBacklogSeconds` to consume. The finding is an error only if nothing is consumed.
  */
 export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster) =>
   cluster.queues.flatMap((queue) => {
@@ -108,8 +108,8 @@ const needsConsumer = ({type, exclusive, name}: QueueSnapshot) =>
   type !== 'stream' && !exclusive && !name.startsWith('mqtt-subscription-')
 
 /**
- * Counts the messages that wait for a consumer, without the unconfirmed dead letters of a quorum queue. If their number
- * is unknown, only ready messages count. Returns `NaN` for a queue without statistics.
+ * Counts the messages that wait for a consumer, without the unconfirmed dead letters of a quorum queue. If the number
+ * of dead letters is unknown, only ready messages count. Returns `NaN` for a queue without statistics.
  */
 function countBacklog({type, messages, messages_ready: ready, messages_dlx: deadLetters}: QueueSnapshot): number {
   if (type !== 'quorum') return Number(messages)
@@ -138,8 +138,8 @@ export const noConsumerRule = healthRule('no-consumer', 'backlog', (cluster) => 
 })
 
 /**
- * Returns the severity and an explanation for a queue that has messages and no consumer, or `undefined` if it is a delay
- * queue, where that is expected.
+ * Returns the severity and an explanation for a queue that has messages and no consumer, or `undefined` if it is
+ * evidently meant to delay messages. A TTL and a dead-letter exchange alone do not show that.
  */
 function judgeBacklog(
   cluster: ClusterView,

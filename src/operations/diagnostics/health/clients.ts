@@ -15,7 +15,10 @@ interface ConsumerGroup {
   queueNames: string[]
   connectionNames: (string | undefined)[]
   unackedCount: number
-  /** How many unacknowledged messages the consumers may hold; 0 if there is no limit. */
+  /**
+   * The number of unacknowledged messages from which the group can count as stuck: the highest prefetch limit on a
+   * channel, or the sum of the limits of a queue's active consumers. An unlimited prefetch counts as 0.
+   */
   prefetchLimit: number
   /** Whether a consumer has a prefetch limit above 1. */
   prefetchesSeveral: boolean
@@ -59,15 +62,15 @@ export const isBlocked = (connection: Connection | undefined) => connection?.sta
 export const mayBeCelery = (connection: Connection | undefined) => connection?.client_properties?.product === 'py-amqp'
 
 /**
- * How long a consumer may hold messages before it is reported as stuck, depending on whether it has ever acknowledged
- * one.
+ * How long a consumer may hold messages without activity before it is reported as stuck. `neverAcknowledged` applies if
+ * it has never acknowledged one, has a prefetch limit above 1, and does not look like Celery.
  */
 const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
 
 /**
  * Reports consumers that hold messages without acknowledging them. This is normally a warning, because a long job or a
- * scheduled Celery task looks the same as a hung consumer. It is an error if the consumer has never acknowledged a message,
- * has filled a prefetch limit above 1, and more messages are waiting.
+ * scheduled Celery task looks the same as a hung consumer. It is an error if the consumer does not look like Celery,
+ * has never acknowledged a message, and has filled a prefetch limit above 1 while more messages are waiting.
  */
 export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) => {
   const judge = (group: ConsumerGroup) => findStuckConsumer(cluster, group) ?? []

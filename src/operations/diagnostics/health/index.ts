@@ -11,7 +11,7 @@ import * as policies from './policies.js'
 import * as queues from './queues.js'
 import * as routing from './routing.js'
 
-/** The rules for a running cluster, most severe first. */
+/** The rules for a running cluster, roughly in order of urgency. Findings are returned in this order. */
 export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   nodes.alarmRule,
   nodes.nodeDownRule,

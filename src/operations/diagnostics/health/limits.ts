@@ -75,7 +75,7 @@ const toListCommand = ({owner: {kind, name}, resource}: LimitUsage) =>
     ? ['list_queues', '-p', name, 'name', 'messages', 'consumers']
     : ['list_connections', '--where', `${kind}=${name}`, 'user_provided_name', 'name', 'channels']
 
-/** Reports connections that have reached their negotiated `channel_max`, where 0 means unlimited. */
+/** Reports connections that have reached their negotiated `channel_max`, unless it is 1 or 0 (unlimited). */
 export const channelLimitRule = healthRule('channel-limit', 'limit', (cluster) =>
   cluster.snapshot.connections
     .filter(({channels, channel_max: limit = 0}) => limit > 1 && isKnownToReach(channels ?? 'unknown', limit))

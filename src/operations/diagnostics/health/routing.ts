@@ -17,12 +17,12 @@ const dropRate = ({message_stats: stats}: ChannelSnapshot) => toRate(stats?.drop
 const minDropRatio = 0.8
 
 /**
- * Reports unroutable messages that are being dropped. Only channels whose messages are all unroutable count, because a few
- * are normal, such as replies to clients that have disconnected. MQTT is excluded, since its topics often have no
- * subscriber.
+ * Reports unroutable messages that are being dropped. A channel counts only if most of its messages are dropped
+ * (`minDropRatio`), because a few are normal, such as replies to clients that have disconnected. MQTT is excluded,
+ * since its topics often have no subscriber.
  *
- * It is an error for a direct exchange, whose messages are meant for a particular queue. For other exchange types it is a
- * warning, because they may be broadcasting events to which nobody subscribes.
+ * It is an error for a direct exchange, whose messages are meant for a particular queue. For other exchange types it is
+ * a warning, because they may be broadcasting events to which nobody subscribes.
  */
 export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) => {
   const droppingChannels = cluster.snapshot.channels.filter(
