@@ -114,7 +114,7 @@ async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortS
 
 async function tryToAbortExchange(client: HttpClient, item: ReplacementItem): Promise<AbortOutcome | ToolError> {
   try {
-    return (await abortExchange(client, item)) ? 'replaced' : 'rolled back'
+    return await abortExchange(client, item)
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
     return error

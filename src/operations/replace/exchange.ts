@@ -14,6 +14,7 @@ import type {ResourceRef} from '../state/counts.js'
 import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './errors.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
+import type {AbortOutcome} from './queues/rollback.js'
 
 type ItemCheck = (item: ReplacementItem) => Promise<void>
 
@@ -37,21 +38,23 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem,
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
     // The replacement counts as done if the new exchange exists after the rollback.
-    const isReplaced = await abortExchange(client, item).catch(() => {
+    const outcome = await abortExchange(client, item).catch(() => {
       throw createIncompleteError(item, error)
     })
-    if (!isReplaced) throw error
+    if (outcome !== 'replaced') throw error
   }
 }
 
 /**
  * Ends the interrupted replacement of an exchange: declares the old exchange if none exists, and restores its bindings.
  *
- * @returns whether the exchange has its new definition (`item.to`), and so was not rolled back
+ * @returns `replaced` if the exchange has its new definition, `rolled back` if it has its old one, or else `changed`
  */
-export async function abortExchange(client: HttpClient, item: ReplacementItem): Promise<boolean> {
+export async function abortExchange(client: HttpClient, item: ReplacementItem): Promise<AbortOutcome> {
   await redeclareWithBindings(client, item, item.from)
-  return matchesExchange(await exchanges.find(client, item.vhost, item.name), item.to)
+  const exchange = await exchanges.find(client, item.vhost, item.name)
+  if (matchesExchange(exchange, item.to)) return 'replaced'
+  return matchesExchange(exchange, item.from) ? 'rolled back' : 'changed'
 }
 
 /** Whether an exchange exists as defined. RabbitMQ 3.10 may report `auto_delete` as the string `undefined`. */

@@ -97,6 +97,15 @@ describe('replacing an exchange', () => {
     expect(broker.exchanges.get('events')).toMatchObject(from)
   })
 
+  it.each([
+    ['direct', 'rolled back'],
+    ['fanout', 'replaced'],
+    ['headers', 'changed'],
+  ])('reports it after an abort that finds the type %s as %s', async (type, outcome) => {
+    broker.addExchange('events', type)
+    expect(await abortExchange(connectToMock(), item)).toBe(outcome)
+  })
+
   it('does not begin after an interruption', async () => {
     await replaceAll(connectToMock(), createSilentContext().io, [item], {signal: AbortSignal.abort()})
     expect(broker.exchanges.get('events')).toMatchObject(from)
