@@ -56,11 +56,11 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
 }
 
 /**
- * Checks that the credentials of this command let shovels publish on the old cluster (--no-create-user).
+ * Checks that the credentials of this command let shovels publish and consume on the old cluster (--no-create-user).
  *
  * @param onlyVhost `undefined` for all virtual hosts
  * @throws ToolError (78) if the credentials are a token
- * @throws NothingChanged (77) if the user lacks write permission on a queue's exchange `QUEUE.rmqctl`
+ * @throws NothingChanged (77) if the user may not read a queue, or write to its exchange `QUEUE.rmqctl`
  */
 export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
   await old.getCredentials()
@@ -69,7 +69,10 @@ export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string
   const permissionsByVhost = await mapConcurrently(queuesByVhost, async ([vhost, group]) => {
     const names = group.map(({name}) => name)
     const deliveries = planDeliveries(await fetchTopology(old.client, vhost), names)
-    return deliveries.map(({exchange}) => ({vhost, access: 'write', name: exchange}) as const)
+    return deliveries.flatMap(({queue, exchange}) => [
+      {vhost, access: 'write', name: exchange} as const,
+      {vhost, access: 'read', name: queue} as const,
+    ])
   })
   const permissions = permissionsByVhost.flat()
   await preflight(old.client, {purpose: 'run shovels with --no-create-user', permissions}, old.name)

@@ -190,6 +190,26 @@ describe('migrate start', () => {
     expect(start.exitCode, start.stderr).toBe(isDenied ? 77 : 0)
   })
 
+  it.each([
+    ['^celery', 0],
+    ['rmqctl', 77],
+  ])('with --no-create-user and the read permission %s on the old cluster, exits with %i', async (read, exitCode) => {
+    const grant = {vhost: '/', user: 'guest', configure: '.*', write: '.*', read}
+    const blue = {
+      ...withQueues(celery),
+      '/api/users': [
+        {name: 'guest', tags: [], password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256', limits: {}},
+      ],
+      '/api/permissions': [grant],
+      '/api/permissions/%2F/guest': grant,
+      '/api/vhosts/%2F/permissions': [grant],
+    }
+    mockClusters({blue, green: blue})
+    const start = await runMigrate('start', '--no-create-user', '--dry-run')
+    expect(start.exitCode, start.stderr).toBe(exitCode)
+    expect(start.stderr.includes('--no-create-user')).toBe(exitCode !== 0)
+  })
+
   it('keeps the connection limit of a user on the new cluster', async () => {
     const withLimit = (limit: number) => ({
       '/api/users': [
