@@ -30,13 +30,18 @@ export async function chooseLastingExchange(
   client: HttpClient,
   {vhost, name: queue}: ResourceRef,
 ): Promise<{name: string; exists: boolean}> {
+  let unusedName: string | undefined
   for (const name of listLastingNames(queue)) {
     const exchange = await exchanges.findInKnownVhost(client, vhost, name)
-    if (!exchange) return {name, exists: false}
+    if (!exchange) {
+      unusedName ??= name
+      continue
+    }
     const topology = {exchanges: [exchange], bindings: await bindings.listBySource(client, vhost, name)}
     if (createLastingChooser(topology)(queue) === name) return {name, exists: true}
   }
-  throw createTakenError(queue)
+  if (unusedName === undefined) throw createTakenError(queue)
+  return {name: unusedName, exists: false}
 }
 
 /**

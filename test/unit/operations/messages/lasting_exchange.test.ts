@@ -45,6 +45,7 @@ describe.each(Object.entries(operations))('%s', (_, operate) => {
     ['exists', () => addLasting('jobs.rmqctl', 'jobs'), 'jobs.rmqctl'],
     ['was left unbound', () => addLasting('jobs.rmqctl'), 'jobs.rmqctl'],
     ['also leads to another queue', () => addLasting('jobs.rmqctl', 'jobs', 'spy'), fallback],
+    ['has become free since an earlier move', () => addLasting(fallback, 'jobs'), fallback],
     ['has another type', () => broker.addExchange('jobs.rmqctl', 'direct', {auto_delete: true}), fallback],
     ['would outlast the queue', () => broker.addExchange('jobs.rmqctl', 'fanout'), fallback],
   ])('names and keeps an exchange that leads only to the queue, if QUEUE.rmqctl %s', async (_, arrange, exchange) => {
