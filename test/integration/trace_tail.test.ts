@@ -118,6 +118,17 @@ describe('trace_tail', {timeout: 120_000}, () => {
     await rmqctl('trace_off')
   })
 
+  it('warns without --enable only if another run will turn tracing off', async () => {
+    await rmqctl('trace_on')
+    const alone = await rmqctl('trace_tail', '--dry-run')
+    await rmqctl('declare_queue', 'rmqctl-trace-off-other')
+    const concurrent = await rmqctl('trace_tail', '--dry-run')
+    await rmqctl('delete_queue', 'rmqctl-trace-off-other')
+    await rmqctl('trace_off')
+    expect(alone.stderr).not.toContain('another trace_tail')
+    expect(concurrent.stderr).toContain('another trace_tail will turn tracing off')
+  })
+
   it('names the queue for which it leaves tracing on', async () => {
     await rmqctl('declare_queue', 'rmqctl-trace-off-planted')
     const {stderr} = await rmqctl('trace_tail', '--enable', '--timeout', '5')

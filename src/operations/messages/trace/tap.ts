@@ -73,9 +73,13 @@ export const tapPrefix = 'rmqctl-trace-'
  */
 export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
   const isEnabled = (await listNamedVhosts(client, [vhost], ['tracing']))[0]?.tracing
-  // Any client can declare a queue with the name of a tap, so only `mayEnable` permits disabling tracing.
-  if (isEnabled)
-    return mayEnable && (await listAutoDisableTaps(client, vhost)).length > 0 ? autoDisableTapPrefix : tapPrefix
+  if (isEnabled) {
+    if ((await listAutoDisableTaps(client, vhost)).length === 0) return tapPrefix
+    // Any client can declare a queue with the name of a tap, so only `mayEnable` permits disabling tracing.
+    if (mayEnable) return autoDisableTapPrefix
+    client.warn('another trace_tail will turn tracing off when it ends: add --enable to keep it on for this command.')
+    return tapPrefix
+  }
   if (!mayEnable)
     throw new ToolError(
       `tracing is off in vhost '${vhost}': run trace_on first, or add --enable to turn it on while this command runs.`,
