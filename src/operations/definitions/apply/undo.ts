@@ -60,8 +60,8 @@ function pickIdentityFields(kind: Kind, item: JsonObject): JsonObject {
 }
 
 /**
- * Builds definitions that have `rabbitmq_version`, like a RabbitMQ export. `apply` therefore takes `${…}` in them literally,
- * and accepts a binding whose queue they do not list.
+ * Builds definitions that have `rabbitmq_version`, like a RabbitMQ export. `apply` therefore takes `${…}` in them
+ * literally, and skips a binding whose queue or exchange is missing, instead of failing.
  */
 export const toExport = (version: string, items: readonly DefinitionItem[]): JsonObject => ({
   rabbitmq_version: version,

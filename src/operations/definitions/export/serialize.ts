@@ -4,7 +4,7 @@ import {Float} from '../../../lib/float.js'
 import {isObject, type Json, type JsonObject, type JsonObjectWith, type JsonWith, stringify} from '../../../lib/json.js'
 import {escapeControlCharacters} from '../../../output/terminal.js'
 
-/** A string that contains `${env:NAME}` references and is serialised verbatim. In all other strings, `${` is escaped. */
+/** A string that contains `${env:NAME}` references and is serialised without escaping `${`. */
 export class InterpolatedString {
   constructor(readonly text: string) {}
 }
@@ -42,8 +42,8 @@ function toYaml(value: Json): string {
 }
 
 /**
- * Escapes `${` as `$${`, so that exported text is not taken for a `${env:NAME}` or `${file:PATH}` reference when the file
- * is loaded. JavaScript would read `$$` in a replacement string as one `$`.
+ * Escapes `${` as `$${`, so that exported text is not taken for a `${env:NAME}` or `${file:PATH}` reference when the
+ * file is loaded. The replacement is a function, because `replaceAll` would read `$$` in a string as one `$`.
  */
 export const escapeReferences = (text: string) => text.replaceAll('${', () => '$${')
 

@@ -24,8 +24,9 @@ export const categories = [
 export type Category = (typeof categories)[number]
 
 /**
- * Defines a type of broker object, such as queues: the fields that identify an object, its form in files and on the broker,
- * and the requests that change it. An `item` parameter is the JSON definition of one object, as `normalize` returns it.
+ * Defines a type of broker object, such as queues: the fields that identify an object, its form in files and on the
+ * broker, and the requests that change it. An `item` parameter is the JSON definition of one object, as `normalize`
+ * returns it. `includes`, `findFieldConflict` and `normalize` itself take the definition before normalisation.
  */
 export interface Kind {
   /** The singular name of the object type, as shown in a plan, such as `queue`. */
@@ -71,9 +72,15 @@ export interface Kind {
   listAll?: Kind['list']
   /** Fetches one object by its identity fields; `undefined` if it does not exist. */
   find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
-  /** Whether RabbitMQ creates the object itself. Files neither create nor change such objects. */
+  /**
+   * Whether the object is built in, such as `amq.topic`, or temporary, such as a shovel that deletes itself. Files do
+   * not create, change or prune such objects.
+   */
   isBuiltIn?: (item: JsonObject) => boolean
-  /** Whether the object is a temporary policy that an interrupted `apply` left behind. The next `apply` deletes it. */
+  /**
+   * Whether the object is a temporary policy that an interrupted `apply` left behind. An `apply` that compares such
+   * policies in its virtual host deletes it, even without `--prune`.
+   */
   isLeftover?: (item: JsonObject) => boolean
   /** Whether `--prune` keeps the object even though no file lists it. */
   isExemptFromPrune?: (item: JsonObject) => boolean
@@ -128,7 +135,7 @@ export async function listAcrossVhosts<T>(
 }
 
 /**
- * Fetches the broker's current versions of the given objects, one by one if there are few.
+ * Fetches the broker's current versions of the given objects, one by one if there are few and `kind` has `find`.
  *
  * @returns the normalised objects, possibly with other objects of their virtual hosts
  */
@@ -159,6 +166,6 @@ export const itemKeyOf = (kind: Kind, item: JsonObject): string =>
  */
 export const nameOf = (item: JsonObject): string => String(item.destination ?? item.name ?? item.user ?? item.vhost)
 
-/** Whether a field can be omitted from a file because its value is the default or empty. */
+/** Whether the value of a field is empty, or is the default in the object type's schema. */
 export const isDefaultValue = ({schema}: Kind, name: string, value: Json): boolean =>
   isEmptyValue(value) || isSameJson(value, (schema.properties as Record<string, {default?: Json}>)[name]?.default)

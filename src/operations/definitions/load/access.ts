@@ -46,8 +46,9 @@ export class Access {
    * Allows reading from the directories of `paths`, and from those of `--allow-dir`.
    *
    * @param paths the definitions files and directories on the command line
-   * @throws ToolError (65) if a path leaves the working directory through a symbolic link. In CI, an untrusted pull request
-   *   could replace a definitions file with a link to a secret.
+   * @throws ToolError (65) if a symbolic link leads a path in the working directory to a target that is hidden, or
+   *   outside both that directory and those of `--allow-dir`. In CI, an untrusted pull request could replace a
+   *   definitions file with a link to a secret.
    */
   constructor(paths: readonly string[], options: AccessOptions) {
     this.#options = options
@@ -69,8 +70,8 @@ export class Access {
   }
 
   /**
-   * Checks that a path is a regular file or a directory below one of `roots`, and is not hidden. Returns the problem, as a
-   * phrase such as `is not a regular file`, or `undefined`.
+   * Checks that a path is below one of `roots`, and is neither hidden nor a special file. It need not exist. Returns
+   * the problem, as a phrase such as `is not a regular file`, or `undefined`.
    */
   checkPath(path: string, roots = this.#roots): string | undefined {
     const realPath = toRealPath(path)
@@ -148,8 +149,8 @@ const isBelow = (root: string, path: string) =>
   !isAbsolute(relative(root, path)) && relative(root, path).split(sep)[0] !== '..'
 
 /**
- * Whether a path is below `root` and has no hidden part. A name that starts with two dots is not hidden, because
- * Kubernetes mounts the files of a ConfigMap or a Secret as links into a directory such as `..2026_01_01`.
+ * Whether a path is below `root` and has no hidden part after `root`. A name that starts with two dots is not hidden,
+ * because Kubernetes mounts the files of a ConfigMap or a Secret as links into a directory such as `..2026_01_01`.
  */
 const isVisibleBelow = (root: string, path: string) =>
   isBelow(root, path) && !/(?:^|[\\/])\.(?!\.)/.test(relative(root, path))

@@ -190,7 +190,10 @@ export class DesiredStateBuilder {
     if (fields.length > 0) this.#desired.overrides.push({file: desiredItem.file, target: desiredItem, fields})
   }
 
-  /** Checks that no object belongs or connects to a virtual host other than `onlyVhost`. */
+  /**
+   * If `onlyVhost` is set, checks that every object belongs to it, and that none connects to another virtual host of
+   * this cluster.
+   */
   async #checkConfinement(): Promise<void> {
     const {onlyVhost, isValidationOnly = false, filter = new ItemFilter()} = this.#options
     if (onlyVhost === undefined) return

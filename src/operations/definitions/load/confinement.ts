@@ -10,7 +10,8 @@ export const vhostOf = (kind: Kind, item: JsonObject) =>
 
 /**
  * Lists the objects in definitions files that `--vhost` forbids, each with an error message. An object is forbidden if
- * it does not belong to `vhost`, or has a URI that leads outside `vhost`, as a shovel may.
+ * it does not belong to `vhost`, or is a shovel or federation upstream with an invalid URI or a local URI of another
+ * virtual host.
  *
  * @param mayBeUnresolved selects the objects that will not be applied. Their URIs are not checked if they still have
  *   unresolved `${…}` references.

@@ -58,7 +58,10 @@ export interface DesiredState {
   absent: Map<string, DesiredItem>
   /** The changes made by `--override` files. */
   overrides: Override[]
-  /** The objects in the definitions files that RabbitMQ creates itself, such as `amq.topic`. `apply` ignores them. */
+  /**
+   * The objects in the definitions files that are built in, such as `amq.topic`, or temporary, such as a shovel that
+   * deletes itself. `apply` ignores them.
+   */
   builtIn: DesiredItem[]
   /** Warnings, such as an unresolved reference when the files are only being validated. */
   notes: string[]

@@ -30,8 +30,8 @@ const fileError = (file: string, message: string, position?: string) =>
 /**
  * Reads and parses JSON and YAML files, directories of such files (recursively) and standard input (`-`).
  *
- * @throws ToolError (65) if a file is unreadable, empty, malformed or forbidden. The message does not quote the file,
- *   which may contain secrets.
+ * @throws ToolError (65) if a file is unreadable, empty, malformed or forbidden. The message quotes no values from the
+ *   file, which may contain secrets.
  */
 export async function readDocuments(io: Io, paths: readonly string[], access: Access): Promise<DefinitionsDocument[]> {
   io.hasUntrustedInput = true

@@ -92,8 +92,9 @@ export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence'
   isInternalItem(item) || (presence === 'present' && kind.isLeftover?.(item) === true)
 
 /**
- * Returns an error message if an object of a definitions file has a missing field, conflicting fields or a name reserved
- * for rmqctl, and otherwise `undefined`. Call it after `--override` files have been merged into the object.
+ * Returns an error message if an object of a definitions file has a missing field, conflicting fields or a name
+ * reserved for rmqctl, and otherwise `undefined`. An export may have reserved names. Call it after `--override` files
+ * have been merged into the object.
  */
 export function findItemProblem(desiredItem: DesiredItem, presence: Entry['presence']): string | undefined {
   const {kind, raw, isExported} = desiredItem

@@ -47,8 +47,8 @@ export class SettingsReader {
   /** The settings of the previous document, which also apply to the following documents of its file. */
   #previous: {file: string; settings: FileSettings} = {file: '', settings: {}}
   /**
-   * The `rmqctl.vhost` and `rmqctl.owns` that `--override` files inherit, if all other files agree on them. Only files with
-   * objects that omit their virtual host are considered.
+   * The `rmqctl.vhost` and `rmqctl.owns` that `--override` files inherit, if the base files agree on them. Only
+   * documents with objects that omit their virtual host are considered.
    */
   #commonSettings: FileSettings | undefined
   /** Maps each resolved value of `rmqctl.vhost` to its display form, which may be a `${env:…}` reference. */

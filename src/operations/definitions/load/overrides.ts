@@ -11,7 +11,10 @@ export interface Override {
   /** The override file. */
   file: string
   target: DefinitionItem
-  /** The changed fields, such as `definition.max-length`, or `absent` if the file marks the object as absent. */
+  /**
+   * The changed fields, such as `definition.max-length`. The only entry is `absent` if the file marks the object as
+   * absent, or `no longer absent` if it reverses that.
+   */
   fields: string[]
 }
 

@@ -100,7 +100,7 @@ const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_k
 
 /**
  * Registers the secrets of a definitions document with two redactors:
- * - `io.requestRedactor`, for the broker's errors, gets the values of all `${…}` references and of fields such as
+ * - `io.requestRedactor`, for the broker's errors, gets the values of all `references` and of fields such as
  *   `password`.
  * - `io.redactor`, for all output, gets only the `${env:…}` values that rmqctl's messages may quote, such as names. If
  *   it got passwords too, a file could hide a warning by using the warning's text as a password.

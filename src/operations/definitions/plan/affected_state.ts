@@ -24,7 +24,7 @@ import {loadPlanState, removesObject} from './risks.js'
  * - If only policies change and there are more than 20 queues, it tries to count only the affected queues; see
  *   `loadWithFewCounts`.
  *
- * @returns `undefined` if the changes cannot make the virtual host lose messages
+ * @returns `undefined` if `removesObject` holds for no change, and no changed policy matches a queue or an exchange
  */
 export async function loadAffectedState(
   client: HttpClient,
@@ -48,7 +48,10 @@ export async function loadAffectedState(
   return state ?? loadPlanState(client, vhost, changes)
 }
 
-/** Returns the names of the objects that any of the policies matches, or all names if a pattern cannot be evaluated. */
+/**
+ * Returns the names of the objects that match any policy's pattern, regardless of `apply-to`. Returns all names if a
+ * pattern cannot be evaluated.
+ */
 export function selectMatching(policies: readonly JsonObject[], objects: readonly {name: string}[]): string[] {
   const names = objects.map(({name}) => name)
   try {

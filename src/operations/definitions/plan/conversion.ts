@@ -30,7 +30,7 @@ import {toResourceRef} from './live_state.js'
 
 export interface ConversionOptions {
   vhosts: readonly string[]
-  /** The names of the queues to convert; empty for all queues. */
+  /** The queues that the command line names, if any. `selection` decides which queues are converted. */
   names: readonly string[]
   selection: RunSelection
   /** Whether to convert a queue even if that breaks its clients. */
@@ -47,11 +47,11 @@ export interface QuorumConversion {
 
 /**
  * Builds definitions that turn classic queues into quorum queues, and any extra policies needed to preserve the queues'
- * settings. They also set the virtual host's default queue type to `quorum`, unless a queue that stays classic relies on the
- * old default.
+ * settings. They also set the virtual host's default queue type to `quorum`, if all its convertible queues are
+ * converted and the broker can change the default.
  *
- * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if the clients of a named queue, or of
- *   every selected queue, are incompatible with quorum queues
+ * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if the clients of a named queue,
+ *   or of every selected queue, are incompatible with quorum queues
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
   const [{rabbitmq_version: version}, liveVhosts, journals] = await Promise.all([
@@ -195,7 +195,8 @@ function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names
 
 /**
  * Returns why a queue cannot be a quorum queue, as a phrase that completes "it is …", or `undefined` if it can. A
- * client that declares such a queue gets a classic queue, regardless of the default queue type.
+ * client that declares an exclusive, auto-delete or non-durable queue gets a classic queue, regardless of the default
+ * queue type.
  */
 export function findConversionBlocker({name, durable, auto_delete, exclusive}: JsonObject): string | undefined {
   if (exclusive === true) return 'exclusive'

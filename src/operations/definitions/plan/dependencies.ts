@@ -11,7 +11,7 @@ import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import {describeItem} from '../load/naming.js'
 import type {LiveState} from './live_state.js'
 
-/** Whether an object is in the files, or on the broker and not marked as absent. */
+/** Whether an object is a built-in exchange, is defined in the files, or is on the broker and not marked as absent. */
 function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: LiveState): boolean {
   // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its client.
   if (kind === exchange && exchange.isBuiltIn?.(item)) return true
@@ -58,8 +58,9 @@ export async function createMissingDependencyError(
 }
 
 /**
- * Returns a warning for each object that the definitions files refer to but do not define, such as a misspelt dead-letter
- * exchange, which would silently drop dead letters. Object types that the files do not list at all are not checked.
+ * Returns up to 20 warnings, one for each object that the definitions files refer to but do not define, such as a
+ * misspelt dead-letter exchange, which would silently drop dead letters. Only the collections in `desired.scopes`, such
+ * as the exchanges of one virtual host, are checked.
  */
 export function describeMissingDependencies(desired: DesiredState): Promise<string[]> {
   const isExpected = ({kind, item}: DefinitionItem) =>

@@ -87,7 +87,7 @@ export interface AnalysisOptions {
 }
 
 /**
- * Reads each affected virtual host once, and finds the side effects of the changes, the reasons why any cannot be applied,
+ * Reads the affected virtual hosts, and finds the side effects of the changes, the reasons why any cannot be applied,
  * and the risks of message loss.
  */
 export async function analyseChanges(
@@ -382,8 +382,9 @@ function findUnwritableBinding({action, effects: {bindings = []}}: Change): stri
 }
 
 /**
- * Sets `blocker`, the reason to refuse a change, on changes that involve a classic queue whose node is down. Before RabbitMQ
- * 3.13, the broker can neither delete such a queue nor list its bindings.
+ * Sets `blocker`, the reason to refuse a change, if the node of a classic queue is down before RabbitMQ 3.13. Such a
+ * broker can neither delete the queue nor list its bindings. This blocks changes to the queue and its bindings, and the
+ * deletion or replacement of any exchange in the virtual host.
  */
 async function withOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]) {
   const isAffected = ({kind, action, effects}: Change) =>

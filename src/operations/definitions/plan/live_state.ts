@@ -133,7 +133,8 @@ function listLoaded(kind: Kind, states: readonly VhostState[]): JsonObject[] | u
 }
 
 /**
- * Fetches all objects except built-in ones, exclusive queues and rmqctl's internal objects.
+ * Fetches the virtual hosts and the objects of `selectedKinds`, except built-in ones, exclusive queues and rmqctl's
+ * internal objects. Selecting bindings also selects queues and exchanges.
  *
  * @param onlyVhost the only virtual host to read; default: all
  */

@@ -31,8 +31,8 @@ interface MissingReplicas<T> {
 
 /**
  * Finds the quorum queues that have no running replica. The API reveals this state only to a request with
- * `enable_queue_totals`. Sends one such request per queue, or per virtual host if there are many queues. A queue whose
- * request fails is not reported.
+ * `enable_queue_totals`. Sends one such request per queue, or per virtual host if there are many queues, and repeats it
+ * briefly in case a replica is starting. A queue whose request fails is not reported.
  */
 export async function findMissingReplicas<T extends DefinitionItem>(
   client: HttpClient,
