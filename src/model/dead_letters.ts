@@ -10,8 +10,8 @@ export interface DeadLetterRoute {
   /** The queues that possibly or certainly get dead letters. */
   queues: string[]
   /**
-   * For dead letters that are otherwise unroutable, the queues that they could reach through the extra routing keys of a
-   * `CC` header. Empty if a dead-letter routing key is set, because the broker then removes that header.
+   * If `arrival` is `never`, the queues that dead letters could still reach through the extra routing keys of a `CC`
+   * header. Empty if a dead-letter routing key is set, because the broker then removes that header.
    */
   ccQueues: string[]
   /** Whether dead letters without a `CC` header reach any queue. */
@@ -25,8 +25,9 @@ export interface DeadLetterRoute {
 }
 
 /**
- * Finds the queues that a queue's dead letters reach. Without a dead-letter routing key, messages keep their original keys.
- * Those are assumed to be the queue's binding keys and, for the default exchange, its name.
+ * Finds the queues that a queue's dead letters reach. Without a dead-letter routing key, messages keep their original
+ * keys. Those are assumed to be the queue's binding keys and its name, which is the key of a message that arrived
+ * through the default exchange.
  *
  * @param exists whether a queue exists, which matters for the default exchange
  * @returns `undefined` if the queue has no dead-letter exchange

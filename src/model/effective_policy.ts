@@ -62,7 +62,8 @@ const maxUnknownPolicies = 5
  * several if policies of equal priority match, in which case the broker's choice is undefined, or if a pattern cannot be
  * evaluated.
  *
- * @throws ToolError (65) if more than five patterns cannot be evaluated
+ * @throws ToolError (65) if more than five policies, or more than five operator policies, might apply but have a
+ *   pattern that cannot be evaluated
  */
 export function resolvePossiblePolicies(target: PolicyTarget, rules: PolicyRules): EffectivePolicy[] {
   const listCandidates = (policies: readonly NamedPolicy[]) => {
@@ -90,7 +91,8 @@ const unknownPatternError = ({name, vhost}: NamedPolicy) =>
   )
 
 /**
- * Lists the matching policies by descending priority, then by name. Only the first one is in effect.
+ * Lists the matching policies by descending priority, then by name. The broker applies only one: the first, or another
+ * of equal priority.
  *
  * @throws ToolError (65) if a pattern cannot be evaluated
  */

@@ -23,8 +23,8 @@ export const lastingSuffix = '.rmqctl'
 const maxNameBytes = 255
 
 /**
- * How many characters of a queue's name go into the name of its delivery exchange, if `QUEUE.rmqctl` cannot be used and a
- * hash is added. Even at four bytes per character, the whole name stays within AMQP's 255 bytes.
+ * How many characters of a queue's name go into the fallback exchange name `QUEUE.HASH.rmqctl`. Even at four bytes per
+ * character, the whole name stays within AMQP's 255 bytes.
  */
 const maxPrefixLength = 50
 
@@ -39,7 +39,8 @@ export interface ExchangeTopology {
 /**
  * Lists the possible names of the exchange through which rmqctl delivers messages to `queue`, best first:
  * `QUEUE.rmqctl`, unless the broker would reject that name, and `QUEUE.HASH.rmqctl`, which shortens a long queue name.
- * Both start like the queue's name, so that a permission for that prefix covers them.
+ * Both start like the queue's name, so that a permission for that prefix covers them. The reserved prefix `amq.`
+ * becomes `amq-`.
  */
 export function listLastingNames(queue: string): [string, ...string[]] {
   const preferred = `${queue}${lastingSuffix}`

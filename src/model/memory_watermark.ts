@@ -15,9 +15,9 @@ interface MemorySettings {
 const pageBytes = 4096
 
 /**
- * Returns a node's configured memory high watermark, or `undefined` if it does not yield the memory limit that the node
- * reports. The two can disagree because `set_vm_memory_high_watermark` changes the limit, but not the configuration in the
- * application environment (3.13.7 to 4.3.6).
+ * Returns a node's configured memory high watermark, or `undefined` if it cannot be shown to yield the memory limit
+ * that the node reports. The two can disagree because `set_vm_memory_high_watermark` changes the limit, but not the
+ * configuration in the application environment (3.13.7 to 4.3.6).
  *
  * @param limitBytes `mem_limit` of `GET /api/nodes/{name}`
  * @param localBytes the memory of this machine, on which the node may run

@@ -32,7 +32,8 @@ export const findBrokerContainer = ({spec}: Pod) => spec.containers.find(({name}
 
 /**
  * Returns the name of the node on a pod: its variable RABBITMQ_NODENAME, or Bitnami's RABBITMQ_NODE_NAME. If the pod's
- * specification does not determine either, the result is RabbitMQ's default, `rabbit@POD`.
+ * specification does not determine either, or the name's host is not this pod, the result is RabbitMQ's default,
+ * `rabbit@POD`.
  *
  * @see https://kubernetes.io/docs/tasks/inject-data-application/define-interdependent-environment-variables/
  */

@@ -21,7 +21,7 @@ export const countPolls = ({message_stats: stats = {}}: Pollable): number =>
 /**
  * Returns the open channels that may poll a queue with `basic.get`. Such workers are not consumers. With the default
  * `rates_mode`, the broker reports that a queue is polled and that a channel polls, but not which channel polls which
- * queue, so the result is every polling channel of the virtual host.
+ * queue, so the result for a polled queue is every polling channel of its virtual host.
  *
  * @see https://www.rabbitmq.com/docs/consumers#polling
  */

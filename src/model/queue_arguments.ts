@@ -14,7 +14,7 @@ const classicAndQuorumArguments = [
   ...['x-dead-letter-exchange', 'x-dead-letter-routing-key'],
 ]
 
-/** For each queue type, the arguments of other types, which every RabbitMQ version rejects. */
+/** For each queue type, the arguments of other types that rmqctl refuses, whatever the RabbitMQ version. */
 export const unsupportedArguments: Partial<Record<string, readonly string[]>> = {
   classic: [...quorumArguments, ...streamArguments],
   quorum: [...classicArguments, ...streamArguments],
@@ -39,7 +39,8 @@ const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * Lists the arguments of a queue that a RabbitMQ version would reject if the queue were redeclared. Empty before 4.3.
+ * Lists the arguments of a queue that RabbitMQ has rejected in a declaration only since 4.3. Empty if `version` is
+ * older.
  */
 export function listRejectedArguments(type: string, args: JsonObject, version: string): string[] {
   if (!supports(version, 'strictQueueArguments')) return []

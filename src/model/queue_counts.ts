@@ -25,7 +25,10 @@ const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority
 export const isAvailable = (queue: Availability): boolean =>
   !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)
 
-/** Returns how many more members of a quorum queue or stream may stop. It is negative if the majority is lost. */
+/**
+ * Returns how many more members of a quorum queue or stream can stop without losing the majority. The result is
+ * negative if the majority is already lost.
+ */
 export const countSpareMembers = (members: readonly string[], online: readonly string[]): number =>
   online.length - Math.floor(members.length / 2) - 1
 

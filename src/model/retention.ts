@@ -4,12 +4,13 @@ import {supports} from './capabilities.js'
 import type {EffectivePolicy} from './effective_policy.js'
 import type {Queue} from './queue.js'
 
-/** The limits that apply to messages waiting in a queue. */
+/** The limits that apply to messages waiting in a classic or quorum queue. */
 export const backlogLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
 
 /**
- * The settings that make a queue drop messages. If both a policy and an argument set one, the stricter applies, except
- * to a stream, whose policy takes precedence.
+ * The settings that make a queue drop messages. If both a policy and an argument set one, the stricter usually applies.
+ * The policy takes precedence for a stream, and for the `expires` of a quorum queue on versions without the capability
+ * `lowerQuorumExpiry`.
  */
 export const retentionLimits = [...backlogLimits, 'delivery-limit', 'max-age'] as const
 
@@ -88,13 +89,16 @@ export class Retention {
     return !this.dropsOldest && Number.isFinite(Math.min(this.limit('max-length'), this.limit('max-length-bytes')))
   }
 
-  /** Whether the queue limits the number, the size or the age of its messages. */
+  /** Whether the queue limits the number, the size or the age of its messages, or has `expires`. */
   get hasBacklogLimit(): boolean {
     this.#hasBacklogLimit ??= [...lengthLimits, ...timeLimits].some((name) => Number.isFinite(this.limit(name)))
     return this.#hasBacklogLimit
   }
 
-  /** Whether a limit may make the queue drop or dead-letter messages that no consumer has received. */
+  /**
+   * Whether a limit may make the queue drop or dead-letter messages that no consumer has received. A stream's `max-age`
+   * is not considered.
+   */
   get mayDiscard(): boolean {
     this.#mayDiscard ??= this.deadLettersRejections || this.listDroppingLimits().length > 0
     return this.#mayDiscard
@@ -129,7 +133,7 @@ export class Retention {
   }
 
   /**
-   * Lists the limits that make this queue drop unconsumed messages.
+   * Lists those of `backlogLimits` that make this queue drop or dead-letter unconsumed messages.
    *
    * @param baseline the settings of another queue; if given, a limit is listed only if it is stricter here than in
    *   `baseline`

@@ -84,7 +84,9 @@ const bindingKeys = new WeakMap<JsonObject, string>()
 const toBindingKey = (binding: JsonObject) =>
   getOrCompute(bindingKeys, binding, () => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null)))
 
-/** The most bindings of an exchange that are compared one by one. With more, searching a trie is cheaper. */
+/**
+ * The most bindings of a direct or topic exchange that are compared one by one. With more, searching a trie is cheaper.
+ */
 const maxUnindexedBindings = 4
 
 /**
@@ -175,7 +177,10 @@ export class Routing {
     })
   }
 
-  /** Returns the names of the queues that messages published to an exchange possibly or certainly reach. */
+  /**
+   * Returns the names of the queues that messages published to an exchange possibly or certainly reach. Empty for the
+   * default exchange if `messages` has no routing key.
+   */
   findReachableQueues(exchange: string, messages: Messages = {}): ReadonlySet<string> {
     const hops = this.#follow(exchange, messages)
     return getOrCompute(this.#queuesByHops, hops, () => {
@@ -255,9 +260,9 @@ export class Routing {
   }
 
   /**
-   * Infers from a queue's bindings which routing keys its messages may have. Returns one key or pattern per binding,
-   * ignoring the default exchange and rmqctl's own `QUEUE.rmqctl` exchanges. The result may be too broad, because it
-   * does not consider the filtering by exchange-to-exchange bindings upstream.
+   * Infers from a queue's bindings which routing keys its messages may have. Returns one key, pattern or `{}` (any key)
+   * per binding, ignoring the default exchange and rmqctl's own `QUEUE.rmqctl` exchanges. The result may be too broad,
+   * because it does not consider the filtering by exchange-to-exchange bindings upstream.
    */
   listBoundMessages(queue: string): Messages[] {
     if (this.#loadedExchanges) throw new NotLoaded(`not loaded: the bindings of queue '${queue}'`)

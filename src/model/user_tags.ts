@@ -1,6 +1,10 @@
 import {findMisspelled} from '../lib/spelling.js'
 
-/** The tags that RabbitMQ interprets. It stores any other without complaint. @see https://www.rabbitmq.com/docs/management#permissions */
+/**
+ * The tags that RabbitMQ interprets. It stores any other without complaint.
+ *
+ * @see https://www.rabbitmq.com/docs/management#permissions
+ */
 export const userTags = ['administrator', 'monitoring', 'policymaker', 'management', 'impersonator', 'protected']
 
 const guessedTags = new Map([

@@ -50,7 +50,8 @@ export interface VhostFacts {
    */
   activity?: ReadonlyMap<string, 'idle' | 'active' | 'unreadable' | 'unchecked'>
   /**
-   * The runtime parameters that define federation upstreams and upstream sets; `'unknown'` if they could not be read.
+   * The runtime parameters of the virtual host, which include its federation upstreams and upstream sets. May be left
+   * empty if no policy federates; `'unknown'` if they could not be read.
    */
   upstreams?: readonly JsonObject[] | 'unknown' | undefined
 }
@@ -65,7 +66,7 @@ interface VhostChanges extends Partial<Pick<Topology, 'exchanges' | 'bindings'>>
 
 /**
  * An immutable picture of a virtual host, or of a part of it: as it was loaded, or as it would be after changes. Asking
- * for something that was not loaded throws NotLoaded.
+ * for a queue, a route or a consumer count that was not loaded throws NotLoaded.
  */
 export class VhostState {
   readonly #retentions = new Map<string, Retention[]>()
@@ -143,7 +144,7 @@ export class VhostState {
    * Returns the limits and dead-letter settings of a queue, once for each policy that may apply to it. There are several if
    * priorities are equal or rmqctl cannot evaluate a pattern.
    *
-   * @throws ToolError (65) if more than five policy patterns cannot be evaluated
+   * @throws ToolError (65) if too many policy patterns cannot be evaluated; see `resolvePossiblePolicies`
    */
   possibleRetentions(name: string): Retention[] {
     return getOrCompute(this.#retentions, name, () => {

@@ -52,7 +52,7 @@ export const createUserStore = (client: HttpClient, name: string): ChecksumStore
 /**
  * Creates a `ChecksumStore` that keeps checksums in the pattern of a policy that matches no queue
  * (`/api/policies/{vhost}`). Only users who can set policies in `vhost` can then forge an operation's stored progress
- * (journal). Use it for operations that change no other virtual host.
+ * (journal). Use it for operations that change no other virtual host and need no administrator.
  */
 export const createPolicyStore = (client: HttpClient, vhost: string, name: string): ChecksumStore => ({
   async read() {

@@ -57,8 +57,8 @@ const mayForward = (state: VhostState, name: string) => state.possibleRetentions
 
 /**
  * Deducts the queues in `targets` from `budget.queues`, which limits how many queues a search along dead-letter routes
- * may examine. Only queues that may dead-letter in turn are counted. Call it before examining them, so that an
- * oversized search ends early.
+ * may examine. Only queues that may drop or dead-letter messages in turn are counted. Call it before examining them, so
+ * that an oversized search ends early.
  */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
   budget.queues -= targets.filter(
@@ -147,7 +147,7 @@ export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
 })
 
 /**
- * Whether one more message fits under the length limits of the queue `name`.
+ * Whether one more message of average size is known to fit under the length limits of the queue `name`.
  *
  * @param state the state from which the limits are read
  * @param counted the state from which the queue's length is read. Pass it to test the current length against the limits

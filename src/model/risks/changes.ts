@@ -57,7 +57,8 @@ export function findChangeRisks(before: VhostState, after: VhostState, name: str
 }
 
 /**
- * Whether a change lowers a queue's length limit below its last known backlog, so that it dead-letters its oldest messages.
+ * Whether a change lowers a queue's length limit below its last known backlog, so that the queue dead-letters its
+ * oldest messages. False if the queue is replaced or deleted.
  */
 export function deadLettersExcess(before: VhostState, after: VhostState, name: string): boolean {
   const messages = before.lastCount(name)
@@ -242,8 +243,8 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
 
 /**
  * Finds the ways in which the queue `name` may lose dead letters because a full dead-letter queue rejects them. Returns
- * one hazard for each dead-letter queue that did not reject publishes before the change, or rejects them sooner after
- * it.
+ * one hazard for each dead-letter queue that stays on the route and, with the change, starts to reject publishes or
+ * rejects them sooner.
  */
 function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
   if (to.deadLettersAtLeastOnce || !after.hasRejectingQueues) return []

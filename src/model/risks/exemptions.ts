@@ -5,7 +5,7 @@ import {describeRisk, type Risk} from './risk.js'
  *
  * - `move`: messages are moved, restored or shovelled to a queue.
  * - `requeue`: dead letters return to their queues.
- * - `hold`: messages wait in a temporary queue while their own queue is replaced.
+ * - `hold`: messages wait in a temporary queue during a replacement or a move.
  * - `update`: a plan changes the policies or the routes of a queue.
  * - `replace`: a plan deletes a queue and declares it again, with new settings that the user sees in the plan.
  * - `convert`: a plan changes the type of a queue, and its settings change as a side effect.
@@ -19,10 +19,7 @@ interface Circumstances {
   isEmpty?: boolean
   /** Whether the queue's `message-ttl` comes from a policy that the plan creates or updates. */
   isTtlExplicit?: boolean
-  /**
-   * The `message-ttl` of a queue that is being replaced, for comparison with that of the temporary queue that holds its
-   * messages.
-   */
+  /** For messages that wait in a temporary queue, the `message-ttl` of the queue that they came from. */
   previousTtlMs?: number
 }
 
@@ -54,7 +51,8 @@ const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-
 
 /**
  * Waives `--allow-data-loss` for the `message-ttl` of the temporary queue in which messages wait, usually for minutes,
- * while their own queue is replaced. The TTL must be at least an hour, and no shorter than that of their own queue.
+ * during a replacement or a move. The TTL must be at least an hour, and no shorter than that of the queue they came
+ * from.
  */
 const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
   cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)

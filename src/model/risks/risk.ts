@@ -33,8 +33,8 @@ const lengthRemedy = 'raise the limit, or let consumers shorten the queue'
 const routeRemedy = 'keep the route until the queue is empty and idle'
 
 /**
- * The advice that is printed for avoiding each cause of message loss. The cause `replacement` has none here, because each
- * such risk sets `Risk.remedy`.
+ * The advice that is printed for avoiding each cause of message loss. The cause `replacement` has no generic advice;
+ * some such risks set `Risk.remedy`.
  */
 export const riskRemedies: Record<RiskCause, string | undefined> = {
   deletion: 'empty it with move_messages or purge_queue',
@@ -104,8 +104,9 @@ export interface Risk extends RiskObject {
    */
   isDeadLettered?: boolean
   /**
-   * The queues that may exceed a length limit, and drop older messages, because they receive messages through a dead-letter
-   * or alternate exchange.
+   * The queues that may exceed a length limit, and drop older messages, because they receive messages through a
+   * dead-letter or alternate exchange. For the cause `requeue`, the list also has the queues that may reject the dead
+   * letters.
    */
   displaced?: readonly string[]
   /** For a risk that a length limit causes, whether the queue with that limit still has room for another message. */

@@ -153,10 +153,11 @@ function findPolicy(state: VhostState, exchange: string) {
 }
 
 /**
- * Finds the risk of stopping federation links of an exchange. Unless `resource-cleanup-mode` is `never`, a link deletes
- * its queue on the upstream, with its messages (rabbit_federation_exchange_link.erl).
+ * Finds the risk of message loss from stopping federation links of an exchange. Unless `resource-cleanup-mode` is
+ * `never`, a link deletes its queue on the upstream, with its messages (rabbit_federation_exchange_link.erl).
  *
- * @param isStopped selects the links by the name of their upstream, which is `undefined` if the user cannot see it
+ * @param isStopped whether the link to the named upstream stops. It is called without a name if the upstreams are
+ *   unknown.
  */
 export function findLinkRisks(state: VhostState, name: string, isStopped: (upstream?: string) => boolean): Risk[] {
   const definition = findPolicy(state, name)?.definition ?? {}

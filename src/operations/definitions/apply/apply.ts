@@ -26,9 +26,10 @@ export async function applyChanges(execution: Execution): Promise<void> {
 type Stage = () => Promise<void>
 
 /**
- * Splits a plan into sequential stages: creations and updates by object type in dependency order, then deletions in reverse
- * order, and last any change to the user that rmqctl is logged in as. Old policies are deleted as soon as the new ones
- * exist.
+ * Splits a plan into sequential stages: creations and updates by object type in dependency order, then deletions in
+ * reverse order, and last any change to the user that rmqctl is logged in as. Old policies are deleted as soon as the
+ * new ones exist. Virtual host limits are raised or removed early, and new dead-letter and alternate routes are created
+ * before the policies.
  */
 function buildStages(execution: Execution): Stage[] {
   const {changes, username} = execution

@@ -4,7 +4,11 @@ import {toRiskKey} from '../../../model/risks/risk.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
 
-/** Parses the output of `diff --formatter json`. @throws ToolError (65) if the text is not a plan */
+/**
+ * Parses the output of `diff --formatter json`.
+ *
+ * @throws ToolError (65) if the text is not a plan
+ */
 export async function parseReviewedPlan(json: string): Promise<JsonObject> {
   try {
     const reviewed = (await parseUserJson(json)) as JsonObject
@@ -18,10 +22,11 @@ export async function parseReviewedPlan(json: string): Promise<JsonObject> {
 }
 
 /**
- * Checks that a plan matches one that was reviewed earlier. Message counts may have changed since then.
+ * Checks that a plan matches one that was reviewed earlier. Counts, such as of messages and consumers, may have changed
+ * since then, and risks may have disappeared.
  *
  * @param expected the result of `parseReviewedPlan`
- * @throws ToolError (2) if the plans differ
+ * @throws ToolError (2) if the plans differ otherwise
  */
 export function assertExpectedPlan(expected: JsonObject, {cluster, plan}: Comparison): void {
   const actual = toPlanJson({cluster, plan, missingFlags: []})

@@ -20,7 +20,8 @@ import type {Execution} from './revalidate.js'
 
 /**
  * Compares the definitions with the broker again after they were applied. Marks a change as failed if its object still
- * differs, or if its queue has other effective settings than the plan predicted. Does nothing if the broker cannot be read.
+ * differs, or if its queue has other effective settings than the plan predicted. It also checks the replicas of new
+ * quorum queues. A check is skipped if the broker cannot be read.
  */
 export async function verifyChanges(execution: Execution, {replan}: Comparison): Promise<void> {
   const {changes, outcomes, username} = execution
@@ -87,7 +88,10 @@ function findUnexpectedSettings({queue, rules}: QueueState, expected: readonly E
 const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
   password === undefined ? client : client.withCredentials({username: String(name), password: String(password)})
 
-/** Replaces passwords and other secrets in the recorded error messages of failed changes with `****`. */
+/**
+ * Replaces passwords and other secrets in the recorded error messages of failed changes with `****`. Entries of
+ * `secrets` shorter than four characters are ignored.
+ */
 export function redactErrors({io, changes, outcomes}: Execution, secrets: ReadonlySet<string>): void {
   const redactor = io.requestRedactor
   const redactableSecrets = [...secrets].filter(({length}) => length > 3)

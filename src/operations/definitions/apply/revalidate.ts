@@ -57,9 +57,9 @@ export async function revalidate(execution: Execution, changes: readonly Change[
 }
 
 /**
- * Fetches objects again immediately before they are changed. A change is marked as failed if its object was modified since
- * the plan was made, or if it deletes a virtual host that has gained objects. A change that someone else has already applied
- * is marked as done.
+ * Fetches objects again immediately before they are changed. A change is marked as failed if its object was modified
+ * since the plan was made, or if it deletes a virtual host that has gained objects. A change that someone else has
+ * already applied is marked as done. Creations of queues, exchanges and bindings are not checked.
  */
 export const checkObjects: Check = async ({client, outcomes}, changes) => {
   for (const [kind, group] of groupBy(changes.filter(mayOverwrite), (change) => change.kind)) {
@@ -91,9 +91,10 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 }
 
 /**
- * Checks the pending changes of a plan for message loss against fresh broker state, just before `changes` are applied. If
- * `--allow-data-loss` does not cover a loss, the change to the queue or exchange at risk is marked as failed. If there is
- * no such change, as when a policy causes the loss, all `changes` in that virtual host are marked as failed.
+ * Checks the pending changes of a plan for message loss against fresh broker state, just before `changes` are applied.
+ * If `--allow-data-loss` does not cover a loss, the change to the queue or exchange at risk is marked as failed. If
+ * there is no such change, as when a policy causes the loss, all policy changes, deletions and replacements among
+ * `changes` in that virtual host are marked as failed.
  */
 export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
@@ -174,7 +175,10 @@ function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks:
   }
 }
 
-/** Whether a change affects a queue or a virtual host and was shown to the user, in the plan, as losing no messages. */
+/**
+ * Whether the object of a change is a queue or a virtual host, and the change was shown to the user, in the plan, as
+ * losing no messages.
+ */
 const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
 /**
@@ -199,7 +203,8 @@ export interface CheckedChanges {
  * client first checks again for concurrent modification and message loss.
  *
  * The client throws AlreadyApplied if someone else has made the changes. It throws ChangeWithheld if a change fails a
- * check, or if the command was interrupted before a change that could lose messages.
+ * check, or if the command was interrupted before a change to a policy, or the removal of a queue, an exchange, a
+ * binding or a virtual host.
  */
 export function guardChanges(execution: Execution, checked: CheckedChanges): (...changes: Change[]) => HttpClient {
   const repeatedChecks = new RepeatedChecks(execution, checked)
@@ -272,9 +277,11 @@ class RepeatedChecks {
 /**
  * Checks that a write for `changes` should still be sent.
  *
- * @param hasWritten whether rmqctl has already sent a write for these changes
+ * @param hasWritten whether the client has already sent another write for these changes. Earlier attempts of this write
+ *   do not count.
  * @throws AlreadyApplied if all the changes are marked as done, and `hasWritten` is false
- * @throws ChangeWithheld if a change has failed, or if the command was interrupted and a change could lose messages
+ * @throws ChangeWithheld if a change has failed, or if the command was interrupted and a change concerns a policy or
+ *   removes a queue, an exchange, a binding or a virtual host
  */
 function assertPending({outcomes, signal}: Execution, changes: readonly Change[], hasWritten: boolean): void {
   if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()

@@ -23,8 +23,9 @@ import {applyReplacements} from './replacements.js'
 import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
 
 /**
- * The bounds on the number of objects in one definitions import. There is a minimum because even a small import takes
- * seconds on a large broker, and a maximum because brokers limit the size of a request body.
+ * The bounds on the chunk size, in objects, into which changes are split for definitions imports. There is a minimum
+ * because even a small import takes seconds on a large broker, and a maximum because brokers limit the size of a
+ * request body.
  */
 const minImportSize = 200
 const maxImportSize = 5000
@@ -138,9 +139,10 @@ async function createWithSpreadLeaders(
 const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined>>()
 
 /**
- * Applies `changes` with one request each, or does nothing if there are more than 20. This avoids a definitions import,
- * which makes the broker garbage-collect all its processes. A change that cannot be applied this way, for example without
- * permissions in its virtual host, stays pending, and `applyStage` then imports it.
+ * Applies `changes` with one request each, to avoid a definitions import, which makes the broker garbage-collect all
+ * its processes. Does nothing if there are more than 20, or if a binding among them needs an import. A change that is
+ * not applied here, for example without permissions in its virtual host, stays pending, and `applyStage` then imports
+ * it.
  */
 async function writeWithoutImport(
   execution: Execution,
@@ -235,7 +237,7 @@ async function recordFailedImport(
   if (created.length > 0) client.changes.effectiveCount++
 }
 
-/** Applies each change with its own requests, and stops once the broker is unreachable. */
+/** Applies each change with its own requests, and stops after a transient error, such as an unreachable broker. */
 async function applyIndividually(execution: Execution, changes: Change[], getClient: GetClient): Promise<void> {
   const {outcomes, signal} = execution
   let isBrokerUnreachable = false
@@ -251,7 +253,8 @@ async function applyIndividually(execution: Execution, changes: Change[], getCli
 /**
  * Applies one change and records its outcome.
  *
- * @returns whether the broker is still reachable
+ * @returns false after a transient error, such as an unreachable broker or a timeout; otherwise true, even if the
+ *   change failed
  */
 async function tryChange(execution: Execution, change: Change): Promise<boolean> {
   const {outcomes} = execution
