@@ -31,9 +31,15 @@ export interface QueuePair extends ResourceRef {
 }
 
 /**
- * Lists the queues that exist on both clusters and can be connected by a shovel. Excludes streams, whose messages are not
- * moved, and auto-delete, exclusive, `amq.*` and rmqctl's temporary queues.
+ * Whether a migration can connect a queue by a shovel. Excludes streams, whose messages are not moved, and auto-delete,
+ * exclusive, `amq.*` and rmqctl's temporary queues.
  */
+export function isLinkable(queue: Pick<QueueRecord, 'name' | 'type' | 'auto_delete' | 'exclusive'>): boolean {
+  if (queue.type === 'stream' || queue.auto_delete || queue.exclusive) return false
+  return !queue.name.startsWith('amq.') && !isRmqctlObject(queue.name)
+}
+
+/** Lists the queues that exist on both clusters and can be connected by a shovel; see `isLinkable`. */
 export async function listQueuePairs(clusters: ClusterClients, vhost: string): Promise<QueuePair[]> {
   const load = async (client: HttpClient) => {
     const [state, receivers] = await Promise.all([loadWholeVhost(client, vhost), listReceiversByQueue(client, vhost)])
@@ -42,9 +48,7 @@ export async function listQueuePairs(clusters: ClusterClients, vhost: string): P
   const [oldQueues, newQueues] = await Promise.all([load(clusters.old), load(clusters.new)])
   return [...oldQueues].flatMap(([name, oldQueue]) => {
     const newQueue = newQueues.get(name)
-    return !newQueue || name.startsWith('amq.') || isRmqctlObject(name)
-      ? []
-      : {vhost, name, old: oldQueue, new: newQueue}
+    return newQueue ? {vhost, name, old: oldQueue, new: newQueue} : []
   })
 }
 
@@ -59,8 +63,7 @@ function toPairedQueues(loaded: VhostState, receivers: Map<string, QueueClient[]
       queue.arguments['x-single-active-consumer'] === true ||
       receivers.get(queue.name)?.some(({consumer}) => consumer?.exclusive) === true,
   })
-  const linkable = state.queues.filter(({name, type}) => type !== 'stream' && state.isLongLived(name))
-  return new Map(linkable.map((queue) => [queue.name, toPairedQueue(queue)]))
+  return new Map(state.queues.filter(isLinkable).map((queue) => [queue.name, toPairedQueue(queue)]))
 }
 
 /**

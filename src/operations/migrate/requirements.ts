@@ -11,6 +11,7 @@ import {type Change, vhostNameOf} from '../definitions/plan/plan.js'
 import {planDeliveries} from '../messages/lasting_exchange.js'
 import {preflight, type Requirements} from '../preflight.js'
 import {assertDistinctClusters, type OldCluster} from './clusters.js'
+import {isLinkable} from './queue_pairs.js'
 import type {ClusterSide} from './sides.js'
 
 /**
@@ -64,8 +65,9 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
  */
 export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
   await old.getCredentials()
-  const allQueues = await queues.list(old.client, onlyVhost, ['vhost', 'name', 'messages'], {source: 'queue'})
-  const queuesByVhost = groupBy(allQueues, ({vhost}) => vhost)
+  const fields = ['vhost', 'name', 'type', 'auto_delete', 'exclusive', 'messages']
+  const allQueues = await queues.list(old.client, onlyVhost, fields, {source: 'queue'})
+  const queuesByVhost = groupBy(allQueues.filter(isLinkable), ({vhost}) => vhost)
   const permissionsByVhost = await mapConcurrently(queuesByVhost, async ([vhost, group]) => {
     const names = group.map(({name}) => name)
     const deliveries = planDeliveries(await fetchTopology(old.client, vhost), names)

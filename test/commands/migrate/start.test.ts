@@ -196,7 +196,8 @@ describe('migrate start', () => {
   ])('with --no-create-user and the read permission %s on the old cluster, exits with %i', async (read, exitCode) => {
     const grant = {vhost: '/', user: 'guest', configure: '.*', write: '.*', read}
     const blue = {
-      ...withQueues(celery),
+      // An exclusive queue gets no shovel, and so needs no permission.
+      ...withQueues(celery, {...celery, name: 'replies', exclusive: true}),
       '/api/users': [
         {name: 'guest', tags: [], password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256', limits: {}},
       ],
