@@ -1,5 +1,6 @@
 import {clock} from '../../../lib/clock.js'
 import {NothingChanged} from '../../../lib/errors.js'
+import {toRiskKey} from '../../../model/risks/risk.js'
 import {resumeRun} from '../../replace/index.js'
 import type {ReplacementItem} from '../../replace/item.js'
 import {sortByKindAndName} from '../kinds/index.js'
@@ -59,9 +60,8 @@ export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewe
     const expected = initialChanges.get(toKey(change))
     return expected && listNeeds(change).every((flag) => listNeeds(expected).includes(flag))
   }
-  const isSubset =
-    plan.changes.every(isExpected) &&
-    plan.risks.every(({vhost, name}) => initial.risks.some((risk) => risk.vhost === vhost && risk.name === name))
+  const initialRisks = new Set(initial.risks.map(toRiskKey))
+  const isSubset = plan.changes.every(isExpected) && plan.risks.every((risk) => initialRisks.has(toRiskKey(risk)))
   if (plan.recoveries.length > 0 || (isReviewed && !isSubset))
     throw new NothingChanged('the plan has changed with the recovery of an interrupted run. Review it again.')
   // The statistics do not yet show the clients that the recovery has just unblocked.

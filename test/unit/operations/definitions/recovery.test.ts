@@ -176,6 +176,13 @@ describe('the plan after a recovery', () => {
     expect(() => continuePlan(plan, toPlan(), {isReviewed: true})).toThrow('the plan has changed')
   })
 
+  it('may have a reviewed risk, but no other risk to the same queue', () => {
+    const reviewed = {...toPlan(), risks: [toRisk(item, {cause: 'message-ttl'})]}
+    const plan = {...toPlan(), risks: [toRisk(item, {cause: 'max-length'})]}
+    expect(continuePlan(reviewed, reviewed, {isReviewed: true})).toEqual(reviewed)
+    expect(() => continuePlan(plan, reviewed, {isReviewed: true})).toThrow('the plan has changed')
+  })
+
   it('may not have another recovery', async () => {
     const plan = await planDefinitions(conversion)
     expect(() => continuePlan(plan, plan, {isReviewed: false})).toThrow('the plan has changed')
