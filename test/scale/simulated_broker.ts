@@ -1,5 +1,6 @@
 import {Readable} from 'node:stream'
 import {pipeline} from 'node:stream/promises'
+import {setImmediate} from 'node:timers/promises'
 import {Servers} from '../helpers/servers.js'
 
 type Fields = Record<string, unknown>
@@ -196,18 +197,23 @@ function selectColumns(item: Fields, paths: readonly string[][]): Fields {
 /** The broker writes a rate of zero as a float. */
 const serialize = (item: Fields) => JSON.stringify(item).replace(/(rate":0)(?=[,}])/g, '$1.0')
 
-function* generateList(size: Size, resource: string, vhosts: readonly string[], columns: string | null) {
+const chunkLength = 64 * 1024
+
+/** Yields a JSON array in chunks. As on a real broker, other requests are answered while a long list is sent. */
+async function* generateList(size: Size, resource: string, vhosts: readonly string[], columns: string | null) {
   const paths = columns?.split(',').map((column) => column.split('.'))
-  let separator = '['
-  for (const vhost of vhosts) {
-    const items = [...(lists[resource]?.(size, vhost) ?? [])].map((item) =>
-      serialize(paths ? selectColumns(item, paths) : item),
-    )
-    if (items.length === 0) continue
-    yield separator + items.join()
-    separator = ','
-  }
-  yield separator === '[' ? '[]' : ']'
+  let chunk = '['
+  let separator = ''
+  for (const vhost of vhosts)
+    for (const item of lists[resource]?.(size, vhost) ?? []) {
+      chunk += separator + serialize(paths ? selectColumns(item, paths) : item)
+      separator = ','
+      if (chunk.length < chunkLength) continue
+      yield chunk
+      chunk = ''
+      await setImmediate()
+    }
+  yield `${chunk}]`
 }
 
 /** Starts a read-only management API that generates the lists of a healthy broker. Any other list is empty. */
