@@ -4,7 +4,7 @@ import {groupBy} from '../../../lib/collections.js'
 import {ProblemList, type ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
-import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
+import {binding, exchange, permission, queue, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
@@ -31,7 +31,7 @@ export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[]
   if (!isInVhost(kind)) return []
   const inVhost = (name: Json | undefined) => ({vhost: item.vhost ?? '', name: name ?? ''})
   const dependencies: DefinitionItem[] = [{kind: vhost, item: {name: item.vhost ?? ''}}]
-  if (kind === permission) dependencies.push({kind: user, item: {name: item.user ?? ''}})
+  if (kind === permission || kind === topicPermission) dependencies.push({kind: user, item: {name: item.user ?? ''}})
   if (kind === binding) {
     dependencies.push({kind: exchange, item: inVhost(item.source)})
     dependencies.push({kind: item.destination_type === 'queue' ? queue : exchange, item: inVhost(item.destination)})

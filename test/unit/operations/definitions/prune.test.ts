@@ -139,6 +139,12 @@ describe('--prune-users', () => {
     expect(await listDeleted({users: []}, {pruneUsers: true})).toEqual(['ops'])
   })
 
+  it('keeps a user whom only a topic permission of the file names', async () => {
+    broker.addUser('publisher', [])
+    const grant = {user: 'publisher', exchange: 'amq.topic', write: '^orders', read: ''}
+    expect(await listDeleted({users: [], topic_permissions: [grant]}, {pruneUsers: true})).toEqual(['ops'])
+  })
+
   it('deletes nobody for a file that --vhost confines', async () => {
     expect(await run('apply', '-p', '/', '--prune-users', toFile({users: []}))).toMatchObject({exitCode: 0})
     expect(broker.writes).toEqual([])
