@@ -3,8 +3,8 @@ import {formatNumberTerm, formatOnOneLine, prettyPrint} from '../lib/erlang/prin
 import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 
 /**
- * Formats a value as rabbitmqctl does in tables: strings unchanged, lists and pairs in brackets, anything else as an
- * Erlang term.
+ * Formats a value as rabbitmqctl does in tables: strings unchanged, lists in brackets, pairs in braces, IP addresses in
+ * their usual notation, and most other values as Erlang terms.
  */
 export function formatCell(term: Term): string {
   if (typeof term === 'string') return term

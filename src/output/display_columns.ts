@@ -56,8 +56,8 @@ function formatForDisplay(term: Term, displayFormat: DisplayFormat | undefined):
 }
 
 /**
- * Returns the column with a newline in its heading, after a `_` or `.` near the middle, if the heading exceeds 12
- * characters.
+ * Returns the column with a newline in its heading, if the heading exceeds 12 characters. The newline follows the last
+ * `_` or `.` in the first 70% of the heading, if there is one.
  */
 export function foldHeading(column: DisplayColumn): DisplayColumn {
   const firstLine = new RegExp(`^(?=.{13}).{0,${Math.floor(column.heading.length * 0.7)}}[_.]`)

@@ -6,8 +6,9 @@ import type {Shutdown} from './signals.js'
 
 /**
  * Writes a file atomically, by renaming a temporary file. A new file is readable only by its owner. A replaced file
- * keeps its mode and, if root writes it, its owner. A symbolic link is replaced and its target is left unchanged. Pipes
- * and devices are written to directly.
+ * that passes `isTrustedFile` keeps its mode and, if root writes it, its owner. A symbolic link is replaced and its
+ * target is left unchanged. Pipes, devices and files that cannot be replaced (see `inPlaceErrorCodes`) are written to
+ * directly.
  */
 export async function replaceFile(shutdown: Shutdown, path: string, text: string): Promise<void> {
   const target = await stat(path).catch(() => undefined)

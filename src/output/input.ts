@@ -1,6 +1,6 @@
 /**
- * Reads and decodes all input from files, stdin and other programs. `test/unit/output/input.test.ts` checks that no other
- * module does.
+ * Reads and decodes input from files, stdin and other programs. `test/unit/output/input.test.ts` lists the other
+ * modules that may read input themselves.
  */
 
 import {isUtf8} from 'node:buffer'

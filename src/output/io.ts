@@ -7,7 +7,7 @@ import {Redactor} from './redactor.js'
 import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, joinLines} from './terminal.js'
 
 /**
- * How often a long wait may log a progress line if stderr is not a terminal. The same line is repeated only after
+ * How often a long wait may log its progress if `logsWaits` is set. The same line is repeated only after
  * `waitLogRepeatMs`.
  */
 const waitLogIntervalMs = 5000
@@ -69,8 +69,9 @@ interface IoOptions {
 }
 
 /**
- * The input and output of one command. It redacts secrets in all text, and escapes control characters on a terminal.
- * The methods for rmqctl's own messages, such as `log` and `warn`, escape them even if the output is piped.
+ * The input and output of one command. It redacts the secrets known to `redactor` from text, and escapes control
+ * characters on a terminal. The methods for rmqctl's own messages, such as `log` and `warn`, escape them even if the
+ * output is piped.
  */
 export class Io {
   readonly stdout: Output
@@ -84,8 +85,8 @@ export class Io {
    */
   readonly requestRedactor: Redactor
   /**
-   * Whether error messages may quote untrusted text, such as a definitions file or another user's shovel. `errorVerbatim`
-   * then escapes newlines and other control characters even if stderr is not a terminal.
+   * Whether the output may quote untrusted text, such as a definitions file or another user's shovel. `errorVerbatim`
+   * and the formatters then escape control characters even if the output is piped.
    */
   hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */

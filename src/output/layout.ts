@@ -1,6 +1,6 @@
 /**
- * The layout of all tables without borders. cli-table3 draws those with borders (`box.ts`), and is too slow for long lists:
- * for 10,000 rows it needs 6 s, or 1.4 s in chunks, and this takes about 0.02 s.
+ * The layout of aligned tables without borders. cli-table3 draws those with borders (`box.ts`), and is too slow for
+ * long lists: for 10,000 rows it needs 6 s, or 1.4 s in chunks, and this takes about 0.02 s.
  */
 
 import {groupValues} from '../lib/collections.js'

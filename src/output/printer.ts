@@ -120,7 +120,7 @@ export class Printer {
     return this.printValue(this.isObjectFormat ? termMap(object) : message)
   }
 
-  /** Whether the format of a row does not depend on the other rows, so that `printRows` accepts a part of a list. */
+  /** Whether the formatter supports printing a list in parts, with one call of `printRows` for each. */
   get canPrintInParts(): boolean {
     return ['table', 'csv', 'json', 'json_stream'].includes(this.formatterName)
   }
@@ -162,8 +162,8 @@ export class Printer {
   }
 
   /**
-   * Prints a short table, such as that of `quorum_status`. Unlike `printRows`, it gives the `erlang` formatter the column
-   * names as strings instead of atoms.
+   * Prints a short table, such as that of `quorum_status`. Unlike `printRows`, it gives the `erlang` and `string`
+   * formatters the column names as strings instead of atoms.
    */
   async printSummary(rows: Row[]): Promise<void> {
     const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))

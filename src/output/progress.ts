@@ -27,7 +27,7 @@ export class ProgressLine {
   readonly #activities = new Map<Activity, number>()
   #timer: NodeJS.Timeout | undefined
   #isVisible = false
-  /** Whether a prompt occupies the last line. */
+  /** Whether the last output to the terminal, such as a prompt, did not end with a newline. */
   #isLineOpen = false
   /**
    * Whether output has been piped to another program. The progress line is then hidden, because that program may write to

@@ -13,7 +13,7 @@ export const minSecretLength = 4
  */
 const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'category', 'status'])
 
-/** Redacts from a command's output the secrets that it has read from definitions files. */
+/** Replaces the secrets registered with `add`, such as passwords and tokens, with placeholders in output. */
 export class Redactor {
   /** The secrets, indexed by their first `minSecretLength` characters. */
   readonly #secrets = new Map<string, {text: string; placeholder: string}[]>()
@@ -27,7 +27,9 @@ export class Redactor {
     this.#parent = parent
   }
 
-  /** Registers a secret, in every encoding in which it may appear. Secrets shorter than four characters are ignored. */
+  /**
+   * Registers a secret, in each form that `listEncodings` returns. Secrets shorter than four characters are ignored.
+   */
   add(secret: string, placeholder = '****'): void {
     if (secret.length < minSecretLength) return
     this.#parent?.add(secret, placeholder)
@@ -60,7 +62,9 @@ export class Redactor {
     return parts.join('') + output.slice(end)
   }
 
-  /** Redacts the strings in a term before it is serialised. Map keys are unchanged. */
+  /**
+   * Redacts the strings in a term before it is serialised. Map keys and the values of `keywordFields` are unchanged.
+   */
   term(term: Term): Term {
     if (this.#secrets.size === 0) return term
     if (typeof term === 'string') return this.text(term)
@@ -69,7 +73,9 @@ export class Redactor {
     return Array.isArray(term) ? term.map((item) => this.term(item)) : term
   }
 
-  /** Redacts the cells of rows before they are serialised. Column names are unchanged. */
+  /**
+   * Redacts the cells of rows before they are serialised. Column names and the values of `keywordFields` are unchanged.
+   */
   rows(rows: Iterable<Row>): Iterable<Row> {
     return this.#secrets.size === 0 ? rows : Array.from(rows, (row) => row.map((cell) => this.#redactField(cell)))
   }
@@ -79,8 +85,8 @@ export class Redactor {
   }
 
   /**
-   * Whether the output contains a secret in a form that `Redactor.text` would not redact: wrapped across lines, or as a list
-   * of character codes.
+   * Whether the output contains a secret, even in a form that `Redactor.text` would not redact: wrapped across lines,
+   * or as a list of byte values.
    */
   isQuotedIn(output: string): boolean {
     const outputAlphanumerics = keepAlphanumerics(output)
@@ -97,7 +103,7 @@ export class Redactor {
 
 /**
  * Lists the forms in which a secret may appear: unchanged, JSON-escaped, escaped twice (RabbitMQ 4.0 quotes an Erlang
- * term again), URL-encoded, as in the name filter of a listing, and shell-quoted.
+ * term again), URL-encoded, escaped for the name filter of a listing, and shell-quoted.
  */
 export const listEncodings = (text: string): Set<string> =>
   new Set([

@@ -101,7 +101,7 @@ export class Shutdown {
     if (this.signal.aborted) raiseSignal(this.signal.reason)
   }
 
-  /** Exits the process if stdout is closed by its reader or the disk is full. Call it once. */
+  /** Makes the process exit when a write to stdout fails, as with a closed pipe or a full disk. Call it once. */
   watchOutput(): void {
     const onError = (error: Error) => this.failOutput(error)
     if (!process.stdout.isTTY && !isStdoutPiped()) process.stdout._write = this.#writeFully

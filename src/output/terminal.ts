@@ -54,7 +54,10 @@ export function joinLines(lines: readonly string[], hasColor = false): string {
 /** Wraps one line of prose. It is escaped first, because that changes its width. */
 export const wrapLine = (line: string, width: number): string[] => wrapText(escapeLineForTerminal(line), width)
 
-/** Escapes control characters as `\uXXXX`, which JSON and YAML parsers decode in double-quoted strings. */
+/**
+ * Escapes control characters other than newlines, and the matches of `logMarkupPattern`, as `\uXXXX`, which JSON and
+ * YAML parsers decode in double-quoted strings.
+ */
 export const escapeControlCharacters = (text: string) =>
   replaceExcept('\n', text, escapeAsJson).replace(logMarkupPattern, escapeAsJson)
 

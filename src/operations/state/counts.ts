@@ -41,8 +41,8 @@ export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef)
 }
 
 /**
- * Fetches the up-to-date message count of a queue of any type. Returns `'unknown'` for a stream or an unavailable
- * queue.
+ * Fetches the up-to-date message count of a queue of any type. Returns `'unknown'` for a stream, for an unavailable
+ * queue, and before RabbitMQ 3.8.
  */
 export async function fetchCountIfKnown(client: HttpClient, queueRef: ResourceRef): Promise<Count> {
   const depth = fetchFreshDepth(client, queueRef).catch(ignoreError(QueueUnavailable))
@@ -133,8 +133,8 @@ export interface PendingCount {
 
 /**
  * Waits until the counts of quorum queues reflect messages that rmqctl has added or removed. Polls each queue until its
- * count equals `expected` or changes, for at most one refresh interval (about five seconds) after `changedAt`. Gives up
- * silently if a request fails, or before --timeout would expire.
+ * count changes or equals a non-zero `expected`, for at most one refresh interval (about five seconds) after
+ * `changedAt`. Gives up silently if a request fails, or before --timeout would expire.
  */
 export async function awaitPendingCounts(
   client: HttpClient,

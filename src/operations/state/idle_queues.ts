@@ -53,8 +53,8 @@ export const observeQueues = async (client: HttpClient, refs: readonly ResourceR
   (await mapConcurrently(refs, (queue) => observeQueue(client, queue))).flatMap((period) => period ?? [])
 
 /**
- * Waits until quorum queues have refreshed their message counts since their Raft logs last changed. The counts are then
- * exact as long as the logs stay unchanged.
+ * Waits until quorum queues have refreshed their message counts since their idle periods began. The counts are then
+ * exact as long as their Raft logs stay unchanged.
  *
  * @param lagMs an additional wait, for callers that also read fields from the management statistics, which lag further
  * @throws ToolError (75) if the timeout would expire first

@@ -12,9 +12,9 @@ function listUris(value: Json | undefined, field = ''): {field: string; uri: str
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 
 /**
- * Checks that the URIs of a shovel or federation upstream are valid, and lead to no virtual host of this cluster other
- * than `vhost`. A local URI such as `amqp:///other` needs no credentials, so the author of a definitions file could use
- * it to gain the importing user's access.
+ * Checks that the URIs of a shovel or federation upstream are valid, and that the local ones lead to `vhost`. A local
+ * URI such as `amqp:///other` needs no credentials, so the author of a definitions file could use it to gain the
+ * importing user's access.
  *
  * @returns the problem, such as `its src-uri is not a valid AMQP URI`, or `undefined`. It never quotes the URI.
  */
@@ -35,8 +35,8 @@ export function describeForeignUri(parameter: JsonObject, vhost: string): string
 }
 
 /**
- * Checks that no shovel or federation upstream to be imported into `vhost` has a URI that leads to another virtual host of
- * this cluster, such as `amqp:///other`.
+ * Checks that no shovel or federation upstream to be imported into `vhost` has a local URI that leads to another
+ * virtual host of this cluster, such as `amqp:///other`.
  *
  * @throws ToolError (65) if one does, or if a URI is invalid
  */

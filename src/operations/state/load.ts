@@ -47,8 +47,8 @@ const queueFields = [...recordFields, 'messages']
 
 /**
  * Loads the state needed to check a virtual host for message loss: its policies, the queues and exchanges in `needs`,
- * and their dead-letter routes and consumer counts. It does not wait for lagging message counts or sizes;
- * `measureRisks` does. Nothing is cached, so call it again after a write.
+ * and the dead-letter routes and consumer counts that the check depends on. It does not wait for lagging message counts
+ * or sizes; `measureRisks` does. Nothing is cached, so call it again after a write.
  *
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it

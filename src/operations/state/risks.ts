@@ -32,8 +32,9 @@ import {loadVhost} from './load.js'
 const fullQueueCauses: readonly Risk['cause'][] = ['displacement', 'rejection', 'flooding']
 
 /**
- * Finds risks of message loss with `findRisks`. If one depends on an unknown message count or size, it measures that and
- * calls `findRisks` again. That takes about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
+ * Finds risks of message loss with `findRisks`. If a risk depends on whether a queue reaches a length limit, it
+ * measures any unknown message count or size and calls `findRisks` again. Measuring takes about 5 seconds for the
+ * counts of quorum queues, and 10 seconds for sizes.
  *
  * @param since the time after which counts and sizes must have been refreshed, as returned by `clock.now()`
  */

@@ -103,8 +103,9 @@ const rejectionDetail =
   'rejects messages when it is full, and they are dropped unless the ack mode is on-confirm and the source has no delivery limit'
 
 /**
- * Whether a message that the destination rejects stays in the source of a shovel. With `on-confirm`, a shovel requeues
- * a rejected message, until it exceeds any delivery limit of its source.
+ * Whether a message that the destination rejects stays in the source of a shovel. That requires the ack mode
+ * `on-confirm` and a source without a delivery limit. A source that may be on another cluster is assumed to have no
+ * limit.
  */
 async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
   if (isObject(shovel.value) && (shovel.value['ack-mode'] ?? 'on-confirm') !== 'on-confirm') return false

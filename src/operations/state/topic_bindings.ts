@@ -28,11 +28,12 @@ function shouldImport(client: HttpClient): Promise<boolean> {
 
 /**
  * Selects the topic bindings that must be created by importing definitions, because an interrupted `POST /api/bindings`
- * could break them. It reads `GET /api/feature-flags` once, and on Mnesia each source exchange.
+ * could break them. It selects none unless the user is an administrator and the broker uses Mnesia, according to
+ * `GET /api/feature-flags` (cached).
  *
  * Mnesia stores a binding of a topic exchange in two transactions, and the broker skips the second if the request ends
- * early, as when a node is frozen. The binding is then listed, but routes nothing, and deleting it stops another binding
- * with its key from routing (seen on 3.13.7). An import continues after its request has ended.
+ * early, as when a node is frozen. The binding is then listed, but routes nothing, and deleting it stops another
+ * binding with its key from routing (seen on 3.13.7). An import continues after its request has ended.
  */
 export async function selectBindingsToImport(
   client: HttpClient,

@@ -10,11 +10,11 @@ export interface ListPart {
 }
 
 export interface FormatOptions extends ListPart {
-  /** Whether to print the column names. Only `table` can omit them. */
+  /** Whether to print the column names. Only `table` and `aligned` can omit them. */
   headers: boolean
   /** Whether to pad each cell to the length of its column name. Only for `table`. */
   padToHeader: boolean
-  /** Whether to print for a terminal: escape control characters and align columns. */
+  /** Whether to escape control characters, as is needed on a terminal and for untrusted input. */
   terminal: boolean
   color: boolean
   /** The layout options of the `aligned` formatter. */
@@ -27,7 +27,7 @@ export interface AlignedListOptions {
   width: number | undefined
   /** Whether the terminal supports only ASCII. */
   isAscii: boolean
-  /** The column definitions, for their display formats. Other columns are printed unchanged. */
+  /** The column definitions, for their display formats. A column without a definition is printed unchanged. */
   columns: Columns<never>
   /**
    * The API fields that identify a row, such as `name`. On a narrow terminal, the columns built from them are truncated

@@ -12,7 +12,7 @@ export function formatValue(term: Term, options: FormatOptions): string {
   return pairs.length === 0 ? '\n' : formatRows([pairs.map(([key, item]) => [formatCell(key), item])], options)
 }
 
-/** Formats rows as lines of tab-separated cells. In a pipe, a tab within a cell is not escaped. */
+/** Formats rows as lines of tab-separated cells. A tab within a cell is escaped only with `options.terminal`. */
 export function formatRows(tableRows: Iterable<Row>, options: FormatOptions): string {
   const pad = options.padToHeader ? createPadder() : (text: string) => text
   const lines: string[] = []

@@ -9,11 +9,11 @@ import {getScreenSize} from './frame.js'
 import {renderLine, type ScreenLine, type TextSpan} from './lines.js'
 
 /**
- * Implements --watch: runs `task` repeatedly and prints its output. On a terminal, each output replaces the previous one;
- * elsewhere it is appended. After the first run, it continues even if the broker does not respond.
+ * Implements --watch: runs `task` repeatedly and prints its output. On a terminal, each output replaces the previous
+ * one; elsewhere it is appended. After the first run, it continues even if the broker does not respond.
  *
  * @param interval the pause between runs, in seconds
- * @param isJson whether to print each result on one line
+ * @param isJson whether the output is JSON, in which case each appended result takes one line
  * @throws any error of the first run, and LoginRefused (77) of any run
  */
 export async function watch(
