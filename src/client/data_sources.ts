@@ -99,7 +99,11 @@ export const resources = {
 
 export type ResourceName = keyof typeof resources
 
-/** Returns the most current source of a field. @param field a name or a dotted path, such as `message_stats.publish` */
+/**
+ * Returns the most current source of a field.
+ *
+ * @param field a name or a dotted path, such as `message_stats.publish`
+ */
 export function findSource(resource: ResourceName, field: string): DataSource {
   const {fields = {}, otherFields}: ResourceSources = resources[resource]
   const includesField = (name: string) => field === name || field.startsWith(`${name}.`)
@@ -111,7 +115,11 @@ export function findSource(resource: ResourceName, field: string): DataSource {
 export const selectFields = (resource: ResourceName, fields: readonly string[], ...sources: DataSource[]): string[] =>
   fields.filter((field) => sources.includes(findSource(resource, field)))
 
-/** Whether a GET request asks for a value that only the statistics have. @param path relative to `/api` */
+/**
+ * Whether a GET request asks for a value whose source is `statistics`. Values from `firstStatistics` do not count.
+ *
+ * @param path relative to `/api`
+ */
 export function readsStatistics(path: string, query: Readonly<Record<string, string>> = {}): boolean {
   const resource = (Object.keys(resources) as ResourceName[]).find((name) => resources[name].path.test(path))
   if (!resource || query.disable_stats) return false

@@ -7,14 +7,15 @@ import {repeatAfterDelay} from '../http/revalidation.js'
 class OutdatedBody extends Error {}
 
 /**
- * Updates part of an object that the API can only replace as a whole: `PUT /api/…`. The API has no conditional requests, so
- * a concurrent change between the read and the PUT is lost. The PUT therefore follows the read immediately. If a retry or a
- * rate limiter delays the PUT, the object is read again and the body rebuilt. If the response is lost, it is retried only if
- * a new read yields the same body.
+ * Updates part of an object that the API can only replace as a whole: `PUT /api/…`. The API has no conditional
+ * requests, so a concurrent change between the read and the PUT is lost. The PUT therefore follows the read
+ * immediately. If a retry or a rate limiter delays the PUT, the object is read again and the body rebuilt. If the
+ * response is lost, the PUT is retried only if a new read yields the same body.
  *
- * @param buildBody reads the object and returns the body of the PUT, or `undefined` if none is needed; the read must be its
- *   last request
- * @returns 204, or 201 if the object was deleted after the read and the PUT has recreated it
+ * @param buildBody reads the object and returns the body of the PUT, or `undefined` if none is needed; the read must be
+ *   its last request
+ * @returns 201 if the object was deleted after the read and the PUT has recreated it; otherwise 204, even if no PUT was
+ *   needed
  * @throws UnknownOutcome if the response was lost and the object has changed since
  */
 export async function readModifyWrite(

@@ -106,7 +106,7 @@ export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]
  * `GET /api/vhosts`. Their shovels are not listed, even for administrators.
  *
  * @param onlyVhost the only virtual host to check; by default, all
- * @returns `undefined` for a user of another backend, such as OAuth 2
+ * @returns `undefined` for a user of an external authentication backend, such as OAuth 2
  */
 export async function listInaccessibleVhosts(client: HttpClient, onlyVhost?: string): Promise<string[] | undefined> {
   const selected = onlyVhost === undefined ? undefined : [onlyVhost]

@@ -9,8 +9,8 @@ const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
 const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
 
 /**
- * Checks that the API would store tags unchanged. Non-ASCII tags of a virtual host need the version from
- * `GET /api/overview`.
+ * Checks that the API would store tags unchanged. For a non-ASCII tag of a virtual host, that depends on the RabbitMQ
+ * version: `GET /api/overview`.
  *
  * @throws ToolError (65) for a tag that the API would trim or corrupt
  */

@@ -67,7 +67,10 @@ async function fetchClusterInfo(client: HttpClient): Promise<ClusterInfo> {
   }
 }
 
-/** Whether all running nodes have a capability: `GET /api/overview` and `GET /api/nodes` (cached). */
+/**
+ * Whether all running nodes have a capability: `GET /api/overview` and `GET /api/nodes` (cached). Without statistics or
+ * the monitoring tag, only the serving node is checked.
+ */
 export const clusterSupports = async (client: HttpClient, capability: Capability): Promise<boolean> =>
   supports(await list(client), capability)
 
@@ -79,8 +82,9 @@ export const nodeSupports = async (client: HttpClient, capability: Capability): 
   supports((await overview.get(client)).rabbitmq_version, capability)
 
 /**
- * Checks that all running nodes have the features: `GET /api/overview` and `GET /api/nodes` (cached), unless the list is
- * empty. Call it before a change that an older broker would accept and ignore.
+ * Checks that all running nodes have the features: `GET /api/overview` and `GET /api/nodes` (cached), unless `names` is
+ * empty. Call it before a change that an older broker would accept and ignore. Without statistics or the monitoring
+ * tag, only the serving node is checked.
  *
  * @throws UnsupportedFeature or MissingFromApi (69), which names the version that has the feature
  */

@@ -71,7 +71,7 @@ function isDeleted(item: unknown): boolean {
   return fields.sort().join() === 'default_queue_type,metadata'
 }
 
-/** Lists the names of the virtual hosts that are not running on a node: `GET /api/vhosts`. */
+/** Lists the names of the virtual hosts that are not running on the given node: `GET /api/vhosts`. */
 export async function listDownOn(client: HttpClient, node: string): Promise<string[]> {
   const vhosts = await list(client, ['name', 'cluster_state'])
   const names = vhosts.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
@@ -111,11 +111,12 @@ const isListed = async (client: HttpClient, name: string) => (await listNames(cl
 
 /**
  * Creates a virtual host, unless it exists: `POST /api/definitions`, which the broker completes even if the client is
- * killed. An interrupted `PUT /api/vhosts/{name}` would leave a virtual host that is not running and never gets its built-in
- * exchanges (3.10.8 to 4.3.6).
+ * killed. An interrupted `PUT /api/vhosts/{name}` would leave a virtual host that is not running and never gets its
+ * built-in exchanges (3.10.8 to 4.3.6). The PUT is used only if the import does not create the virtual host, or on
+ * versions such as 3.8.19, whose import would lose the description.
  *
- * @throws ToolError (65) if the API would trim or corrupt a tag or the broker rejects the virtual host, (64) if the limit
- *   `vhost_max` has been reached
+ * @throws ToolError (65) if the API would trim or corrupt a tag or the broker rejects the virtual host, (64) if the
+ *   limit `vhost_max` has been reached
  * @throws UnsupportedFeature (69) for metadata that the RabbitMQ version would ignore
  * @throws PermissionCleanupError (3) if the full permissions that the API grants the creator could not be reset
  */
@@ -254,7 +255,7 @@ export async function setDeletionProtection(client: HttpClient, name: string, is
  *
  * @returns false if it was already running
  * @throws VhostNotFound (65)
- * @throws HttpError (400) with the reason why it does not start
+ * @throws HttpError with status 400 and the broker's reason, if the virtual host does not start
  */
 export async function start(client: HttpClient, name: string, node: string): Promise<boolean> {
   const {cluster_state: states} = await get(client, name, ['cluster_state'])
@@ -347,8 +348,8 @@ export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boo
 
 /**
  * Checks that the user can see the contents of a virtual host, so that an empty list or a 404 proves that objects are
- * absent, not merely hidden: `GET /api/exchanges/{vhost}/amq.default`. Does not throw for a virtual host that is known not
- * to exist.
+ * absent, not merely hidden: `GET /api/exchanges/{vhost}/amq.default`. Does not throw for a virtual host that is known
+ * not to exist, or whose name is not a valid path segment.
  *
  * @throws ToolError (77) if the user has or may have no access
  */

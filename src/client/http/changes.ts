@@ -7,8 +7,8 @@ export class ChangeTracker {
   /** The total number of changes, if the command knows it in advance. */
   expectedCount: number | undefined
   /**
-   * The number of writes that have succeeded or whose outcome is unknown, less those that rmqctl has undone, as after a
-   * failed queue replacement.
+   * The number of writes that have succeeded or may have taken effect (an unknown outcome or a 500), less those that
+   * rmqctl has undone, as after a failed queue replacement.
    */
   effectiveCount = 0
   /**

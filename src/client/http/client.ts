@@ -169,8 +169,8 @@ export class HttpClient {
 
   /**
    * If the setting `wait_for_statistics` is on, waits until the statistics include everything that happened before the
-   * command. It waits at most once, and never between two writes of a command. `get` and `list` call it if a requested field
-   * comes from the statistics.
+   * command. It waits at most once, and not after the command has begun to write. `get` and `list` call it if a
+   * requested field comes from the statistics.
    *
    * @returns whether it has waited
    */

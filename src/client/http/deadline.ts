@@ -22,7 +22,10 @@ export function subtractElapsed(startMs: number, budget: TimeBudget | undefined)
   return budget && {...budget, endpointMs: budget.endpointMs - elapsedMs, remainingMs: budget.remainingMs - elapsedMs}
 }
 
-/** Calls `onExpire` when a request has used up its time budget. Without a budget, it never expires. */
+/**
+ * Calls `onExpire` when a request has used up its time budget, if it has one, or exceeds the limit set with
+ * `limitResponse`.
+ */
 export class Deadline {
   isExpired = false
   /**

@@ -154,7 +154,7 @@ export class Endpoint {
     return resolved
   }
 
-  /** Whether requests travel to another host without TLS. */
+  /** Whether requests travel to another host without the protection of TLS or a tunnel. */
   get isUnencrypted(): boolean {
     const {url, tunnel} = this.target
     if (url.protocol !== 'http:') return false
@@ -162,11 +162,12 @@ export class Endpoint {
   }
 
   /**
-   * Sends a request, and repeats it only after a 429. Failures are returned as `error` rather than thrown. If a reverse
-   * proxy alters the encoded slashes in the path, the request could reach the wrong object, so it fails: a write is not
-   * sent, and the response to a GET is discarded.
+   * Sends a request, and repeats it only after a 429. Connection failures and an expired `budget` are returned as
+   * `error` rather than thrown. If a reverse proxy alters the encoded slashes in the path, the request could reach the
+   * wrong object, so it fails: a write is not sent, and the response to a GET is discarded.
    *
    * @param budget `undefined` for no deadline
+   * @throws NoResponse (75) if `request.responseTimeoutMs` expires, and any error of `request.intercept`
    */
   async send(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
     const startMs = clock.now()
@@ -184,11 +185,12 @@ export class Endpoint {
   }
 
   /**
-   * Checks that the broker responds through a tunnel before the first write is sent: `GET /api/whoami`. A forwarded port
-   * accepts connections even while the broker is down. Without this test, a write would then seem to have been sent, so its
-   * outcome would be unknown and it could not fail over.
+   * Checks that the broker responds through a tunnel before the first write is sent: `GET /api/whoami`. A forwarded
+   * port accepts connections even while the broker is down. Without this test, a write would then seem to have been
+   * sent, so its outcome would be unknown and it could not fail over.
    *
-   * @returns the failed connection or login, in which case the write must not be sent, or `undefined` if the broker responds
+   * @returns the failed connection or login, in which case the write must not be sent, or `undefined` if the broker
+   *   responds or no check is needed
    */
   async #probeTunnel(budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt | undefined> {
     if (!this.target.tunnel?.open || this.hasResponded) return undefined

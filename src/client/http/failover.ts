@@ -278,11 +278,12 @@ export class Failover {
 }
 
 /**
- * Whether a failed request may be sent to the next management API URL. A GET fails over if it got no response, or a gateway
- * error from a reverse proxy. A write fails over if it was never sent. Both do if the node is shutting down.
+ * Whether a failed request may be sent to the next management API URL. A GET fails over if it got no response, or a
+ * gateway error from a reverse proxy. A write fails over if it was never sent. Both do if the node is shutting down.
  *
- * There is no failover after a certificate or configuration error, which the user must correct, nor if the response exceeds
- * the size limit or has not begun after about a minute.
+ * The result is false after a certificate or configuration error, which the user must correct, and if the response
+ * exceeds the size limit or has not begun after about a minute. In the last case, `Failover` still sends a GET to the
+ * next URL if the node does not answer a test request either.
  */
 function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   if (attempt.response)

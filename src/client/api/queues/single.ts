@@ -18,7 +18,10 @@ export const maxNamedObjects = 20
  */
 export const queueTimeoutMs = 15_000
 
-/** The shortened timeout for querying a queue again after an `HttpClient` has found it unresponsive. */
+/**
+ * The short timeout for querying a queue that was unresponsive before, or for a listing that an unresponsive queue may
+ * block.
+ */
 export const recheckTimeoutMs = 1000
 
 /** For each `HttpClient`, the queues that did not respond to its latest query. */

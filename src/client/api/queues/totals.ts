@@ -18,8 +18,9 @@ const mirrorFields = ['slave_nodes', 'synchronised_slave_nodes']
  * Lists queues with message counts that come from the queues themselves instead of the statistics:
  * `GET /api/queues?disable_stats=true&enable_queue_totals=true`. Streams have no counts.
  *
- * The response lacks some fields, and omits queues that do not respond, such as those of a killed node (3.13.7 to 4.3.6). A
- * parallel request without `enable_queue_totals` fills both gaps. Queues found only in this way have no counts.
+ * The response lacks some fields, and omits queues that do not respond, such as those of a killed node (3.13.7 to
+ * 4.3.6). A parallel request without `enable_queue_totals` fills both gaps. Queues found only in this way have no
+ * counts, and running exclusive or auto-delete queues among them are omitted.
  */
 export async function listWithTotals(
   client: HttpClient,
@@ -45,7 +46,7 @@ export async function listWithTotals(
 
 /**
  * Gives crashed classic queues the state `down`. The metadata store still reports them as `running` (seen on 4.2.5), so
- * each is checked with `GET /api/queues/{vhost}/{name}`.
+ * up to `maxRequeriedQueues` classic queues in `records` are checked with `GET /api/queues/{vhost}/{name}`.
  *
  * @param records the queues that are in the metadata store, but missing from the listing with message counts
  *   (`enable_queue_totals`). Such a queue may have crashed, or may just have been declared.
@@ -80,7 +81,8 @@ const getListingTimeoutMs = (client: HttpClient) =>
  *
  * @param mayOmitRecords whether the request without counts may be skipped on a single node whose queues are all
  *   running; see `findCompleteReports`
- * @returns two lists: the queues with the counts that they report themselves, and the queues in the metadata store
+ * @returns two lists: the queues with the counts that they report themselves, and the queues in the metadata store. If
+ *   the request without counts was skipped, both are the same array.
  */
 export async function listWithAndWithoutTotals(
   client: HttpClient,
@@ -131,9 +133,9 @@ export async function listWithAndWithoutTotals(
 }
 
 /**
- * Returns the queues of `response`, a listing with message counts, if it is known to be complete; otherwise
- * `undefined`. Such a listing can omit queues that are down. It counts as complete if the broker has one node
- * (`GET /api/nodes`), the response arrives within `timeoutMs`, and all listed queues are running.
+ * Returns the queues of `response`, a listing with message counts, if it counts as complete; otherwise `undefined`.
+ * Such a listing can omit queues that are down. It counts as complete if it arrives within `timeoutMs`, is not empty
+ * and has only running queues, and the broker is a single node that is not in maintenance mode (`GET /api/nodes`).
  */
 async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
   // A reverse proxy may block this request. Any other failure recurs in the listings.
@@ -149,8 +151,8 @@ async function findCompleteReports(client: HttpClient, response: Promise<Queue[]
 }
 
 /**
- * The number of unresponsive queues after which no more are queried. Each occupies a connection for 15 seconds, and all
- * queues of a frozen node are unresponsive.
+ * The number of unresponsive queues after which `queryEach` stops querying. Each occupies a connection for up to 15
+ * seconds, and all queues of a frozen node are unresponsive.
  */
 const maxUnresponsiveQueues = 16
 

@@ -73,8 +73,8 @@ function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: n
 /**
  * Queries queues one by one for their states and counts.
  *
- * @returns `undefined` if a running classic queue has no message count, which means that the broker has answered without
- *   asking the queue, as it does before 3.13.1
+ * @returns `undefined` if a name is not a valid path segment, or if the broker answers without asking the queue, as it
+ *   does before 3.13.1. A running classic queue then has no message count.
  */
 async function queryEach(
   client: HttpClient,

@@ -39,12 +39,14 @@ export async function listAccessibleVhosts(client: HttpClient): Promise<Set<stri
 }
 
 /**
- * Finds the virtual hosts in which the user has permissions, with at most one request: `GET /api/users/{user}/permissions`
- * for an administrator, or `GET /api/exchanges` for a monitoring user. For any other user the result is `visibleNames`,
- * because the API lists only the virtual hosts in which such a user has permissions.
+ * Finds the virtual hosts in which the user has permissions: `GET /api/whoami` (cached), then
+ * `GET /api/users/{user}/permissions` for an administrator, or `GET /api/exchanges` for a monitoring user. For any
+ * other user the result is `visibleNames`, because the API lists only the virtual hosts in which such a user has
+ * permissions.
  *
  * @param visibleNames the result of `vhosts.listNames`
- * @returns `undefined` for an administrator of another backend, such as OAuth 2, whose permissions the API does not know
+ * @returns `undefined` for an administrator of an external authentication backend, such as OAuth 2, whose permissions
+ *   the API does not know
  */
 export async function findPermittedVhosts(
   client: HttpClient,

@@ -46,8 +46,8 @@ export const canMonitor = ({tags}: CurrentUser) =>
 export const isAdministrator = ({tags}: CurrentUser) => parseTags(tags).includes('administrator')
 
 /**
- * Checks that the user can list the contents of all virtual hosts: `GET /api/whoami`. Other users would silently get an
- * incomplete list.
+ * Checks that the user can list the contents of all virtual hosts: `GET /api/whoami`. A user without the administrator
+ * tag would silently get an incomplete list.
  *
  * @param resource a plural noun for the message, such as `queues`
  * @throws ToolError (77) unless the user is an administrator
@@ -97,7 +97,7 @@ export async function withPermissionHint(client: HttpClient, vhost: string, erro
 export const formatPermissionAdvice = (client: HttpClient, vhost: string, username: string): string =>
   `Grant them with: rmqctl ${formatGrantCommand(client, vhost, username)}`
 
-/** Formats the command that gives a user all permissions in a virtual host. It sends no request. */
+/** Formats the command that gives a user all permissions in a virtual host, without the leading `rmqctl`. */
 export const formatGrantCommand = (client: HttpClient, vhost: string, username: string): string =>
   client.formatCommand(['set_permissions', '-p', vhost, username, '.*', '.*', '.*'])
 

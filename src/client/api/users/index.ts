@@ -89,8 +89,9 @@ const listExported = async (client: HttpClient) =>
 const minHashBytes = 20
 
 /**
- * Converts a user from the API to a `UserWithHash`. Returns `undefined` if the password hash or its algorithm is absent, or
- * if the hash looks like a placeholder such as `****`: it is not Base64, or is shorter than `minBytes`.
+ * Converts a user from the API to a `UserWithHash`. A user without a password gets an empty hash. For other users,
+ * returns `undefined` if the password hash or its algorithm is absent, or if the hash looks like a placeholder such as
+ * `****`: it is not Base64, or is shorter than `minBytes`.
  */
 function withKnownHash(user: UserResponse, minBytes = 1): UserWithHash | undefined {
   const {name, tags, password_hash: hash, hashing_algorithm: algorithm, has_password: hasPassword} = user

@@ -5,7 +5,7 @@ import type {HttpClient} from '../../http/client.js'
 import type {ChangeRequest} from '../../http/options.js'
 import type {CurrentUser} from '../session/index.js'
 
-/** The fields that change, such as `tags` and `password`, by user name. `undefined` stands for a deletion. */
+/** The fields that change, such as `tags` and `password`, by user name. `undefined` means that the user is deleted. */
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>
 
 /**
