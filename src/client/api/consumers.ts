@@ -72,7 +72,7 @@ export async function listOfQueue(
   return queue.consumer_details
 }
 
-/** Lists the queue and connection name of each consumer, also of streams: `GET /api/consumers[/{vhost}]`. */
+/** Lists each consumer's queue and connection name, including consumers of streams: `GET /api/consumers[/{vhost}]`. */
 export const listAll = (client: HttpClient, vhost?: string) =>
   client.list<Pick<Consumer, 'channel_details'> & {queue: {name: string; vhost: string}}>(
     vhosts.toListPath('consumers', vhost),
@@ -103,7 +103,7 @@ export async function listQueuesWithCounts(client: HttpClient, vhost: string, fi
 
 /**
  * Fetches the named queues with the freshest message and consumer counts available, to decide which are empty or
- * unused: `GET /api/queues/{vhost}/{name}` for each.
+ * unused: `GET /api/queues/{vhost}/{name}` for each, and `GET /api/consumers/{vhost}`.
  *
  * @returns `undefined` if the queues cannot be counted one by one (see `listNamed`). Use `listQueuesWithCounts` then.
  */

@@ -64,9 +64,10 @@ export async function enableFlag(client: HttpClient, name: string, hasOptedIn: b
  * Enables all stable feature flags: `PUT /api/feature-flags/{name}/enable` for each. Before enabling any, checks that all
  * nodes support them and run the same version.
  *
- * @returns the names of the flags that were not enabled before
- * @throws FeatureFlagUnsupported (64) if a node lacks one of them
- * @throws ToolError (69) unless all nodes are known to run the same version, or if the broker rejects a flag
+ * @returns the names of the flags that this call has enabled
+ * @throws FeatureFlagUnsupported (64) if a node lacks one of the flags
+ * @throws ToolError (69) if there are flags to enable but the nodes are not known to run the same version, or if the
+ *   broker rejects a flag
  */
 export async function enableAllFlags(client: HttpClient): Promise<string[]> {
   const pending = await listPendingFlags(client)

@@ -65,7 +65,7 @@ export type HealthCheckResult = ({passed: true} | {passed: false}) & HealthCheck
  *
  * @param check the rest of the path, such as `/alarms`
  * @throws UnsupportedFeature (69) if the RabbitMQ version lacks the check
- * @throws HttpError for any other status but 200 and 503
+ * @throws HttpError for any other error response, except the 503 that reports a failed check
  * @see https://www.rabbitmq.com/docs/http-api-reference#get-apihealthchecksalarms
  */
 export async function fetchCheck(client: HttpClient, check: string): Promise<HealthCheckResult> {
@@ -85,10 +85,7 @@ export async function fetchCheck(client: HttpClient, check: string): Promise<Hea
 export const fetchCheckIfSupported = (client: HttpClient, check: string) =>
   fetchCheck(client, check).catch(ignoreError(UnsupportedFeature))
 
-/**
- * Lists the alarms in the cluster: `GET /api/health/checks/alarms`, or `GET /api/nodes` on 3.8.9, which has no health
- * checks.
- */
+/** Lists the alarms in the cluster: `GET /api/health/checks/alarms`, or `GET /api/nodes` before 3.8.10. */
 export async function listAlarms(client: HttpClient): Promise<Alarm[]> {
   const result = await fetchCheckIfSupported(client, '/alarms')
   return result ? readAlarms(result) : listNodeAlarms(client)
@@ -106,7 +103,7 @@ export async function listLocalAlarms(client: HttpClient, node: string | undefin
 
 /**
  * Replaces `mem_alarm` and `disk_free_alarm` of running nodes, which may be seconds old, with the current values from
- * `GET /api/health/checks/alarms`.
+ * `GET /api/health/checks/alarms`. Before 3.8.10, returns the nodes unchanged.
  *
  * @param listed the nodes of `GET /api/nodes`. If it is a promise, the two requests run in parallel
  */

@@ -9,7 +9,7 @@ import * as parameters from './parameters.js'
 import * as users from './users/index.js'
 import * as vhosts from './vhosts.js'
 
-/** Limit values keyed by name, in sorted order. */
+/** Limit values keyed by name, such as `max-connections`. Fetched limits are sorted by name. */
 export type Limits = JsonObject
 
 export type VhostLimits = {

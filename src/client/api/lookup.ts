@@ -45,8 +45,8 @@ export async function findOrList<Key, T>(
 }
 
 /**
- * Fetches those of the named virtual hosts that exist: `GET /api/vhosts/{name}` for each, if there are at most
- * `maxNamedObjects` and the user may read them, or else `GET /api/vhosts`.
+ * Fetches those of the named virtual hosts that exist: `GET /api/vhosts/{name}` for each. Falls back to
+ * `GET /api/vhosts` as `findOrList` does, or if `fields` need a default queue type that only the list reports.
  */
 export async function listNamedVhosts(
   client: HttpClient,

@@ -35,7 +35,7 @@ const inconclusiveErrors = [HttpError, InvalidName, UnexpectedResponse]
  * Waits until the newly created queues or connections in a listing have their first statistics. Polls them one at a time,
  * and then repeats the whole listing, so that the values of the older objects are up to date too.
  *
- * @returns the latest listing. If the timeout has expired, some of its objects still lack statistics.
+ * @returns the latest listing. If the timeout has expired, some of its objects may still lack statistics.
  */
 export async function awaitNewObjects<List, Item>(objects: NewObjects<List, Item>): Promise<List> {
   const {initial, list, selectPending, isPending, intervalMs, timeoutMs} = objects

@@ -12,7 +12,8 @@ import * as vhosts from '../vhosts.js'
 
 /**
  * The maximum number of columns for listing all connections or channels of a large cluster in one request. A list with
- * more columns is requested per virtual host, because several hundred thousand items would not fit into one response.
+ * more columns is requested per virtual host if possible, because several hundred thousand items would not fit into one
+ * response.
  */
 const maxNarrowColumns = 7
 
@@ -47,10 +48,10 @@ export async function assertFieldsReported(
 }
 
 /**
- * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}` for
- * all virtual hosts. In a large cluster, a list with more than `maxNarrowColumns` columns is split by virtual host. A
- * request that sets a period for rates (`sampling`) is never split: the broker does not cache such results, so it would
- * rebuild the cluster-wide list for each virtual host.
+ * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}`
+ * for all virtual hosts. In a large cluster, a list with more than `maxNarrowColumns` columns is split by virtual host,
+ * if the user may read every virtual host. A request that sets a period for rates (`sampling`) is never split: the
+ * broker does not cache such results, so it would rebuild the cluster-wide list for each virtual host.
  *
  * @throws StatisticsDisabled (69) if channels are requested and statistics are disabled
  */

@@ -62,7 +62,8 @@ export async function listTracked(client: HttpClient, vhost?: string): Promise<T
 }
 
 /**
- * Lists the names of the users whose connections the authenticated user may see.
+ * Lists the names of the users whose connections the authenticated user may see. For an administrator, `vhost`
+ * restricts the list to the users with permissions in that virtual host.
  *
  * @returns `undefined` if there are more than `maxUserCount`, or if they cannot all be listed: by a monitoring user who is
  *   not an administrator, or if another backend, such as LDAP, may authenticate users
@@ -88,8 +89,8 @@ async function listUsernames(client: HttpClient, vhost: string | undefined): Pro
 
 /**
  * Whether a connection is open but has no statistics yet: it is missing from `GET /api/connections/{name}`, but present
- * in the broker's connection tracking (see `listTracked`). That endpoint fails for users without the monitoring tag, so
- * for them `GET /api/connections` is filtered by name instead.
+ * in the broker's connection tracking (see `listTracked`). The request for a single connection fails for users without
+ * the monitoring tag, so for them `GET /api/connections` is filtered by name instead.
  */
 export async function lacksStatistics(client: HttpClient, {name, user}: TrackedConnection): Promise<boolean> {
   const isListed = async (listPath: string, query: object = {}) => {

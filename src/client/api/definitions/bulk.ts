@@ -7,9 +7,9 @@ import * as deletionMarks from '../exchanges/deletion_marks.js'
 import {noStatistics} from '../statistics.js'
 
 /**
- * Creates many objects of one category, such as `queues`, in a single request: `POST /api/definitions`. Existing objects are
- * unchanged, except runtime parameters, which are replaced. The broker responds with 204 even if it skips queues and
- * bindings because the cluster is below its target size; see `assertCreated`.
+ * Creates many objects of one category, such as `queues`, in a single request: `POST /api/definitions`. Existing
+ * queues, exchanges and bindings are unchanged, but runtime parameters are replaced. The broker responds with 204 even
+ * if it skips queues and bindings because the cluster is below its target size; see `assertCreated`.
  *
  * @throws HttpError (400) if the broker rejects an object; others may have been created
  */

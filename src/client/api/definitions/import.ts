@@ -104,8 +104,8 @@ export async function assertImportable(
 }
 
 /**
- * Converts a metadata value of a virtual host to text, to tell whether an import would change it. `undefined` and `classic`
- * become '', because some RabbitMQ versions export them for a field that was never set.
+ * Converts a metadata value of a virtual host to text, to tell whether an import would change it. The strings
+ * `undefined` and `classic` become '', because some RabbitMQ versions export them for a field that was never set.
  */
 const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(/^(undefined|classic)$/, '')
 
@@ -140,8 +140,8 @@ function toVhostMetadata(item: JsonObject) {
 }
 
 /**
- * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`. A field or
- * category that is absent from the export counts as changed.
+ * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`. Objects, fields
+ * and categories that `definitions` has, but the broker's export lacks, count as changes.
  *
  * @param vhost the only virtual host that the definitions concern, if they come from `selectVhost`
  */

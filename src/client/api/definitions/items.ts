@@ -29,7 +29,7 @@ export const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges',
 export const listArgumentOwners = (definitions: Record<string, unknown>) =>
   ['queues', 'exchanges', 'bindings'].flatMap((category) => getItems(definitions, category))
 
-/** Names a queue, exchange or binding for a message, such as `'orders' in vhost '/'`. */
+/** Names a queue, exchange or binding for an error or a warning, such as `'orders' in vhost '/'`. */
 export const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
   `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
 
@@ -52,8 +52,8 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
 }
 
 /**
- * Returns the objects in one category of definitions, such as `queues`. Other values are skipped; the broker rejects
- * them.
+ * Returns the objects in one category of definitions, such as `queues`. Entries that are null, strings, numbers or
+ * booleans are skipped; the broker rejects them.
  */
 export const getItems = (definitions: Record<string, unknown>, category: string): JsonObject[] => {
   const items = definitions[category]

@@ -49,7 +49,7 @@ export async function listNamesByPrefix(client: HttpClient, vhost: string, prefi
   return listed.map(({name}) => name).filter((name) => name.startsWith(prefix))
 }
 
-/** Lists the virtual host and name of every exchange: `GET /api/exchanges`. */
+/** Lists the virtual host and name of every exchange visible to the user: `GET /api/exchanges`. */
 export const listAll = (client: HttpClient) =>
   client.list<{vhost: string; name: string}>('/exchanges', {columns: 'vhost,name'}, {name: 'string', vhost: 'string'})
 

@@ -55,8 +55,8 @@ export const listUnpublishableHeaders = (headers: JsonObject): string[] =>
   Object.entries(headers).flatMap(([name, value]) => (findProblem(value, describeUnpublishable) ? name : []))
 
 /**
- * Omits the entries of a table that the management API cannot publish, also in nested tables. An array is omitted as a
- * whole, because its other elements would change their positions.
+ * Omits the entries of a table that the management API cannot publish, also in nested tables. An array that contains
+ * such a value is omitted as a whole, because its other elements would change their positions.
  */
 export function omitUnpublishable(table: JsonObject): JsonObject {
   const entries = Object.entries(table).map(
@@ -69,7 +69,8 @@ export function omitUnpublishable(table: JsonObject): JsonObject {
 const maxRequestBytes = 8_000_000
 
 /**
- * Returns why a message could not be republished unchanged over the management API, or `undefined` if it could.
+ * Returns why republishing a message over the management API may fail or alter it, or `undefined` if no reason is
+ * known.
  *
  * @param findUser returns the name of the user that would publish it; called only if the message has a `user_id`
  */

@@ -10,7 +10,9 @@ import * as overview from '../overview.js'
 import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts.js'
 
-/** An item of `GET /api/nodes`. A node that is stopped or has just started has only a name, a type and `running`. */
+/**
+ * An item of `GET /api/nodes`. A node that is stopped or has just started may have only `name`, `type` and `running`.
+ */
 export interface ClusterNode {
   name: string
   type: 'disc' | 'ram'
@@ -95,9 +97,9 @@ export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpC
 const maxBootMs = 120_000
 
 /**
- * Whether a node is still starting its plugins: its `applications` lack the management agent or, within `maxBootMs` of its
- * start, any enabled plugin. A node reports statistics as soon as the management agent runs, which can be long before the
- * other plugins do.
+ * Whether a node is still starting its plugins: its `applications` lack the management agent or, within `maxBootMs` of
+ * its start, at least one enabled plugin. A node reports statistics as soon as the management agent runs, which can be
+ * long before the other plugins do.
  */
 function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBootMs}: ClusterNode): boolean {
   const expected = ['rabbitmq_management_agent', ...(uptime < maxBootMs ? plugins : [])]
@@ -126,7 +128,10 @@ export function get<T extends ClusterNode = ClusterNode>(
   return awaitStatistics(client, request, (node) => !node.running || (hasReported(node) && isCurrent(node)))
 }
 
-/** Waits until a node has refreshed its statistics, which it does every five seconds: `GET /api/nodes/{name}`. */
+/**
+ * Waits until a node has refreshed its statistics, which it does every five seconds by default:
+ * `GET /api/nodes/{name}`. Returns after 15 seconds without a refresh, or at once if the node has no statistics.
+ */
 export async function awaitNextStatistics(client: HttpClient, name: string): Promise<void> {
   const request = () => client.get<ClusterNode>(path`/nodes/${name}`, {columns: 'name,uptime'})
   const initial = await request()

@@ -38,9 +38,10 @@ export async function listActive(client: HttpClient, node: string): Promise<Plug
 }
 
 /**
- * Lists the enabled plugins of a node and their dependencies, reflecting even a change made in the last few seconds. The
- * plugin list comes from the node's statistics, which lag, so it is compared with the running applications in
- * `GET /api/config/effective`. If those cannot be read, it waits up to five seconds for the statistics to refresh.
+ * Lists the enabled plugins of a node and their dependencies, reflecting even a change made in the last few seconds.
+ * The plugin list comes from the node's statistics, which lag, so it is compared with the running applications in
+ * `GET /api/config/effective`. If those cannot be read, as for any node but the serving node, it waits for the next
+ * refresh of the statistics.
  */
 export async function listCurrent(client: HttpClient, node: string): Promise<Plugin[]> {
   if ((await findEnvironment(client, node)) === undefined) await nodes.awaitNextStatistics(client, node)
@@ -110,7 +111,7 @@ export type RequiredPlugin = 'rabbitmq_federation' | 'rabbitmq_shovel' | 'rabbit
  * Federation and shovels can run without their management plugins, so if the management plugin is absent, this function
  * tries `GET /api/config/effective`, and then `GET /api/nodes/{name}`, whose list of applications is a few seconds old.
  *
- * @returns `undefined` if the user may read neither of the fallback endpoints
+ * @returns `undefined` if neither fallback endpoint reports the running applications to this user
  */
 export async function isRunning(client: HttpClient, plugin: RequiredPlugin): Promise<boolean | undefined> {
   const extensions = await client.list<{javascript?: string}>('/extensions')

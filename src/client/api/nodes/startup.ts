@@ -9,7 +9,7 @@ import * as nodes from './index.js'
 /**
  * Returns why a node has not started yet, or `undefined` once it has. The management API responds shortly before the
  * node accepts clients, so this uses `GET /api/health/checks/ready-to-serve-clients` (since 4.1.1), or else looks for
- * client listeners, which open last. Other nodes are looked up in `GET /api/nodes`.
+ * client listeners, which open last. A node other than the serving node is looked up in `GET /api/nodes`.
  *
  * @param name defaults to the serving node
  * @throws ToolError if waiting cannot help: wrong credentials, a node of another cluster, or the timeout
@@ -51,7 +51,10 @@ async function isReady(client: HttpClient, node: string | undefined): Promise<bo
   return listeners?.some((listener) => listener.node === node && isClientProtocol(listener.protocol)) ?? true
 }
 
-/** Whether clients connect to a listener of this protocol, as `GET /api/overview` names it. */
+/**
+ * Whether a listener's protocol, as `GET /api/overview` names it, is a messaging protocol such as `amqp` or `mqtt`.
+ * False for `clustering` and all HTTP listeners, including `http/web-mqtt`.
+ */
 export const isClientProtocol = (protocol: string) => !/^(clustering|https?)\b/.test(protocol)
 
 /** Whether an error may be transient while the broker starts. */

@@ -26,7 +26,8 @@ interface StatusOverview {
 }
 
 /**
- * The response to `GET /api/nodes/{name}?memory=true`. All fields but `memory` come from the statistics of the node.
+ * The response to `GET /api/nodes/{name}?memory=true`. Of the fields added to `ClusterNode`, all but `memory` come from
+ * the statistics of the node.
  */
 export interface NodeDetails extends nodes.ClusterNode {
   memory?: nodes.MemoryBreakdown

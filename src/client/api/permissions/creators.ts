@@ -113,8 +113,8 @@ type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read',
 export const grantTimeoutMs = 5000
 
 /**
- * Waits until the broker has granted `caller` full permissions in each of `vhosts` that exists. This grant is the last
- * step of creating a virtual host.
+ * Waits up to `grantTimeoutMs` until the broker has granted `caller` full permissions in each of `vhosts` that exists.
+ * This grant is the last step of creating a virtual host.
  *
  * Call it if the response to a request that creates virtual hosts was lost. Otherwise `resetPermissions` might run too
  * early, and the broker's grant would overwrite its result.
@@ -144,8 +144,8 @@ type DefaultPermissions = (vhost: string) => Record<'configure' | 'write' | 'rea
 
 /**
  * Reads the permissions that `default_users.NAME.*` in rabbitmq.conf grants a user in new virtual hosts:
- * `GET /api/config/effective` (administrators only). Versions without that endpoint (before 3.10.13 and 3.11.5) do not
- * have the setting either.
+ * `GET /api/config/effective` (administrators only). Versions without that endpoint (before 3.9.27, 3.10.13 and 3.11.5)
+ * do not have the setting either.
  *
  * @throws ToolError or SyntaxError if the configuration cannot be read
  */

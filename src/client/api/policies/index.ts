@@ -33,8 +33,8 @@ export async function listMirroring(client: HttpClient, kind: PolicyKind): Promi
 }
 
 /**
- * Removes the mirroring keys from every policy: `PUT /api/{kind}/{vhost}/{name}` for each, or `DELETE` if it has no
- * other keys.
+ * Removes the mirroring keys from every policy that has `ha-mode`: `PUT /api/{kind}/{vhost}/{name}` for each, or
+ * `DELETE` if it has no other keys.
  *
  * @throws ToolError (77) unless the user is an administrator
  */

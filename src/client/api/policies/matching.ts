@@ -10,8 +10,8 @@ import {assertSupported} from '../versions.js'
 import * as policies from './index.js'
 
 /**
- * Lists the policies that match a queue's name and can apply to its type, the one in effect first: `GET /api/queues/{vhost}`
- * and `GET /api/policies/{vhost}`.
+ * Lists the policies that match a queue's name and can apply to its type, the one in effect first:
+ * `GET /api/queues/{vhost}/{name}` and `GET /api/policies/{vhost}`.
  *
  * @throws QueueNotFound (64)
  * @throws ToolError (65) if a pattern cannot be evaluated, (69) before 3.10, which had other matching rules

@@ -41,9 +41,9 @@ export async function withEffectivePolicies(client: HttpClient, queues: Queue[])
 }
 
 /**
- * Fetches the policies and operator policies of the given virtual hosts. For more than eight (`concurrency`), it requests
- * the cluster-wide lists instead of those of each. A virtual host maps to `undefined` if it is missing or the user may not
- * read its policies.
+ * Fetches the policies and operator policies of the given virtual hosts. For more than eight (`concurrency`), it
+ * requests the cluster-wide lists instead of those of each. A virtual host that is missing, or whose policies the user
+ * may not read, maps to `undefined`, or to empty lists if the cluster-wide lists were used.
  */
 async function fetchRulesByVhost(client: HttpClient, vhosts: ReadonlySet<string>) {
   const fetchIfVisible = (vhost?: string) =>

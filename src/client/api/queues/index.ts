@@ -46,7 +46,8 @@ export {hasStaleCounts, list}
  *
  * The result depends on `fields`:
  * - If any field comes from the management statistics, all values may be seconds old.
- * - Otherwise the values are current, but a stream has no message counts, and before 3.13 no `members`.
+ * - Otherwise the values are current, except a quorum queue's counts (see `hasStaleCounts`). A stream then has no
+ *   message counts, and before 3.13 no `members`.
  * - A current message count comes with the `availabilityFields`, which show whether the queue is down.
  * - `state` and `policy` are reliable only if a message count is requested too.
  *
@@ -251,7 +252,8 @@ export type DeleteCondition = 'if-empty' | 'if-unused'
 /**
  * Deletes a queue with its messages: `DELETE /api/queues/{vhost}/{name}`.
  *
- * @param conditions checked before each attempt, and again by the broker
+ * @param conditions enforced by the broker. `assertConditions` first rejects the cases in which the broker would ignore
+ *   them.
  * @throws QueueNotFound (64)
  * @throws DeleteConditionFailed (69)
  * @throws DeleteConditionIgnored (69) for a stream with a condition

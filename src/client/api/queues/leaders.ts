@@ -24,7 +24,7 @@ const settleTimeMs = 2000
  *
  * @param type `all`, or a single queue type
  * @returns the nodes that host leaders, with a count for each type
- * @throws MissingFromApi (69) if queues of other types are replicated, because the API would move them too
+ * @throws MissingFromApi (69) if `type` is a single type, and the API would move replicated queues of another type too
  */
 export async function rebalance(client: HttpClient, type: string): Promise<LeaderCounts[]> {
   const types = await listTypes(client)
@@ -53,7 +53,7 @@ export async function rebalance(client: HttpClient, type: string): Promise<Leade
 export const listTypes = async (client: HttpClient): Promise<string[]> =>
   (await nodeSupports(client, 'mirroring')) ? ['quorum', 'classic'] : ['quorum', 'stream']
 
-/** Lists the replicated queues that have a leader, in a stable order. */
+/** Lists the replicated queues of the given types that have a leader: `GET /api/queues`. */
 async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {
   const columns = 'vhost,name,type,node,leader,slave_nodes'
   const queues = await client.list<Queue>('/queues', {columns, ...noStatistics}, {type: 'string', slave_nodes: 'list?'})

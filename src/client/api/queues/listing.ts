@@ -23,8 +23,8 @@ interface ListOptions extends NameFilter {
   /**
    * The slowest data source that the listing may read. Fields that need a slower one are absent. From fast to slow:
    * - `metadata`: the broker queries no queue, so `state` tells only whether a queue's node is down.
-   * - `queue`: adds message counts, except for streams. They may lag; see `hasStaleCounts`.
-   * - `statistics` (default): adds all other fields. Waits about ten seconds for the statistics of a new queue.
+   * - `queue`: adds message counts, except for streams. A quorum queue's counts may lag; see `hasStaleCounts`.
+   * - `statistics` (default): adds all other fields. Waits up to about ten seconds for the statistics of a new queue.
    */
   source?: 'metadata' | 'queue' | 'statistics'
   /**
@@ -43,7 +43,7 @@ interface ListOptions extends NameFilter {
  * @param fields must include `name`, and `vhost` if all virtual hosts are listed. Requesting a message count adds the fields
  *   that show whether a queue is down.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
- * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ * @throws StatisticsDisabled (69) if statistics are disabled, and only they have one of the fields
  */
 export async function list(
   client: HttpClient,

@@ -53,7 +53,7 @@ type StatisticsByKey = Map<string, Queue>
  * statistics. The statistics are read only if a field needs them. It waits up to about ten seconds for the first statistics
  * of new queues.
  *
- * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ * @throws StatisticsDisabled (69) if statistics are disabled, and only they have one of the fields
  */
 export async function listWithStatistics(
   client: HttpClient,
@@ -133,8 +133,9 @@ class QueueSources {
   }
 
   /**
-   * Selects the queues to wait for: those that need statistics for a requested field, but have none yet. A queue that is
-   * absent from `statistics` has been deleted, and is not selected.
+   * Selects the queues to wait for: those that need statistics for a requested field, but have none yet. Unavailable,
+   * exclusive and auto-delete queues without statistics are not selected. Nor are deleted queues, which are absent from
+   * `statistics`.
    *
    * @param current the queues as listed without statistics
    */
@@ -174,7 +175,8 @@ class QueueSources {
   }
 
   /**
-   * Whether a new queue still lacks statistics: `GET /api/queues/{vhost}/{name}`, which is cheaper to poll than a listing.
+   * Whether a new queue still lacks statistics: `GET /api/queues/{vhost}/{name}`, which is cheaper to poll than a
+   * listing. Without a `listPath`, returns false, since `fetchStatistics` then reads a single queue anyway.
    */
   async #isStillPending(queue: Queue): Promise<boolean> {
     const {listPath} = this.#options

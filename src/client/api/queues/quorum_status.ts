@@ -35,10 +35,10 @@ export interface QuorumStatus {
 
 /**
  * Fetches the state of a quorum queue's replicas: `GET /api/queues/quorum/{vhost}/{name}/status` (since 3.13.7). On
- * earlier versions, derives a partial status from `GET /api/queues/{vhost}/{name}`.
+ * earlier versions, or after a 404 or 500, derives a partial status from `GET /api/queues/{vhost}/{name}`.
  *
- * @throws ToolError (65; 69 up to 3.x) if the queue does not exist, (77) if the user may lack access to it, (69) if it
- *   is not a quorum queue
+ * @throws ToolError (65; 69 before 3.11.16) if the queue does not exist, (77) if the user may lack access to it, (69)
+ *   if it is not a quorum queue
  */
 export async function get(client: HttpClient, vhost: string, queue: string): Promise<QuorumStatus> {
   try {

@@ -16,7 +16,10 @@ type QueueRef = Pick<Queue, 'vhost' | 'name'>
 
 type QuorumQueue = Required<Pick<Queue, 'vhost' | 'name' | 'type' | 'members'>>
 
-/** The result of changing the replicas of one queue. `size` is the number of replicas, `result` is `ok` or an error. */
+/**
+ * The result of changing the replicas of one queue. `size` is the number of replicas afterwards, or `?` if it is
+ * unknown. `result` is `ok` or an error.
+ */
 export interface ReplicaChange extends QueueRef {
   size: number | '?'
   result: string
@@ -44,8 +47,8 @@ const catchUpTimeoutMs = 60_000
 export const supportsAllRaftTypes = (client: HttpClient): Promise<boolean> => nodeSupports(client, 'raftQueueTypes')
 
 /**
- * Adds a replica to a quorum queue, unless it exists: `POST /api/queues/quorum/{vhost}/{name}/replicas/add` (since
- * 3.11.19 and 3.12.1).
+ * Adds a replica of a quorum queue on a node, unless the node has one:
+ * `POST /api/queues/quorum/{vhost}/{name}/replicas/add` (since 3.11.19 and 3.12.1).
  *
  * @throws ToolError with the message of rabbitmq-queues: (65) if the queue does not exist, (69) if the change is
  *   rejected, (75) if it times out
@@ -65,8 +68,8 @@ export async function add(
 }
 
 /**
- * Removes a replica from a quorum queue, if it exists: `DELETE /api/queues/quorum/{vhost}/{name}/replicas/delete` (since
- * 3.11.19 and 3.12.1).
+ * Removes the replica of a quorum queue from a node, if the node has one:
+ * `DELETE /api/queues/quorum/{vhost}/{name}/replicas/delete` (since 3.11.19 and 3.12.1).
  *
  * @throws ToolError (65) if the queue does not exist, (69) if the change is rejected, (75) if it times out
  * @throws MissingFromApi (69) on earlier versions
@@ -217,8 +220,9 @@ async function changeAll(
 }
 
 /**
- * Whether all replicas of a quorum queue are online and have caught up with the leader. From 4.3 on, that is a precondition
- * for adding or removing a replica.
+ * Whether every replica of a quorum queue reports itself as a voter or non-voter, so that none is offline or awaiting
+ * promotion. From 4.3 on, that is a precondition for adding or removing a replica. Also true if the user may not read
+ * the queue's status.
  */
 async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueue): Promise<boolean> {
   try {
