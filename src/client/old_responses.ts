@@ -3,15 +3,15 @@ import {countsFromStatistics} from '../model/queue.js'
 type Fields = Record<string | symbol, unknown>
 
 /**
- * Adds the fields that an old RabbitMQ version omits to one object of a response.
+ * Converts one object in the response of an old RabbitMQ version to the present shape.
  *
- * @param isRequested whether the `columns` of the request include a field
+ * @param isRequested whether the `columns` of the request include a field; false if the request has no `columns`
  */
 type Normalizer = (object: Fields, isRequested: (field: string) => boolean) => Fields
 
 /**
  * Adds the type and the state that old versions omit from a queue. Before 3.8, all queues are classic, whatever their
- * arguments say. A new one has no state until it has statistics.
+ * arguments say. In those versions, a new queue has no state until it has statistics.
  */
 const normalizeOldQueue: Normalizer = (queue, isRequested) => {
   // 3.10.8 reports `live`, the name that the metadata store has for `running`.
@@ -66,7 +66,8 @@ const normalizers: readonly [RegExp, Normalizer][] = [
  * one. Other responses are returned unchanged.
  *
  * @param path relative to `/api`, without the query
- * @param columns the query parameter that selects fields
+ * @param columns the query parameter that selects fields. A field that old versions lack, such as a queue's `type`, is
+ *   added only if it is named here.
  */
 export function normalizeResponse(path: string, columns: string | undefined, body: unknown): unknown {
   const normalize = normalizers.find(([pattern]) => pattern.test(path))?.[1]

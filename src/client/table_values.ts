@@ -82,7 +82,8 @@ export function replaceValue(value: Json, from: Json, to: Json): Json {
 
 /**
  * Returns a copy of a response in which each AMQP table, such as `arguments`, is replaced with the result of `replace`.
- * Runtime parameters are skipped, because their values are plain JSON.
+ * Runtime parameters are skipped, because their values are plain JSON. Tables nested deeper than `maxDepth` are left
+ * unchanged.
  */
 export function mapTables(value: Json, replace: (table: Json, owner: JsonObject) => Json): Json {
   if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))

@@ -97,7 +97,10 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     }
   }
 
-  /** Deletes the named queue, and returns the number of its ready messages. Like rabbitmqctl, returns 0 for a stream. */
+  /**
+   * Deletes the named queue, and returns the number of its ready messages, if known. Like rabbitmqctl, returns 0 for a
+   * stream.
+   */
   async #removeCounted(vhost: string, name: string) {
     session.assertNoNewline(name)
     const queue = await queues.get(this.client, vhost, name, ['messages_ready']).catch(async (error) => {

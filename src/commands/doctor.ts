@@ -186,8 +186,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 /**
  * Fails the command if `doctor` has found an error.
  *
- * @throws ToolError (69) if a test of the connection or the config file has failed (`failures`), or a problem of the cluster
- *   (`findings`) has the severity `error`; (77) if all `failures` are due to denied access
+ * @throws ToolError (69) if a test of the connection has failed (`failures`), or a problem of the cluster (`findings`)
+ *   has the severity `error`; (77) if all `failures` are due to denied access
  */
 function assertHealthy(failures: readonly Check[], findings: readonly Finding[]): void {
   const errorCount = findings.filter(isError).length

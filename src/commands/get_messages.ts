@@ -230,7 +230,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   /**
    * Prints messages and removes them.
    *
-   * @returns the number of messages that remain in the queue
+   * @returns the number of ready messages that remain in the queue, if known
    */
   async #drain(client: HttpClient, ackMode: 'remove' | 'reject', reading: Reading): Promise<number | undefined> {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags

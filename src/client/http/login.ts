@@ -39,7 +39,7 @@ const maxQueueingMs = 1000
  */
 export const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, remainingMs / 2)
 
-/** The end of every message about a token that cannot be renewed. */
+/** The advice in messages about a token that is about to expire and cannot be renewed. */
 export const tokenAdvice = 'get a new one, or set token_command or oauth_issuer in a profile'
 
 /** Sends one request with the given credentials. */
@@ -58,7 +58,8 @@ export class Login {
   #renewAt = Number.POSITIVE_INFINITY
   #acceptedAt = Number.NEGATIVE_INFINITY
   /**
-   * The time of the first failure to renew a token that the broker has refused. It is reset when the broker accepts a login.
+   * The time of the first failure to renew a token that the broker has refused. It is ignored once the broker has
+   * accepted a later login.
    */
   #renewalFailedAt = Number.NEGATIVE_INFINITY
   readonly #inFlight = new Set<Promise<unknown>>()
@@ -97,7 +98,7 @@ export class Login {
     return this.#credentials
   }
 
-  /** Returns the milliseconds until a token that cannot be renewed expires, or Infinity if no expiry is known. */
+  /** Returns the milliseconds until the token expires, or Infinity if it is renewable or no expiry is known. */
   async getRemainingMs(): Promise<number> {
     return this.#isRenewable ? Number.POSITIVE_INFINITY : readExpiry(await this.getCredentials()) - Date.now()
   }
@@ -118,13 +119,16 @@ export class Login {
   }
 
   /**
-   * Sends a request with the credentials. If the broker refuses them only temporarily, as with a token that can be renewed,
-   * sends it once more. That cannot duplicate a write, because the broker authenticates a request before it acts.
+   * Sends a request with the credentials. If the broker refuses them only temporarily, as with a token that can be
+   * renewed, sends it once more. That cannot duplicate a write, because the broker authenticates a request before it
+   * acts.
    *
    * @param probe sends a test request after a refused login, to see whether the credentials work now. It has its own
    *   timeout, because other requests wait for its result.
    * @param wasRefused whether the broker has already refused the login for this request, which is then not resent again
-   * @throws LoginRefused (77) if the broker refuses the credentials, or has done so before
+   * @returns the last attempt, which is a 401 if the login for this request is refused a second time
+   * @throws LoginRefused (77) if a refusal of the credentials, for this request or an earlier one, is final (see
+   *   `#recover`)
    * @throws ToolError if a refused token cannot be renewed, and LoginRefused once renewals have failed for a minute
    */
   async send(send: Send, probe: Send, wasRefused = false): Promise<RequestAttempt> {

@@ -22,7 +22,10 @@ export interface TlsOptions {
   getPassphrase?: () => Promise<string>
 }
 
-/** A file path, and the flag, environment variable or profile key that supplied it. */
+/**
+ * The value of a TLS setting (a file path, passphrase or server name), and the flag, environment variable or profile
+ * key that supplied it.
+ */
 export interface TlsFile {
   value: string
   source: string
@@ -100,7 +103,7 @@ export interface ConnectionLimits {
   maxSockets: number
   /** The connect timeout. */
   connectMs: number
-  /** The maximum time between two bytes of a response. 0 disables the timeout. */
+  /** The maximum time between two bytes of a response. 0 disables it, and --timeout replaces it. */
   idleMs: number
   /** The maximum size of a response body, both before and after decompression. */
   maxResponseBytes: number
@@ -116,8 +119,8 @@ export interface ChangeRequest {
 /** Callbacks through which the client reports progress and warnings. The client itself never prints. */
 export interface ClientHooks {
   /**
-   * Runs around each attempt to send a request, so that the CLI can show a notice if it is slow. It must call `send` and
-   * return the result.
+   * Runs around each request to one endpoint, including its retries after a 429, so that the CLI can show a notice if
+   * it is slow. It must call `send` and return the result.
    *
    * @param describe returns a sentence such as `Waiting for URL to respond to GET /api/vhosts`
    */
@@ -139,7 +142,7 @@ export interface ClientHooks {
   onWrite?(): void
   /** Called once, before credentials are first sent to a remote host without TLS. */
   onUnencrypted?(warning: string): void
-  /** Called when a change succeeded but has a side effect that the user should know about. */
+  /** Called with a warning for the user, such as that a change has a side effect or that a list is incomplete. */
   onWarning?(warning: string): void
 }
 

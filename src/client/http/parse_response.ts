@@ -28,7 +28,8 @@ export const describeSource = ({method, path}: RequestLine, {label}: HttpRespons
 /**
  * Parses the JSON in the response to a GET.
  *
- * @throws TooLarge (69) if that would take too much memory, UnexpectedResponse (69) if it is invalid
+ * @throws TooLarge (69) if parsing would take too much memory
+ * @throws UnexpectedResponse (69) if the JSON is invalid, or ToolError (69) if the content type is not JSON either
  */
 export async function parseResponse(
   request: RequestLine,

@@ -2,7 +2,7 @@ import {clock} from '../../lib/clock.js'
 import type {RetryDelays} from './delays.js'
 import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
-/** The first wait after a 429. It doubles with each further one. */
+/** The wait after a request's first 429, doubled for each further 429. A longer `Retry-After` takes precedence. */
 const minWaitMs = 100
 /**
  * The shortest wait after a 429 that uses up one of the request's --retries. Retries after shorter waits are not

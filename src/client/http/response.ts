@@ -17,7 +17,7 @@ export interface HttpResponse {
   /** Returns a header by its lowercase name, or '' if it is absent. */
   header: (name: string) => string
   text: string
-  /** The body before decoding, only for a request with `onRawBody`. */
+  /** The decompressed bytes of the body, only for a request with `onRawBody`. */
   bytes?: Buffer
   /** Whether the response came directly from the broker, so that no reverse proxy can have altered the request. */
   isDirect: boolean
@@ -48,7 +48,8 @@ export const formatRequest = ({method, path}: RequestLine): string => `${method}
 /**
  * Converts an unsuccessful or unexpected response to an error.
  *
- * @returns a ToolError (69) for a redirect or a response that cannot come from a management API, otherwise an HttpError
+ * @returns a ToolError (69) for a redirect or a response that cannot come from a management API,
+ *   StatisticsDisabled if the request needs statistics that are disabled, and otherwise an HttpError
  */
 export function toResponseError(request: RequestLine, response: HttpResponse): ToolError {
   const {method, path} = request
@@ -126,7 +127,8 @@ export function isFailedLogin(response: HttpResponse): boolean {
 
 /**
  * Tells from RabbitMQ's reason for a 401 or 403 whether it has refused the login or a permission
- * (rabbit_web_dispatch_access_control.erl, rabbit_mgmt_util.erl).
+ * (rabbit_web_dispatch_access_control.erl, rabbit_mgmt_util.erl). Returns `undefined` for other statuses and reasons,
+ * such as `Not administrator user`.
  */
 export function readDenial(response: HttpResponse): Denial | undefined {
   if (response.status !== 401 && response.status !== 403) return undefined

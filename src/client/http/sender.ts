@@ -101,9 +101,9 @@ export class Sender {
   }
 
   /**
-   * Checks that a 404 has come from a working management API, by sending `GET /api/overview`. Throws if that fails too, as
-   * with a wrong path prefix or a stopping node. Also throws if the overview has RabbitMQ's usual headers but the 404 does
-   * not, which means that a reverse proxy blocks the path of `request`.
+   * Checks that a 404 has come from a working management API, by sending `GET /api/overview`. Throws if that fails too,
+   * as with a wrong path prefix or a stopping node. From 3.7 on, also throws if the overview has RabbitMQ's usual
+   * headers but the 404 does not, which means that a reverse proxy blocks the path of `request`.
    *
    * @param error the error for the 404
    */

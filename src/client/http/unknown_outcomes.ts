@@ -53,10 +53,11 @@ export interface RecoveryOptions {
 }
 
 /**
- * Determines whether a change whose response was lost has taken effect, and retries it if not. Makes up to five attempts
- * with backoff. Throws `error` at once if the broker may still be processing the change, as after a timeout.
+ * Determines whether a change whose response was lost has taken effect, and retries it if not. Makes up to five
+ * attempts with backoff. Throws `error` at once if the broker may still be processing the change, as after a timeout.
  *
- * @returns the status of the retry, 201 if the change had taken effect, or 204 if a retried DELETE finds nothing to delete
+ * @returns the status of the retry, 201 if the change had taken effect, or 204 if a retried DELETE finds nothing to
+ *   delete or a precondition check throws `AlreadyApplied`
  * @throws UnknownOutcome if the outcome cannot be determined
  * @throws HttpError if the broker rejects the retry
  */
@@ -92,8 +93,9 @@ async function attemptRecovery(delayMs: number, options: RecoveryOptions): Promi
 }
 
 /**
- * Interprets an error from verifying or resending a write whose response was lost. Returns 204 if the error shows that the
- * write has taken effect, such as a 404 for a DELETE, `tryAgain` if it is temporary, and otherwise `unknown`.
+ * Interprets an error from verifying or resending a write whose response was lost. Returns 204 if the error shows that
+ * the write has taken effect, such as a 404 for a DELETE, `tryAgain` if it is temporary but not a timeout, and
+ * otherwise `unknown`.
  *
  * @throws `error` itself, if the broker has rejected the retry
  */
@@ -118,12 +120,13 @@ const describeLostResponse = ({method, path}: RequestLine) =>
   `${method} ${path} was sent but got no response, so it may have taken effect.`
 
 /**
- * Creates the error (3) for concurrent changes of which some have failed. Its message names every change whose response was
- * lost or, if there is none, the first failure.
+ * Creates the error for concurrent changes of which some have failed. The exit code is 3 if any change has succeeded,
+ * and otherwise that of the first failure named. The message names every change whose response was lost or, if there is
+ * none, the first failure.
  *
  * @param progress the start of the error message, which says what has succeeded. It must include its final punctuation.
- * @returns the combined error. If no change has succeeded and at most one response was lost, there is nothing to combine,
- *   and one of `failures` is returned unchanged.
+ * @returns the combined error. If no change has succeeded and at most one response was lost, there is nothing to
+ *   combine, and one of `failures` is returned unchanged.
  */
 export function toPartialFailure(progress: string, doneCount: number, failures: readonly ToolError[]): ToolError {
   const unknown = failures.filter((failure) => UnknownOutcome.findInCauses(failure))

@@ -53,7 +53,7 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   }
 
   /**
-   * Returns the `SingleSignOn` of the profile to be removed, so that its stored tokens can be deleted too. Throws if the
+   * Returns the `SingleSignOn` of the profile to be removed, so that its refresh token can be revoked. Throws if the
    * profile's settings are invalid; the caller must then still remove the profile.
    */
   async #resolveSignOn(profile: string) {

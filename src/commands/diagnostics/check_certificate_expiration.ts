@@ -68,7 +68,10 @@ const toCertificateMap = (expiring: ExpiringListener): Term => {
   ])
 }
 
-/** Converts an expiry date to a term. The API writes hours before 10 with one digit, rabbitmqctl with two. */
+/**
+ * Converts the expiry dates and errors of a certificate file to a list of terms. The API writes hours before 10 with
+ * one digit, rabbitmq-diagnostics with two.
+ */
 function toExpiryTerm(expiry: CertificateExpiry): Term {
   const dates = [expiry].flat() as readonly (string | {error: string})[]
   return dates.map((date) => (typeof date === 'string' ? date.replace(/ (\d):/, ' 0$1:') : toErrorTerm(date)))

@@ -30,8 +30,8 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
   }
 
   /**
-   * Checks that the matching quorum queues have a leader. The result is the same on every node. With -q this check prints no
-   * output, like rabbitmq-diagnostics.
+   * Checks that the matching quorum queues have a leader. The result is the same on every node. With -q, the plain text
+   * output is empty, like rabbitmq-diagnostics.
    */
   protected override async probe(): Promise<CheckResult> {
     const {node, vhost, 'across-all-vhosts': isAcrossAllVhosts} = this.flags

@@ -94,7 +94,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   /**
    * Chooses the host whose ports are checked, normally the host in the node name. If that does not resolve, as for a
    * container, the host of the management URL is used instead. This fallback is only for single-node brokers, because a
-   * cluster's URL may lead to another node.
+   * cluster's URL may lead to another node. It is not used with a tunnel.
    */
   async #chooseHost(node: string): Promise<string> {
     const host = node.slice(node.indexOf('@') + 1)
@@ -110,8 +110,8 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
 
   /**
-   * Prints a connection attempt. rabbitmqctl prints these lines even with -q. They are omitted from machine-readable
-   * output, which they would break.
+   * Prints a connection attempt. From 3.12 on, rabbitmq-diagnostics prints these lines even with -q. They are omitted
+   * from machine-readable output, which they would break.
    */
   #logAttempt(line: string): void {
     if (!this.#isTerse && !machineReadableFormatters.has(this.printer.formatterName)) this.io.logVerbatim(line)

@@ -31,7 +31,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       throw UsageError.badArgument(`unsupported IP address family ${family}. Valid values are: ipv4, ipv6`)
   }
 
-  /** Resolves the host name: on the node with --via, and otherwise on this machine. */
+  /** Resolves the host name on the node if --via is usable and --offline is not set, and otherwise on this machine. */
   override async run() {
     const reason = 'the management API cannot resolve a host name on a node'
     const call = !this.flags.offline && (await this.via.plan(reason).catch(() => undefined))

@@ -16,7 +16,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   static override flags = {...clusterFlags, ...queueTypeFlag}
   static override effect = 'read' as const
 
-  /** The requirements of `migrate start`, so that `migrate plan` fails wherever that command would. */
+  /** The requirements of `migrate start`, so that `migrate plan` also fails if the clusters do not meet them. */
   protected override get step(): MigrationStep {
     return {destinations: ['old'], createsQueues: true}
   }

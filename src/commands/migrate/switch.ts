@@ -116,7 +116,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   /**
    * Selects the migrating queues that the arguments and --match name.
    *
-   * @throws ToolError (65) if `migrate start` has not set up a named queue, or any queue of the virtual host
+   * @throws ToolError (65) if `migrate start` has not set up a named queue, or has set up no queue in the virtual host
    */
   #selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
     const {queue: names = []} = this.args
