@@ -119,9 +119,9 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   }
 
   /**
-   * Checks that no publish has failed.
+   * Checks that the input was read and published without an error.
    *
-   * @throws the first error of a publication, as a ToolError (3) if other messages were published
+   * @throws the first error. If it is a ToolError and other messages were published, the exit code becomes 3.
    */
   #assertAllPublished(publications: Publications): void {
     const {errors, count, summary} = publications

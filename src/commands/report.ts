@@ -75,7 +75,8 @@ export default class Report extends StatusCommand<typeof Report> {
 
   /**
    * Runs one list command of the report, such as `list_queues`, with --all-vhosts, and returns `part` with the rows in
-   * `itemsByVhost`. On failure, returns `part` unchanged, so that each virtual host is listed separately with its own error.
+   * `itemsByVhost`. Returns `part` unchanged if it is global or the command fails. The command is then run once for
+   * each virtual host.
    */
   async #withItems(part: ReportPart, warnings: Set<string>): Promise<ReportPart> {
     if (part.isGlobal) return part

@@ -81,8 +81,8 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   /**
    * Moves the messages of a dead-letter or error queue back to their original queues, which their headers name.
    *
-   * @returns an error if messages remain in `source`, because their original queue is unknown or the user has declined
-   *   to requeue to it
+   * @returns an error if messages remain in `source`, because their original queue is unknown or unsuitable, or the
+   *   user has not confirmed it
    */
   async #requeue(source: MoveSource) {
     const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags

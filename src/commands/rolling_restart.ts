@@ -98,8 +98,8 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   }
 
   /**
-   * Connects, but ignores --timeout and --node. The timeout would otherwise limit the entire rolling restart, and the node
-   * that --node names may be down.
+   * Connects, but ignores the `timeout` and `node` settings. The timeout would otherwise limit the entire rolling
+   * restart, and the node that a profile or RABBITMQ_NODENAME names may be down.
    */
   protected override async prepare() {
     const {timeout: _timeout, node: _node, ...settings} = this.connection.settings

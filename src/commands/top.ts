@@ -10,7 +10,7 @@ import {clock} from '../lib/clock.js'
 import {getScreenSize} from '../output/screen/frame.js'
 import {renderLine} from '../output/screen/lines.js'
 
-/** The size of the output, in characters, when `top` prints plain text instead of its full-screen view. */
+/** The screen size, in characters, that `top` assumes when it prints plain text instead of its full-screen view. */
 const frameSize = {columns: 120, rows: 20 + reservedRows + 1}
 const frameQueueCount = 20
 

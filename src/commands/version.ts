@@ -16,7 +16,10 @@ export default class Version extends ApiCommand<typeof Version> {
     await this.#printVersions({...this.#clientVersion, version}, node)
   }
 
-  /** Prints rmqctl's own version with a note, instead of failing, if the broker cannot be reached. */
+  /**
+   * Prints rmqctl's own version with a note, instead of failing, if the broker's version cannot be read. When rmqctl
+   * runs under the name of a RabbitMQ CLI tool, the command still fails.
+   */
   override async catch(error: Error) {
     const isUsage = error instanceof UsageError || !(error instanceof ToolError)
     if (isUsage || !this.avoidsVia) return super.catch(error)

@@ -9,7 +9,7 @@ import {formatApproximateDuration, formatDateTime} from '../lib/numbers.js'
 import {formatList} from '../lib/text.js'
 import {fromJson} from '../output/columns.js'
 
-/** The number of virtual hosts that the text output names. JSON has all of them. */
+/** The maximum number of virtual hosts that the text output names. JSON has all of them. */
 const maxShownVhosts = 20
 
 export default class Whoami extends ApiCommand<typeof Whoami> {

@@ -41,7 +41,10 @@ export interface ConfigFinding {
   status: 'ok' | 'warning' | 'failed'
   /** A sentence that describes the problem, or '' if `status` is `ok`. */
   message: string
-  /** Whether the value is invalid on every machine. True for a value of the wrong type; false for a missing file. */
+  /**
+   * Whether the value is known to be invalid on every machine. True for a value of the wrong type; false for a missing
+   * file.
+   */
   isMalformed?: boolean
   /** The keys of the profile that exclude each other, such as `password` and `token`, if that is the problem. */
   contradictingKeys?: string[]
@@ -75,7 +78,8 @@ function checkCurrentProfile({current: profile, tables}: Profiles): ConfigFindin
 }
 
 /**
- * Validates a profile. Returns one `ConfigFinding` for each of its settings, and another if settings contradict each other.
+ * Validates a profile. Returns one `ConfigFinding` for each of its settings, and at most one more for the profile as a
+ * whole, for example if its settings contradict each other.
  */
 export async function checkProfile(
   context: Context,
@@ -120,8 +124,8 @@ async function checkSetting(
 }
 
 /**
- * Returns a warning if a profile does not determine its broker: it has credentials but no address, or `kubernetes` without
- * both `kube_context` and `kube_cluster`.
+ * Returns a warning if a profile does not determine its broker: it has credentials but no address, or it sets
+ * `kubernetes` but lacks `kube_context` or `kube_cluster`.
  */
 function findImplicitTargetWarning(layer: SettingsLayer, profile: string): string | undefined {
   const {values} = layer
@@ -135,8 +139,8 @@ function findImplicitTargetWarning(layer: SettingsLayer, profile: string): strin
 }
 
 /**
- * Warns about profiles that set `via` or `node` but no address. Such a profile does not inherit the URL of the profile
- * `default`, and so cannot reach the management API.
+ * Warns about profiles that set `via` or `node` but no address, if the profile `default` has an address. Such a profile
+ * does not inherit that address, and so cannot reach the management API.
  */
 function checkInheritedUrl({tables}: Profiles): ConfigFinding[] {
   const defaults = tables.get('default')
@@ -161,7 +165,7 @@ const credentialKeys: readonly SettingKey[] = [
   'http_header',
   'cert',
 ]
-/** The profile keys whose validity does not depend on the files and programs of this machine. */
+/** The keys of `errorChecks` whose check does not depend on the files and programs of this machine. */
 const machineIndependentKeys: ReadonlySet<string> = new Set<SettingKey>([
   'url',
   'kubernetes',

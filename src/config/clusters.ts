@@ -20,7 +20,10 @@ const clusterIndependentVariables = new Set([
   'RMQCTL_VHOST',
 ])
 
-/** Returns a context without the environment variables that specify an address or credentials. */
+/**
+ * Returns a context without the RMQCTL_* and RABBITMQ_* variables, which may specify an address or credentials. Those
+ * in `clusterIndependentVariables` are kept.
+ */
 export function omitClusterVariables(context: Context): Context {
   const isClusterSpecific = (variable: string) =>
     /^RMQCTL_|^RABBITMQ_/.test(variable) && !clusterIndependentVariables.has(variable)

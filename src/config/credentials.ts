@@ -10,7 +10,10 @@ import {findKubernetesTarget, type UrlSource} from './target.js'
 type Username = {value: string; source?: string}
 
 interface Secret {
-  /** The type of credential. `kubernetes` means that both the username and the password are read from a Kubernetes Secret. */
+  /**
+   * The type of credential. `kubernetes` means that the password is read from a Kubernetes Secret. So is the username,
+   * unless one is set.
+   */
   kind: 'password' | 'token' | 'kubernetes'
   source: string
   createLogin: (username: Username) => Login | Promise<Login>
@@ -18,7 +21,7 @@ interface Secret {
 
 /** The username and the password or token that take precedence for a URL, each with the setting that has supplied it. */
 export interface SelectedCredentials {
-  /** The username, which is `guest` if no flag, variable or profile sets one. */
+  /** The username. Defaults to `guest`, which is only a placeholder if `secret` is a token or a Kubernetes Secret. */
   username: Username
   /** The password or token. If absent, the user is prompted for a password. Only `guest` has a default password. */
   secret?: Secret

@@ -20,7 +20,7 @@ export interface EffectiveSetting {
   setting: string
   /** The value as text, or `****` for a secret. */
   value: string
-  /** The flag, environment variable or profile key that sets the value. */
+  /** The flag, environment variable or profile key that sets the value, or another origin such as `built in`. */
   origin: string
 }
 
@@ -28,7 +28,7 @@ export interface EffectiveSetting {
  * Lists the effective settings and their sources without prompting, running a command or connecting. Settings that belong to
  * another cluster than the selected one are omitted.
  *
- * @throws the same errors as `resolveSettings`
+ * @throws UsageError (64) or ConfigError (78) if the settings cannot be read or conflict with each other
  */
 export async function listEffectiveSettings(flags: ConnectionFlags, context: Context): Promise<EffectiveSetting[]> {
   const {env} = context

@@ -7,8 +7,9 @@ import type {TomlTable} from './toml.js'
  * Determines whether a setting still applies if the broker's URL comes from another layer than the setting. A layer is
  * the flags, the environment variables or a profile. For example, a profile's password is not sent to a --url.
  *
- * A `general` setting always applies. Any other setting is ignored if its layer has a URL that is overridden. If its
- * layer has no URL, the scope decides:
+ * A `general` setting always applies. Any other setting is ignored if its layer has a URL that is overridden
+ * (`restrictToTarget` makes an exception for `kube_context` and `kube_cluster`). If the layer has no URL, the scope
+ * decides:
  *
  * - `trust`, such as a CA certificate, applies to every URL.
  * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.

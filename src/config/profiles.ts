@@ -6,7 +6,7 @@ import {readTextFileSync} from '../output/input.js'
 import {type ConnectionFlags, createProfileLayer, type SettingsLayer} from './layers.js'
 import {isTable, parseToml, type TomlTable} from './toml.js'
 
-/** A value, and the flag or environment variable that supplied it. */
+/** A value, and its source, such as a flag, an environment variable or a key in the config file. */
 export interface ExplicitValue {
   value: string
   source: string
@@ -21,8 +21,8 @@ export class Profiles {
   /** The name of the profile selected with `config use`. */
   readonly current?: string
   /**
-   * The profile that applies without --profile: RMQCTL_PROFILE, then the one selected with `config use`, then the one named
-   * `default`.
+   * The profile that applies without --profile: RMQCTL_PROFILE, then the one selected with `config use`, then the one
+   * named `default`. With --profile, it is still read, with the lowest precedence.
    */
   readonly defaultProfile?: ExplicitValue
 
@@ -85,7 +85,11 @@ export async function readProfiles(
   return new Profiles(file, await parseToml(text, file), context)
 }
 
-/** Reads the file that a setting names. @throws ConfigError (78) */
+/**
+ * Reads the file that a setting names.
+ *
+ * @throws ConfigError (78) if the file is unreadable
+ */
 export function readSettingFile({value, source}: ExplicitValue): string {
   try {
     return readTextFileSync(value)

@@ -25,7 +25,7 @@ export interface Settings extends ClientOptions {
   vhost: string
   /** Whether a flag, an environment variable or a profile sets the virtual host, as opposed to the default `/`. */
   hasVhost?: true
-  /** Whether a URL or a tunnel was specified explicitly. Otherwise the URL is derived from a node name or defaulted. */
+  /** Whether the URL comes from the `url`, `kubernetes` or `ssh` setting, instead of from --node or the default. */
   hasUrl: boolean
   /** The cluster of --kubernetes, whose nodes are reached with `kubectl exec`. */
   kubernetes?: KubernetesTarget
@@ -122,7 +122,7 @@ function describeVia({value, layer}: SourcedValue<string>, layers: readonly Sett
   return {isLocal: value === localVia, belongsToUrl: layer.kind === 'flags' || layer === addressLayer}
 }
 
-/** If both RMQCTL_URL and RMQCTL_PROFILE supply a URL, tells the user which takes precedence. */
+/** If both RMQCTL_URL and RMQCTL_PROFILE supply a URL, warns an interactive user that RMQCTL_URL takes precedence. */
 function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}: Context): void {
   const layer = layers.find(hasAddress)
   const isOverridden = layers.at(-1)?.ignoredKeys?.some(isAddressKey)
@@ -201,7 +201,7 @@ async function resolveTargets(
 
 /**
  * For a Kubernetes Service such as `mq.prod.svc`, returns TLS options that also accept a certificate for
- * `mq.prod.svc.cluster.local`.
+ * `mq.prod.svc.cluster.local`. Applies only with --kubernetes and without --tls-server-name.
  */
 function acceptClusterDomain(tls: TlsOptions, {hostname}: URL, tunnel: Tunnel | undefined): TlsOptions {
   const isService = tunnel?.isKubernetes && hostname.endsWith('.svc') && tls.servername === undefined

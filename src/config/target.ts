@@ -15,7 +15,7 @@ import {type ParsedUrl, parseUrl} from './urls.js'
 
 /**
  * A management API URL, with the source (flags, environment or profile) and the setting that have supplied it. Both are
- * absent for the default, `http://localhost:15672`.
+ * absent if no setting selects a broker, so that the default `http://localhost:15672` is used.
  */
 export interface UrlSource {
   address: ParsedUrl

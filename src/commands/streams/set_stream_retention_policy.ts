@@ -42,8 +42,8 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
   }
 
   /**
-   * Returns the advice to set `max-age` in `policy`, the policy that applies to the stream, since a second one would
-   * override it. If no policy applies, returns a `set_policy` command instead.
+   * Returns the advice to set `max-age` in `policy`, the policy that applies to the stream, since only one policy can
+   * apply at a time. If no policy applies, returns a `set_policy` command instead.
    */
   #formatAdvice(policy: string | undefined): string {
     const {name, policy: age} = this.args

@@ -112,7 +112,7 @@ async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: str
   }
 }
 
-/** Removes the files that dead rmqctl processes have left in a `FILE.lock` directory, and then the directory if it is empty. */
+/** Removes the abandoned files (`isStale`) in a `FILE.lock` directory, and then the directory if it is empty. */
 async function removeStaleLock(lockDirectory: string): Promise<void> {
   for (const name of await readdir(lockDirectory).catch(() => [])) {
     if (await isStale(join(lockDirectory, name), name)) await rm(join(lockDirectory, name), {force: true})

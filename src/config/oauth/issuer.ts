@@ -22,7 +22,7 @@ export type TokenResponse = openid.TokenEndpointResponse
 
 /** The default and maximum timeout of each request to the issuer, in seconds. */
 const maxTimeout = 30
-/** How long the device flow waits for the user, in seconds. */
+/** The longest that the device flow waits for the user, in seconds. The issuer's code may expire sooner. */
 const maxCodeLifetime = 3600
 const maxResponseBytes = 1_000_000
 
@@ -51,7 +51,11 @@ export class Issuer {
     this.#timeout = Math.min(findSetting(layers, 'timeout')?.value || maxTimeout, maxTimeout)
   }
 
-  /** Runs the device flow (RFC 8628). @param onCode tells the user where to enter the code */
+  /**
+   * Runs the device flow (RFC 8628).
+   *
+   * @param onCode tells the user where to enter the code
+   */
   authorizeDevice(onCode: (url: string, code: string) => void): Promise<TokenResponse> {
     return this.#request('the login', async (configuration) => {
       if (!configuration.serverMetadata().device_authorization_endpoint)

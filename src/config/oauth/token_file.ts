@@ -23,8 +23,8 @@ export interface StoredLogin {
 }
 
 /**
- * How long to wait for another process that is renewing the tokens. A renewal takes two requests of at most 30 seconds
- * each.
+ * How long to wait for another process that is renewing the tokens. A renewal normally takes two requests of at most 30
+ * seconds each.
  */
 const lockTimeoutMs = 65_000
 
@@ -38,8 +38,8 @@ export async function listTokenFiles(env: NodeJS.ProcessEnv): Promise<string[]> 
 }
 
 /**
- * The file with the OAuth tokens of one profile. Only its owner can read it. Its methods throw ConfigError (78) if the file
- * is unusable.
+ * The file with the OAuth tokens of one profile, or of a broker that is addressed without a profile. Other users cannot
+ * read it. Its methods throw ConfigError (78) if the file is unusable.
  */
 export class TokenFile {
   readonly path: string

@@ -101,8 +101,8 @@ export class KubernetesCluster {
   readonly #target: KubernetesTarget
   readonly #program: TunnelProgram
   /**
-   * The value of `kube_cluster` from each source that sets it. kubectl's context must point to the Kubernetes cluster they
-   * name.
+   * The `kube_cluster` settings, which name the Kubernetes cluster that `contextName` must point to. A source of
+   * settings, such as a profile, with a different `kube_context` is skipped.
    */
   readonly #pins: readonly SourcedValue<string>[]
 

@@ -36,7 +36,10 @@ export interface RunOptions {
 }
 
 const maxTimeout = 60
-/** How long a program runs before its stderr is shown on a terminal. By then, it may be waiting for the user. */
+/**
+ * How long `waitForOutput` waits before it shows the program's stderr on a terminal. By then, the program may be
+ * waiting for the user.
+ */
 const showOutputAfterMs = 2000
 /**
  * How long to wait for ssh or kubectl to exit after SIGTERM, and for its child processes to close the pipes they inherited.
