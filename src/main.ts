@@ -183,7 +183,11 @@ async function runBuiltInCommand(context: Context, unparsed: CommandInvocation):
   await runCommand({invocation, context})
 }
 
-/** Prints the usage of the tool: to stdout if `--help` is the only argument, otherwise as an error. */
+/**
+ * Handles a command line that names no known command. For `--help` alone or after a topic, it prints help to stdout.
+ *
+ * @throws ToolError (64) otherwise. The user sees the tool's usage or what is wrong with the command line.
+ */
 async function printUsage(context: Context, invocation: Invocation): Promise<void> {
   const {io} = context
   const {manifest, tool, topic, name, rawArgv} = invocation

@@ -5,7 +5,7 @@ import type {SettingsLayer} from './layers.js'
 
 /** A management API URL, with its userinfo split off and decoded. */
 export interface ParsedUrl {
-  /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
+  /** The base URL, without userinfo. Its path is the prefix before `/api`, such as `/rabbitmq`, or else `/`. */
   url: URL
   username?: string
   password?: string

@@ -15,7 +15,7 @@ export interface Clock {
   setTimer(onEnd: () => void, ms: number): () => void
 }
 
-/** The system clock, through which all waiting goes. Tests replace its methods, since undici needs the real `setTimeout`. */
+/** The system clock, for polling and delays. Tests replace its methods, since undici needs the real `setTimeout`. */
 export const clock: Clock = {
   // `performance.now` would load another module of Node.js at startup.
   now: () => Number(process.hrtime.bigint()) / 1e6,

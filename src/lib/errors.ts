@@ -87,7 +87,7 @@ export class ToolError extends Error implements Explanation {
   /** Creates an error that is printed without `Error:`. */
   static bare = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'bare'})
 
-  /** @param message the text for the user: one sentence, which must not contain secrets such as passwords */
+  /** @param message the text for the user, which must not contain secrets such as passwords */
   constructor(message: string | Explanation, exit: ExitName, options: ToolErrorOptions = {}) {
     const isText = typeof message === 'string'
     const lines = [isText ? message : formatExplanation(message), ...(options.notes ?? [])]
@@ -119,16 +119,19 @@ export class ProblemList extends ToolError {
 const isOfKind = (error: unknown, ...kinds: ExitName[]): boolean =>
   error instanceof ToolError && kinds.includes(error.exit)
 
-/** Whether the broker is unavailable or has timed out, so that the same request may succeed later. */
+/**
+ * Whether an error is of the kind `unavailable` (69) or `temporary` (75), as when the broker is down or has timed out.
+ * Some permanent errors, such as `UnsupportedFeature`, are `unavailable` too.
+ */
 export const isTransient = (error: unknown): boolean => isOfKind(error, 'unavailable', 'temporary')
 
-/** Whether a timeout or a rate limit has occurred. */
+/** Whether an error is a temporary failure (exit code 75), such as a timeout, a rate limit or a lock that is taken. */
 export const isTimeoutOrRateLimit = (error: unknown): boolean => isOfKind(error, 'temporary')
 
-/** Whether the broker has refused the credentials, or the user lacks a permission. */
+/** Whether an error denies access (exit code 77), as for refused credentials or a missing tag or permission. */
 export const isAccessDenied = (error: unknown): boolean => isOfKind(error, 'noPermission')
 
-/** Whether the user lacks a tag or permission, although the credentials are accepted. */
+/** Whether an error denies access (exit code 77) and is not a `LoginRefused`, as for a missing tag or permission. */
 export const isForbidden = (error: unknown): boolean => isAccessDenied(error) && !(error instanceof LoginRefused)
 
 /** Whether a value was invalid, or an object is missing. */
@@ -190,8 +193,8 @@ export class ConnectionRefused extends ToolError {
 }
 
 /**
- * Thrown when the broker has refused the credentials, and the client sends no more requests with them (exit code 77). It is
- * not an HttpError, so that code that tolerates a missing permission does not ignore it.
+ * Thrown when the broker, an OAuth issuer or a tunnel has refused the credentials, or the user is not logged in (exit
+ * code 77). It is not an HttpError, so that code that tolerates a missing permission does not ignore it.
  */
 export class LoginRefused extends ToolError {
   constructor(message: string | Explanation, denial?: Denial) {
@@ -280,7 +283,7 @@ export class InvalidName extends ToolError {
   }
 }
 
-/** A response with valid JSON in a shape that RabbitMQ does not send (exit code 69). */
+/** A response with invalid JSON, or with JSON in a shape that RabbitMQ does not send (exit code 69). */
 export class UnexpectedResponse extends ToolError {
   constructor(message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'unavailable', options)
@@ -295,12 +298,12 @@ export class TooLarge extends ToolError {
 }
 
 /**
- * The limit that has expired. `deadline` is --timeout, `connect` is the connect timeout, and `idle` is the timeout
- * between two bytes of a response.
+ * The limit that has expired. `deadline` is --timeout, and `connect` is the limit for opening a connection or tunnel.
+ * `idle` is any other wait, such as for the next byte of a response or for a command that prints a secret.
  */
 export type TimeoutKind = 'deadline' | 'connect' | 'idle'
 
-/** Thrown when the broker does not respond in time (exit code 75). */
+/** Thrown when the broker, or another party such as ssh or an OAuth issuer, takes too long (exit code 75). */
 export class TimedOut extends ToolError {
   constructor(
     readonly limit: TimeoutKind,
@@ -331,7 +334,10 @@ export class ResponseOverdue extends TimedOut {
   }
 }
 
-/** Thrown when a write was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
+/**
+ * Thrown when a write was sent but no response from the broker arrived, so the write may have taken effect. `cause` is
+ * the underlying failure, such as a timeout or the gateway error of a proxy.
+ */
 export class UnknownOutcome extends ToolError {
   override readonly summary: string
 

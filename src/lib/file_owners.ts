@@ -90,7 +90,10 @@ async function isWritableByOthers(path: string, stats: Stats): Promise<boolean> 
   return !(await isOnReadOnlyFileSystem(path))
 }
 
-/** Whether the owner is the only member of the file's group. Many systems create such a group for each user. */
+/**
+ * Whether the file's group is named after its owner and has no other member. Many systems create such a group for each
+ * user.
+ */
 async function isUserPrivateGroup({uid, gid}: Stats): Promise<boolean> {
   const [users, groups] = await Promise.all(['/etc/passwd', '/etc/group'].map(readAccountFile))
   const owner = users?.find(([, , id]) => id === `${uid}`)?.[0]

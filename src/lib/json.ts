@@ -133,7 +133,10 @@ export async function stringify(value: unknown): Promise<string> {
   return lossless.stringify(value, undefined, undefined, [floatStringifier]) ?? 'null'
 }
 
-/** Whether JSON.stringify would throw or lose information. Checking first is faster than using a replacer function. */
+/**
+ * Whether a value contains a bigint or a Float, which JSON.stringify cannot write as numbers. Checking first is faster
+ * than using a replacer function.
+ */
 function needsLosslessStringify(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value === 'bigint'
   return value instanceof Float || Object.values(value).some(needsLosslessStringify)

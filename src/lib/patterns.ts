@@ -39,8 +39,8 @@ const matchTimeoutMs = 100
  */
 const maxStepsWithoutTimeout = 2e8
 /**
- * A regular expression match of up to this many estimated backtracking steps is not charged to the MatchBudget, because
- * measuring its processor time would take longer than the match.
+ * `createMatcher` does not charge a match to the MatchBudget if the name is short and the estimated backtracking steps
+ * are at most this many. Measuring the processor time would take longer than the match.
  */
 const maxStepsWithoutBudget = 1e6
 
@@ -189,7 +189,7 @@ function countPaths(source: string, maxRepeats: number): number {
   return group.count
 }
 
-/** The repetitions of a quantifier in a regular expression: `{2,5}` has 2 required and 3 optional ones. */
+/** The repetitions that `countPaths` assumes for a quantifier: `+` has 1 required and `maxRepeats` optional ones. */
 interface Rounds {
   required: number
   optional: number

@@ -22,7 +22,8 @@ export function compileBytePattern(pattern: string, budget?: MatchBudget): (name
  * Compiles PCRE patterns to match the UTF-8 bytes of a name, as the broker does.
  *
  * @returns a function `match`, where `match('orders')(0)` tells whether `patterns[0]` matches `orders`. The answer is
- *   `undefined` if the pattern has no JavaScript equivalent, or if the time limit shared by all patterns is exceeded.
+ *   `undefined` if the pattern is invalid, has no JavaScript equivalent or is too slow, or if the time limit shared by
+ *   all patterns is exceeded.
  */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
   const compiled = new PatternSet(patterns.map(tryCompile))

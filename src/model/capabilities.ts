@@ -291,7 +291,7 @@ const capabilities = {
   userTagLists: {since: '3.9', source: 'rabbit_auth_backend_internal.erl'},
   /** A quorum queue without a delivery limit requeues at its tail. */
   requeueAtTail: {since: '3.11', source: 'rabbit_fifo.erl'},
-  /** Tags of virtual hosts that are not ASCII are stored unchanged. */
+  /** Non-ASCII characters in the tags of a virtual host are stored unchanged. */
   unicodeVhostTags: {since: '3.11.5', source: 'rabbit_vhost.erl'},
   /** The header `X-Reason` is decoded as Latin-1 instead of UTF-8. */
   latin1CloseReason: {since: '3.12', source: 'seen on 3.10.8 and 4.0.5'},
@@ -301,7 +301,10 @@ const capabilities = {
   nativeAmqp10: {since: '4.0', source: 'release notes of 4.0.1'},
   /** The leaders of a super stream are balanced by default. */
   balancedStreamLeaders: {since: '3.12', source: 'rabbit_stream_manager.erl'},
-  /** A policy with a key of quorum queues, such as `target-group-size`, does not apply to other types. */
+  /**
+   * A policy with `target-group-size` applies to neither classic queues nor streams. One with `max-in-memory-length` or
+   * `max-in-memory-bytes` does not apply to classic queues.
+   */
   strictClassicPolicies: {since: '3.12.7', source: 'rabbit_classic_queue.erl'},
   /** A classic queue whose node is down keeps its bindings, and can be read and deleted. */
   bindingsOfDownQueues: {since: '3.13', source: 'seen on 3.10.8 and 3.13.7'},
@@ -345,7 +348,10 @@ const capabilities = {
   authorizedPassiveDeclares: {since: '4.2.6', source: 'rabbit_channel.erl'},
   /** Any permission suffices for a passive declare, not only `configure`. */
   passiveDeclaresWithAnyPermission: {since: ['4.2.7', '4.3.1'], source: 'rabbit_channel.erl'},
-  /** A queue rejects arguments and policy keys that are meant for another queue type, instead of ignoring them. */
+  /**
+   * A queue rejects some arguments that earlier versions accept (see `listRejectedArguments`). Also, a policy with
+   * `selector-fields` or `selector-field-max-bytes` does not apply to classic queues, quorum queues or streams.
+   */
   strictQueueArguments: {since: '4.3', source: 'seen on 4.3.6'},
   /** Quorum queues accept consumers that have set a global prefetch limit. */
   globalPrefetchOnQuorumQueues: {since: '4.3', source: 'seen on 4.3.6'},
@@ -391,7 +397,10 @@ const capabilities = {
   cliStableSuperStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
   /** The output of `await_online_quorum_plus_one` mentions streams as well as quorum queues. */
   cliWaitsForStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
-  /** The CLI tools report an unknown queue as `Object … was not found` (exit code 65) instead of `not_found`. */
+  /**
+   * Commands such as `quorum_status` report an unknown queue as not found (exit code 65), instead of printing
+   * `not_found`. The usual text is `Object … was not found`.
+   */
   cliObjectNotFound: {since: '3.11.16', source: 'deps/rabbitmq_cli'},
   /** The output of `import_definitions` advises the user to check the node's logs. */
   cliImportAdvice: {since: ['3.11.27', '3.12.11'], source: 'deps/rabbitmq_cli'},
@@ -412,7 +421,7 @@ const capabilities = {
   cliStreamNodeColumn: {since: '3.12.7', source: 'deps/rabbitmq_stream'},
   /** `node_health_check` does nothing. */
   cliNoNodeHealthCheck: {since: '3.13', source: 'deps/rabbitmq_cli'},
-  /** `status` names the units mib, gib and tib. */
+  /** The error of `status` for an unknown `--unit` lists mib, gib and tib among the supported units. */
   cliBinaryUnits: {since: '3.13', source: 'deps/rabbitmq_cli'},
   /** `shovel_status` lists the shovels of all nodes. */
   cliClusterWideShovels: {since: '3.13.2', source: 'deps/rabbitmq_shovel'},

@@ -41,7 +41,11 @@ export function parseDestination({value, source, layer}: SourcedValue<string>): 
   return [...(port ? ['-p', port] : []), '--', `${user}${host ?? address}`]
 }
 
-/** Creates the tunnel that forwards a local port to each URL with `ssh -L`. @throws as `parseDestination` does */
+/**
+ * Creates the tunnel that forwards a local port to each URL with `ssh -L`.
+ *
+ * @throws as `parseDestination` does; ConfigError (78) if other users could have modified the file that has `setting`
+ */
 export async function createSshTunnel(
   context: Context,
   setting: SourcedValue<string>,

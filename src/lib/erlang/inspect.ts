@@ -6,7 +6,10 @@ import {formatFloat} from './text.js'
 const printableLimit = 4096
 
 /**
- * Formats a term like Elixir's `inspect`. Items beyond the limit, which also counts nested items, are printed as `...`.
+ * Formats a term like Elixir's `inspect`.
+ *
+ * @param limit the most items to print of a collection; `...` replaces the rest. A nested collection gets what remains
+ *   of the limit at its position.
  */
 export function inspect(term: Term, limit = 50): string {
   if (isInteger(term)) return BigInt(term).toString()

@@ -111,7 +111,7 @@ export function getProplistValue(term: Term, ...path: string[]): Term | undefine
   }, term)
 }
 
-/** Converts a binary or a non-empty printable charlist to a string. Returns `undefined` for any other term. */
+/** Converts a UTF-8 binary or a non-empty printable charlist to a string. Returns `undefined` for any other term. */
 export function termToString(term: Term | undefined): string | undefined {
   if (typeof term === 'string') return term
   const isText =
@@ -119,7 +119,7 @@ export function termToString(term: Term | undefined): string | undefined {
   return isText ? (term as number[]).map((code) => String.fromCodePoint(code)).join('') : undefined
 }
 
-/** Recursively converts charlists to binaries, so that they appear as strings in JSON. */
+/** Recursively converts non-empty printable charlists to binaries, so that they appear as strings in JSON. */
 export function charlistsToBinaries(term: Term): Term {
   const text = termToString(term)
   if (text !== undefined) return text

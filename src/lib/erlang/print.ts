@@ -5,8 +5,8 @@ import {atomName, Bytes, Float, isInteger, isList, isNumber, type Term, TermMap,
 import {formatAtom, formatFloat, isPrintable, isPrintableWide, quoteLiteral, type TermEncoding} from './text.js'
 
 /**
- * Formats a term like `io_lib:format("~p")`: in lines of 80 columns, with Latin-1 as text and other characters as UTF-8
- * bytes.
+ * Formats a term like `io_lib:format("~p")`, in lines of 80 columns. A binary is printed as text if each of its bytes
+ * is a printable Latin-1 character, and otherwise as numbers.
  */
 export const prettyPrint = (term: Term): string => renderWrapped(toNode(term, 'latin1'))
 

@@ -16,7 +16,7 @@ export const escapes: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 }
 
-/** Matches an atom that needs no quotes: Latin-1 letters, starting with a lowercase one. */
+/** Matches an atom that needs no quotes, unless it is a reserved word. */
 const unquotedAtomPattern = /^[a-zß-öø-ÿ][a-zß-öø-ÿA-ZÀ-ÖØ-Þ0-9_@]*$/
 
 /** Formats an atom, with quotes if Erlang requires them. */
@@ -28,7 +28,7 @@ export function formatAtom(name: string, encoding: TermEncoding): string {
  * How characters beyond Latin-1 are printed in Erlang terms:
  *
  * - `latin1`: they are escaped, as in `\x{20AC}`.
- * - `unicode`: they are not escaped, but do not count as printable when deciding whether a value is text.
+ * - `unicode`: they are not escaped, but do not count as printable when deciding whether a binary is text.
  * - `wide`: they are not escaped, and count as printable, as on the broker.
  */
 export type TermEncoding = 'latin1' | 'unicode' | 'wide'

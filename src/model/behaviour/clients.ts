@@ -40,8 +40,8 @@ export interface DeclarationRules {
    */
   hasRelaxedChecks: boolean
   /**
-   * The applications that use the virtual host. Any of them may declare a queue without consuming from it, as publishers do.
-   * `'unknown'` if the broker's statistics are disabled.
+   * The applications that are connected to the virtual host, except MQTT and stream protocol clients. Any of them may
+   * declare a queue without consuming from it, as publishers do. `'unknown'` if the broker's statistics are disabled.
    */
   vhostClients: readonly ClientApplication[] | 'unknown'
 }

@@ -116,7 +116,7 @@ const knownSettings = new Set<string>([
   ...['single-active-consumer', 'consumer-timeout', 'federation-upstream', 'federation-upstream-set', 'replication'],
 ])
 
-/** Lists what two queue types do differently with the same settings. */
+/** Lists what a queue does differently with the same settings, because of its new type or RabbitMQ version. */
 function compareTypes(before: QueueState, after: QueueState): BehaviourChange[] {
   const [from = {}] = listPossibleSettings(before)
   const [to = {}] = listPossibleSettings(after)

@@ -32,8 +32,8 @@ export interface TargetVhost {
   /** The current or planned policies of the virtual host that will contain the converted or migrated queues. */
   rules: PolicyRules
   /**
-   * The queues that the virtual host already has. `derivePreservingPolicies` adds no policy that would apply to one of
-   * them.
+   * The queues that the virtual host already has, with their types before any conversion. `derivePreservingPolicies`
+   * adds no policy that would apply to one of them as it is now.
    */
   existingQueues: readonly QueueDefinition[]
   /** Whether the new policies should also cover queues that are declared later, as when a whole virtual host is converted. */
@@ -143,7 +143,8 @@ function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
  * queue yet, since they may match one that is declared later.
  *
  * @param goals the queues to convert, which all have the same old and new type
- * @returns the copies; an empty array if any of them would override a policy that applies only to the new type
+ * @returns the copies; an empty array if any of them has at least the priority of a policy that applies only to the new
+ *   type, and so might override it
  */
 function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const [{before, after}] = goals

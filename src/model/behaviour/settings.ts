@@ -18,8 +18,9 @@ export interface QueueState {
 }
 
 /**
- * What is in effect for a queue, whether it comes from an argument, a policy, an operator policy or a default. The keys
- * are those of policies, such as `max-length`. A setting that has no effect is absent.
+ * The settings in effect for a queue, whether from an argument, a policy, an operator policy or a default. The keys are
+ * those of policies, such as `max-length`, plus `replication` for a replicated queue. `invisibleSettings` are absent,
+ * as are settings that depend on a missing one, such as `overflow` without a length limit.
  */
 export type EffectiveSettings = JsonObject
 
