@@ -21,7 +21,7 @@ export interface Scope {
   context: Context
   /**
    * The connection of the enclosing command, such as `batch`. The inner command reuses that connection's settings and
-   * sockets.
+   * sockets, unless it has connection flags of its own.
    */
   parent?: Connection | undefined
   /**

@@ -1,8 +1,8 @@
 import {findClosestMatch} from '../../lib/suggestion.js'
 
 /**
- * Other names that users may type for each column, from the management UI, the HTTP API, `top` and other lists. If a name
- * fits several columns of a list, the first is suggested.
+ * Other names that users may type for each column, from the management UI, the HTTP API, `top` and other lists. If a
+ * name fits several columns of a list, the column that comes first here is suggested.
  */
 const foreignNames: Record<string, string> = {
   messages: 'total count depth length size backlog msgs message_count',

@@ -14,10 +14,14 @@ export interface Runnable extends Command {
 /** Whether a command may change a broker or the configuration file. */
 export type Effect = 'read' | 'write'
 
-/** The static members of a command class that are read before the command is instantiated. `BaseCommand` documents them. */
+/**
+ * The static members of a command class that are read before the command is instantiated. Most are documented in
+ * `BaseCommand`.
+ */
 export interface CommandClass extends Omit<Command.Class, 'prototype'> {
   defaultFormatter: FormatterName
   supportsNagios?: boolean
+  /** The columns that the command can print, or can test with a flag such as --where, by name. */
   columns?: object
   viaReason?: string
   effect: Effect

@@ -12,9 +12,9 @@ import {type FlagDefinitions, type Options, parseTokens, resolveFlagName, type T
 import {isDryRunByVariable} from './variables.js'
 
 /**
- * Parses the command's own flags, and rejects an invalid command line with the same message as rabbitmqctl. With --help, the
- * positional arguments are not checked. The values stay text, which oclif converts later (see `toParserInput`). It also adds
- * --dry-run for RMQCTL_DRY_RUN, because every command line passes through here, including the lines of a batch.
+ * Parses the command's own flags, and rejects an invalid command line. With --help, the positional arguments are not
+ * checked. The values stay text, which oclif converts later (see `toParserInput`). It also adds --dry-run for
+ * RMQCTL_DRY_RUN, because every command line passes through here, including the lines of a batch.
  *
  * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
  */

@@ -5,8 +5,8 @@ import {type Command, listCommands} from './manifest.js'
 import {getToolName} from './tools.js'
 
 /**
- * Maps unknown command names, from rabbitmqadmin v2 or commonly guessed, to the rmqctl command to suggest. It has only those
- * that `findByKeywords` would miss. The first matching pattern wins.
+ * Maps unknown command names, from rabbitmqadmin v2 or commonly guessed, to the rmqctl command to suggest. The first
+ * matching pattern wins.
  */
 const equivalents: ReadonlyArray<[guess: RegExp, commandLine: string]> = [
   [/^auth_attempts/, 'list_node_auth_attempt_stats'],

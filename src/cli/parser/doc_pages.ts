@@ -8,7 +8,7 @@ import {basename, join} from 'node:path'
 import {helpPages} from './help_groups.js'
 import type {Invocation} from './invocation.js'
 
-/** The directories of `docs` whose files are help pages. `rmqctl help SECTION` lists them. */
+/** The directories of `docs` whose files are help pages. `rmqctl help SECTION` lists the pages in one directory. */
 export const docSections: readonly string[] = ['guides', 'reference']
 
 export interface DocPage {

@@ -7,7 +7,7 @@ import {loadCommand, lookUpCommand} from './manifest.js'
  * Loads the command that a command line names, directly or through a user's alias. Only the global flags are known at
  * this point: `parseCommandFlags` parses the others.
  *
- * @throws ConfigError (78) for an alias with an unclosed quote
+ * @throws ConfigError (78) for an alias that `expandAlias` rejects
  */
 export async function findCommand(
   context: Context,

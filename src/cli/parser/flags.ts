@@ -140,7 +140,7 @@ export const yesFlag = extensionFlags({
   yes: Flags.boolean({summary: 'Confirm a change to all clusters or objects that a pattern selects'}),
 })
 
-/** The --if-exists flag of every command that deletes or clears an object. `ApiCommand` implements it. */
+/** The --if-exists flag of commands that delete or clear an object. `ApiCommand` implements it for its subclasses. */
 export const ifExistsFlag = extensionFlags({
   'if-exists': Flags.boolean({summary: 'Succeed if it does not exist'}),
 })
@@ -207,7 +207,7 @@ const selectionFlags = {
 /** The flags with which a `RemovalCommand` selects several objects and confirms their removal. */
 export const bulkFlags = extensionFlags({...selectionFlags, ...yesFlag})
 
-/** The flags of every `ListCommand`. */
+/** The flags that filter, sort and refresh a list. A `ListCommand` has them unless it overrides `baseFlags`. */
 export const listFlags = inHelpGroup('LIST', {
   ...selectionFlags,
   sort: Flags.string({helpValue: '<column>', summary: 'Column to sort by'}),

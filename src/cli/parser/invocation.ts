@@ -37,7 +37,10 @@ export interface Invocation {
   readonly aliasArgCount: number
   /** The arguments of the command, as text. */
   readonly args: readonly string[]
-  /** The flags on the command line, by name. Their values are still strings or booleans, which oclif has not converted yet. */
+  /**
+   * The flags on the command line, by name; only the global ones until `parseCommandFlags` has run. Their values are
+   * still strings or booleans, which oclif has not converted yet.
+   */
   readonly options: Options
 }
 

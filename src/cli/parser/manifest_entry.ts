@@ -4,7 +4,10 @@ import type {ExitName} from '../../lib/errors.js'
 import type {Effect} from './command_class.js'
 import {extensionHelpGroup} from './flags.js'
 
-/** The static members of a command that oclif copies into its manifest. `BaseCommand` documents them. */
+/**
+ * The static members of a command that oclif copies into its manifest. They are declared by `BaseCommand` or by oclif's
+ * `Command`.
+ */
 interface CommandStatics {
   id: string
   aliases: string[]

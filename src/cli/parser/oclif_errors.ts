@@ -50,7 +50,8 @@ export function fromOclifError(error: unknown): unknown {
 /**
  * Formats the message of a failed `parse` for the end of a usage error, such as ` (expected an integer)`.
  *
- * @param name the flag or the argument. If it holds a secret, the result is empty, because the message may quote the value.
+ * @param name the name of the flag or the argument. If the name suggests a secret, as `password` does, the result is
+ *   empty, because the message may quote the value.
  */
 export function formatParseReason(name: string, message = ''): string {
   const [firstLine = ''] = message.split('\n')

@@ -55,8 +55,8 @@ export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArg
 }
 
 /**
- * Redacts the value in a token such as `--password=…`. If the command takes a secret argument, an unknown flag is hidden
- * entirely, since it may be a password that begins with a dash.
+ * Redacts the value in a token such as `--password=…`. If the command takes a secret argument, an unknown flag of more
+ * than one letter is hidden entirely, since it may be a password that begins with a dash.
  */
 function redactFlag(arg: string, knownFlags: ReadonlyMap<string, {name: string}>, takesSecret: boolean): string {
   const [flag = ''] = arg.split('=', 1)

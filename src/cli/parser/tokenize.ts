@@ -45,7 +45,7 @@ export interface ParsedTokens {
 export interface InvalidFlag {
   /** The flag as it was typed, such as `-t`. */
   spelling: string
-  /** The rejected value; empty if the value is missing. */
+  /** The rejected value; empty if the value is missing or the flag is unknown. */
   value: string
   /** The position in argv. */
   index: number

@@ -43,7 +43,7 @@ export function identifyTool(path: string): Tool {
 
 export const describeTopic = (topic: string): string => extensionTopics[topic] ?? `Commands of ${getToolName(topic)}`
 
-/** The RabbitMQ tool that has the commands of a topic. */
+/** The RabbitMQ tool that has the commands of a topic; `rabbitmqctl` for a topic that exists only in rmqctl. */
 export const getToolName = (topic: string) =>
   Object.entries(topics).find(([, toolTopic]) => toolTopic === topic)?.[0] ?? 'rabbitmqctl'
 

@@ -6,7 +6,7 @@ import type {CommandInvocation} from './invocation.js'
 import type {Options} from './tokenize.js'
 import {suggestVariable} from './variable_suggestions.js'
 
-/** The global flags that have no `RMQCTL_…` variable. docs/reference/configuration.md lists them. */
+/** The global flags that the help lists as having no environment variable. */
 export const flagsWithoutVariable = [
   'quiet',
   'silent',
@@ -25,8 +25,8 @@ export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
 }
 
 /**
- * Whether RMQCTL_DRY_RUN adds --dry-run to a command. Read-only commands still run: a skipped health check would look like
- * success, and a skipped list like an empty one.
+ * Whether RMQCTL_DRY_RUN adds --dry-run to a command. Read-only commands still run, except those with `writesFile`: a
+ * skipped health check would look like success, and a skipped list like an empty one.
  *
  * @throws ConfigError (78) if RMQCTL_DRY_RUN has an invalid value
  */

@@ -32,12 +32,12 @@ interface AbortOptions {
 }
 
 /**
- * Implements --abort: rolls back the interrupted replacements of queues and exchanges that the command line selects, and
- * prints where their messages are. A dry run only prints the steps. If one replacement is refused (exit code 2 or 75), the
- * others are still rolled back.
+ * Implements --abort: rolls back the interrupted replacements of queues and exchanges that the command line selects,
+ * and prints where their messages are. A dry run only prints the steps. If one replacement is refused, the others are
+ * still rolled back. The exit code is then 3 instead of 2 or 75, provided that something was rolled back.
  *
- * @throws ToolError (2) if a replacement needs --trust-journal, (3) if an object could not be rolled back, (75) if another
- *   rmqctl is still working on a replacement, (77) without the policymaker tag
+ * @throws ToolError (2) if a replacement needs --trust-journal, (3) if an object could not be rolled back, (75) if
+ *   another rmqctl is still working on a replacement, (77) without the policymaker tag
  */
 export async function abortAndReport(command: ConnectedCommand, options: AbortOptions): Promise<void> {
   const {client, io, context} = command

@@ -118,9 +118,10 @@ function assertNewUndoFile(file: string): void {
 }
 
 /**
- * Computes, prints and applies the changes to definitions (the plan) of `apply`, `convert_queues` and `migrate`. Nothing is
- * applied if any change needs a flag that is missing, such as --allow-data-loss. If an earlier command was interrupted while
- * replacing one of the plan's objects, that replacement is finished first. After Ctrl-C, the applied changes are reported.
+ * Computes, prints and applies the changes to definitions (the plan) of commands such as `apply` and `update_policy`.
+ * Nothing is applied if any change needs a flag that is missing, such as --allow-data-loss. If an earlier command was
+ * interrupted while replacing one of the plan's objects, that replacement is finished first. After Ctrl-C, the applied
+ * changes are reported.
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
@@ -156,7 +157,8 @@ export class PlanRunner {
   /**
    * Computes and prints the plan, without requiring flags such as --allow-data-loss that applying it would need.
    *
-   * @throws NothingChanged if `predictFailure` finds that applying the plan would fail on this broker
+   * @throws ToolError if `predictFailure` finds that applying the plan would fail on this broker, or if an interrupted
+   *   replacement needs --trust-journal
    */
   async show(): Promise<Comparison> {
     const comparison = await this.plan()
@@ -211,7 +213,8 @@ export class PlanRunner {
   /**
    * Computes, checks, applies and prints the plan.
    *
-   * @throws ToolError (2) if the plan is refused before its first change, (3) if only some changes were made
+   * @throws ToolError (2) if the plan needs a missing flag or differs from that of --expect, (3) if only some changes
+   *   were made
    */
   async apply(): Promise<void> {
     const {client, io, context} = this.#command

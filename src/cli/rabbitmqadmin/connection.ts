@@ -13,8 +13,8 @@ import type {AdminSettingValues} from './flags.js'
 export interface AdminConnection {
   client: HttpClient
   /**
-   * The virtual host from RMQCTL_VHOST or an rmqctl profile. It is set only if the broker's URL also comes from rmqctl's
-   * settings.
+   * The virtual host from RMQCTL_VHOST or an rmqctl profile. It is set only if the broker's URL also comes from
+   * rmqctl's settings. A profile's `/` counts as not set.
    */
   vhost: string | undefined
   /** The value of --request-timeout, in seconds. */

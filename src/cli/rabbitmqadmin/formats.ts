@@ -16,7 +16,7 @@ export interface AdminListOptions {
   json?: readonly string[] | undefined
   /** How many levels of nested values become columns, if no columns are selected. */
   depth: number
-  /** Whether to print headers and status messages. */
+  /** Whether to print the header of the `tsv` format, and `No items` for an empty list. */
   isVerbose: boolean
 }
 

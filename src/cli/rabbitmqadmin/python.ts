@@ -10,7 +10,7 @@ export function pythonStr(value: Json): string {
   return dumps(value)
 }
 
-/** Formats a float as Python does, with an exponent of at least two digits below 1e-4 and from 1e16 on. */
+/** Formats a float as Python does. Non-zero magnitudes below 1e-4, or from 1e16 on, get an exponent, as in `1e-05`. */
 function formatFloat(value: number): string {
   const [, digits = '', sign = '', exponent = ''] = /^(.*)e([+-])(\d+)$/.exec(value.toExponential()) ?? []
   const usesExponent = sign === '-' ? Number(exponent) > 4 : Number(exponent) >= 16

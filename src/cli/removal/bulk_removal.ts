@@ -66,8 +66,8 @@ export class BulkRemoval<R> {
    * Removes the objects that --match and --where select, and prints the outcome for each.
    *
    * @param isAllowed whether the user has confirmed the removal
-   * @throws ToolError (2) before any removal if `isAllowed` is false, or a flag such as --allow-data-loss is needed but
-   *   missing
+   * @throws ToolError (2) before any removal if objects are selected and `isAllowed` is false, or if a flag such as
+   *   --allow-data-loss is needed but missing
    */
   async remove(isAllowed: boolean): Promise<void> {
     const {client, targets, wording} = this.#options

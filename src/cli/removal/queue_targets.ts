@@ -63,8 +63,8 @@ function createLister(client: HttpClient, vhost: string, selection: Selection | 
  * Waits until the API's counts for some quorum queues are up to date, so that a deletion or purge can rely on them.
  *
  * @param periods one observation for each queue, from `observeQueues`
- * @param columns the columns that --where tests. If one comes from the management statistics, the wait is longer by
- *   `collectionDelayMs`.
+ * @param columns the columns that --where, --if-empty or --if-unused tests. If one comes from the management
+ *   statistics, the wait is longer by `collectionDelayMs`.
  */
 async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: readonly string[]): Promise<void> {
   const current: string[] = [...totalFields, ...(session.canMonitor(await session.whoami(client)) ? ['consumers'] : [])]

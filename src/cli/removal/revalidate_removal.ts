@@ -65,7 +65,10 @@ export interface SelectionSnapshot<R> {
   names: ReadonlySet<string>
   /** The objects to remove, by name. */
   selected: ReadonlyMap<string, R>
-  /** The number of objects that --match and --where select, but that are skipped because of `RemovalTargets.isProtected`. */
+  /**
+   * The number of objects that --match and --where select, but that are skipped because of a reserved name, such as
+   * `amq.direct`, or because of `RemovalTargets.isProtected`.
+   */
   protectedCount: number
 }
 
@@ -98,18 +101,19 @@ interface SnapshotSource<R> {
 
 /**
  * The maximum age of the listing (`SelectionSnapshot`) that a bulk removal relies on to decide that an object still
- * matches --match and --where. The age counts from the start of the listing.
+ * matches --match and --where. The age counts from the start of the listing. A slow listing may be used for longer (see
+ * `getRoundMs`).
  */
 const maxSnapshotAgeMs = 2000
-/** The least time that a bulk removal spends on removing objects before it lists them again. */
+/** The least time that a bulk removal allows for a round of removals before it lists the objects again. */
 const minRoundMs = 500
 
 /**
  * Removes the objects in `initial.selected`, checking as it goes that they still match --match and --where. An object
  * that no longer matches is skipped. One that no longer exists counts as removed.
  *
- * It works in rounds, and lists all objects again between rounds. If that takes too long (see `isSlow`), each round
- * instead fetches only the few objects that it is about to remove.
+ * It works in rounds, and lists all objects again between rounds. If that takes too long (see `isSlow`) and --where
+ * tests more than the name, each round instead tries to fetch only the few objects that it is about to remove.
  */
 export async function removeWithRevalidation<R>(
   client: HttpClient,
@@ -205,7 +209,7 @@ function toFailure(error: unknown): Omit<RemovalOutcome, 'name'> {
   return {result: 'failed', reason: describeFailure(error), error}
 }
 
-/** Describes why a removal has failed, without the object's name, so that objects can be grouped by reason. */
+/** Describes why a removal has failed, as a clause. The output groups the objects by this text. */
 function describeFailure(error: ToolError): string {
   if (UnknownOutcome.findInCauses(error)) return 'there was no response, so it may have taken effect'
   const httpError = [error, error.cause].find((each) => each instanceof HttpError)
