@@ -13,7 +13,7 @@ const retryIntervalMs = 500
 /** Commands that `rmqctl await` can poll, besides health checks and lists. */
 const otherRepeatableIds = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_enabled']
 
-/** Whether a command only queries the broker, so that `await` can repeat it. */
+/** Whether `await` can repeat a command: a read-only health check or list, or one of `otherRepeatableIds`. */
 export function isRepeatable({id, Class}: LoadedCommand): boolean {
   const {prototype, effect} = Class
   if (effect === 'write') return false
@@ -27,7 +27,8 @@ export function isRepeatable({id, Class}: LoadedCommand): boolean {
  * @param seconds the timeout
  * @param onRetry receives the reason for each retry
  * @returns the output of the command
- * @throws ToolError (75) on timeout, and any error that is not transient
+ * @throws ToolError (75) on timeout
+ * @throws any error of the command that is not worth a retry (see `attempt`)
  */
 export async function repeatUntilPassed(
   scope: Scope & {parent: Connection},
@@ -61,8 +62,9 @@ export async function repeatUntilPassed(
 }
 
 /**
- * Makes one attempt of `rmqctl await`: runs the awaited command and captures its output. A transient error or a missing
- * object is returned as `failure`, since a later attempt may succeed.
+ * Makes one attempt of `rmqctl await`: runs the awaited command and captures its output. A transient error or a data
+ * error (65), such as a missing object, is returned as `failure`, since a later attempt may succeed. A data error of
+ * `authenticate_user` is thrown instead.
  *
  * @throws any other error of the command
  */

@@ -11,7 +11,7 @@ import {concurrency} from '../../lib/parallel.js'
 import {isAvailable} from '../../model/queue_counts.js'
 import {isDescending, isSelected, type TopSnapshot, type TopViewState} from './state.js'
 
-/** Fetches only the data that the current view displays. */
+/** Fetches the data for one refresh of `top`. Connections and virtual hosts are listed only for their own views. */
 export async function fetchSnapshot(client: HttpClient, viewState: TopViewState, rows: number): Promise<TopSnapshot> {
   const {vhost, filter, sort, view} = viewState
   const startMs = performance.now()
@@ -76,8 +76,9 @@ export function subtractLatency(tookMs: number, latencyMs: number, queues: reado
 }
 
 /**
- * Sorts queues again by the message counts that `top` displays. The broker has sorted the list by its lagging statistics,
- * whereas the displayed counts are more recent. Unavailable queues come first.
+ * Sorts queues again by the message counts that `top` displays. The broker has sorted the list by its lagging
+ * statistics, whereas the displayed counts are more recent. Unavailable queues come first. A list that is sorted by
+ * name or virtual host is returned unchanged.
  */
 function sortByCurrentCounts(queues: MonitoredQueue[], {sort, isDescending}: QueueSelection): MonitoredQueue[] {
   if (sort === 'name' || sort === 'vhost') return queues

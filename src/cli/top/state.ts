@@ -15,9 +15,9 @@ export interface TopSnapshot {
   /** The busiest client connections. They are fetched only while `top` shows the connections view. */
   connections?: MonitoredConnection[] | undefined
   vhosts: string[]
-  /** Explains why the list of queues is empty. */
+  /** A note on the user's missing access, if that may be why the list of queues is empty. */
   hint?: string | undefined
-  /** The duration of all requests of the refresh. */
+  /** The elapsed time from the start of the refresh to its last response. */
   tookMs: number
   /** The estimated time that the broker spent on the refresh: `tookMs` without the network latency. */
   busyMs: number
@@ -28,7 +28,7 @@ export interface TopSnapshot {
 export interface TopViewState {
   view: 'queues' | 'details' | 'nodes' | 'connections' | 'vhosts' | 'help'
   cursor: number
-  /** The queue under the cursor. Its row may change between refreshes. */
+  /** The queue that the user last moved the cursor to or opened, if any. Its row may change between refreshes. */
   selectedQueue?: Pick<MonitoredQueue, 'vhost' | 'name' | 'type'> | undefined
   vhost?: string | undefined
   /** The filter text in the virtual host picker. */
@@ -64,7 +64,7 @@ export const isDescending = ({sort, isReversed}: TopViewState): boolean => sort.
 export const isSelected = ({vhost, name}: MonitoredQueue, {selectedQueue}: TopViewState): boolean =>
   vhost === selectedQueue?.vhost && name === selectedQueue.name
 
-/** Returns the state after a key press, or `undefined` for `q`, which quits. */
+/** Returns the state after a key press, or `undefined` to quit. `q` quits unless the user is typing a filter. */
 export function applyKey(viewState: TopViewState, key: string, snapshot: TopSnapshot): TopViewState | undefined {
   if (viewState.isEditingFilter) return {...viewState, ...applyFilterKey(viewState, key)}
   if (key === 'q' && viewState.view !== 'vhosts') return undefined

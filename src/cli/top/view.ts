@@ -236,7 +236,7 @@ const helpLines = [
   'CONS is "none" instead of 0 if messages are waiting for a consumer.',
 ]
 
-/** Draws as many key hints as fit. Those for help and quit are always shown. */
+/** Draws the key hints for the current view. The list of queues omits the optional hints that do not fit. */
 function drawFooter({view, isEditingFilter}: TopViewState, {columns, isAscii}: Viewport): ScreenLine {
   if (view === 'vhosts') return [{text: ' type part of the name, then press Enter; Escape goes back', style: 'dim'}]
   if (isEditingFilter) return [{text: ' type part of the name, then press Enter; Escape clears it', style: 'dim'}]

@@ -28,8 +28,8 @@ export interface ViaCallOptions {
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
   reason: string | undefined
   /**
-   * The node that has answered the command's HTTP requests, if known. A local CLI tool is directed to it, because the tool's
-   * default node may belong to another broker on this machine.
+   * The node that has answered the command's HTTP requests, if known. Unless the user has named a node, a local CLI
+   * tool is directed to this one, because the tool's default node may belong to another broker on this machine.
    */
   servingNode: string | undefined
   /** Whether the command has tried the management API first. */
@@ -180,11 +180,11 @@ interface CommandLineOptions {
 }
 
 /**
- * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only rmqctl
- * has. A secret argument is passed on the tool's stdin.
+ * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only
+ * rmqctl has. A secret argument is passed on the tool's stdin where possible, unless `via_secrets_in_argv` is set.
  *
- * @throws ToolError (64) if a secret, such as one in a flag, would remain in argv, where every user of the machine can see
- *   it, unless `via_secrets_in_argv` or `isScriptsOwnCall` allows that
+ * @throws ToolError (64) if a secret, such as one in a flag, would remain in argv, where every user of the machine can
+ *   see it, unless `via_secrets_in_argv` or `isScriptsOwnCall` allows that
  */
 function buildToolCommandLine(
   {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,

@@ -59,8 +59,8 @@ export async function assertDefaultNodeMatches(env: NodeJS.ProcessEnv, options: 
 }
 
 /**
- * Asks the local tool for the management ports of its default node. Returns `undefined` if the tool reports no listeners,
- * because RabbitMQ is not running there.
+ * Asks the local tool for the management ports of its default node. Returns `undefined` if the tool reports no
+ * listeners, for example because RabbitMQ is not running there.
  */
 async function listManagementPorts(env: NodeJS.ProcessEnv, {toolFlags, source}: DefaultNodeOptions) {
   const [diagnostics] = listLocalTools(env, 'rabbitmq-diagnostics')

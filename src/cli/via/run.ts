@@ -14,7 +14,7 @@ import {printWithoutPrompt} from './password_prompt.js'
 
 /** An invocation of the node's CLI tool (`--via`). */
 export interface ViaCall {
-  /** The tool and its arguments. */
+  /** The whole command line, including the program that reaches the node, such as `ssh` or `docker exec`. */
   argv: string[]
   /** `argv` with secrets redacted. */
   redactedArgv: string[]
@@ -61,7 +61,7 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
  * In that case --via has started this rmqctl by mistake, so it hands over to the next program named `tool` in PATH. If
  * that one is rmqctl too, it does the same.
  *
- * @param linkCount how many programs with the name of the tool have turned out to be rmqctl
+ * @param linkCount how many programs named `tool` were started and turned out to be rmqctl, including this process
  * @throws ConfigError (78) if PATH has no further program named `tool`
  * @throws AlreadyReported if the tool fails, ToolError (69) if it cannot be started
  */

@@ -189,8 +189,8 @@ function getVersions({name, applications = []}: ClusterNode, status: ClusterStat
 }
 
 /**
- * Describes whether a node is under maintenance. Up to 3.x the API does not report this. The serving node is not under
- * maintenance, since that would close its API listener.
+ * Describes whether a node is under maintenance. Before 3.11.19 and 3.12.1 the API does not report this. The status is
+ * then known only for the serving node, since maintenance mode would have closed its API listener.
  */
 function getMaintenanceStatus({name, being_drained}: ClusterNode, status: ClusterStatus): string {
   if (being_drained === undefined && name !== status.node) return unknownStatus

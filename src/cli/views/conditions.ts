@@ -12,7 +12,10 @@ export interface Condition {
   column: string
   /** Whether the condition compares its column with a number, as `messages<=1000` does. */
   isNumeric: boolean
-  /** The lowest and highest accepted number: `messages>=5` sets `min`, `messages<=5` sets `max`, and `messages=5` sets both. */
+  /**
+   * The lowest and highest accepted number: `messages>=5` sets `min`, `messages<=5` sets `max`, and `messages=5` sets
+   * both. `<` and `>` set neither.
+   */
   min?: number | undefined
   max?: number | undefined
   /** Returns a clause that explains why the value violates the condition, or `undefined` if it satisfies it. */
@@ -141,7 +144,7 @@ function parseQuantity(text: string): number | undefined {
   return multiplier === undefined ? undefined : Number(number) * multiplier
 }
 
-/** Parses a date with an optional time, in the local time zone. Returns milliseconds since the epoch. */
+/** Parses a date with an optional time, by default in the local time zone. Returns milliseconds since the epoch. */
 function parseDateMs(text: string): number | undefined {
   if (!/^\d{4}-\d\d-\d\d/.test(text)) return undefined
   const time = Date.parse(text.length === 10 ? `${text} 00:00` : text)

@@ -1,4 +1,7 @@
-/** Characters that a shell, awk or xargs would split on or interpret, or that would look like part of `->`. */
+/**
+ * The characters to percent-encode in a connection name, so that it passes through awk and xargs as one word. `%` and
+ * the `>` of `->` are included so that the name can be decoded.
+ */
 const unsafeCharacters = /[%'"\\\s\p{Cc}]|(?<=-)>/gu
 
 const escapeCharacter = (character: string) =>

@@ -10,7 +10,7 @@ type Death = JsonObject & {
   reason: string
   exchange: string
   count: number
-  /** When the message was dead-lettered, in seconds since 1970. */
+  /** When the message was first dead-lettered from `queue` for `reason`, in seconds since 1970. */
   time: number
   'routing-keys': string[]
 }

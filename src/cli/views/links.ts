@@ -20,8 +20,8 @@ const summaryFields = [
 ]
 
 /**
- * Converts shovels or federation links to rows. In a human-readable table, all rows get the same columns. In other formats,
- * each row has only the fields that its own shovel or federation link has.
+ * Converts shovels or federation links to rows. With `aligned` and `pretty_table`, all rows get the same columns. In
+ * other formats, each row has only the fields that its own shovel or federation link has.
  */
 export function toLinkRows(links: readonly LinkRecord[], format: FormatterName): Row[] {
   const rows = links.map((link) => MapRow.from(sortEntries(link)))

@@ -30,7 +30,10 @@ export function toMemoryReport({total, strategy: _, ...bytesByCategory}: MemoryB
     text: lines.join(''),
     object: new TermMap(usages),
     term: atomPairs(usages),
-    /** The memory breakdown as one table row, with a column for each category, in reverse alphabetical order. */
+    /**
+     * The memory breakdown as one table row, with the columns `CATEGORY.bytes` and `CATEGORY.percentage` for each
+     * category, in reverse alphabetical order.
+     */
     row: cells.sort(([a], [b]) => compareBytes(b, a)),
   }
 }

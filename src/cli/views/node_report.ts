@@ -15,8 +15,8 @@ export interface NodeReport {
   /** The values missing from the report, as phrases that complete "the management API does not report …". */
   unreported: string[]
   /**
-   * The missing values (`unreported`) that matter for health, such as network partitions. rmqctl warns only of these.
-   * It warns of all missing values if this field is absent, or in compatibility mode.
+   * The entries of `unreported` to warn of. The list is empty unless a missing value, such as the network partitions,
+   * may hide a problem. rmqctl warns of all of `unreported` if this field is absent, or in compatibility mode.
    */
   unreportedHealth?: string[]
 }

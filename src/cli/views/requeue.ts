@@ -40,7 +40,7 @@ export const describeUntrusted = (source: string, queues: readonly string[]): st
  * Creates the error for the messages that `requeue_messages` has left in the source queue. There are two causes:
  * - Their headers name no usable queue of origin. The exit code is 3.
  * - Their headers may be forged, and the user has not confirmed the queue of origin with --yes. The exit code is 2 if
- *   no message was moved, otherwise 3.
+ *   no message was moved or republished to the source, otherwise 3.
  */
 export function createRemainderError(
   client: HttpClient,

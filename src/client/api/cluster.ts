@@ -41,7 +41,10 @@ const nodeFields = [
   'processors',
 ]
 
-/** Lists the listeners of all nodes: `GET /api/overview`. Returns `undefined` if the API omits them for this user. */
+/**
+ * Lists the listeners of all nodes: `GET /api/overview`. Returns `undefined` if the user lacks the monitoring tag, or
+ * if statistics are disabled.
+ */
 export const findListeners = async (client: HttpClient): Promise<Listener[] | undefined> =>
   (await client.get<Partial<ClusterStatus>>('/overview', {columns: listenerFields.join(',')}, {listeners: 'list?'}))
     .listeners

@@ -1,14 +1,14 @@
 /**
- * Decides which lines of a batch may run at the same time: only those that change the same category of object
- * (`LineAccess.group`, such as `users`) and name different objects. Across categories, the order matters in too many ways to
- * track. For example, one line may grant the permission that the next needs to delete a queue.
+ * Decides which lines of a batch may run at the same time: lists and checks, or lines that change the same category of
+ * object (`LineAccess.group`, such as `users`) and name different objects. Across categories, the order matters in too
+ * many ways to track. For example, one line may grant the permission that the next needs to delete a queue.
  */
 
 /** The broker objects that one line of a batch changes or depends on. They decide which lines may run at the same time. */
 export interface LineAccess {
   /**
-   * The category of objects that the command changes, such as `users` or `queues`. Only commands of one category may run at
-   * the same time, and a command without one runs alone.
+   * The category of objects that the command changes, such as `users` or `queues`. Lists and checks have the category
+   * `reads`. Only commands of one category may run at the same time, and a command without one runs alone.
    */
   group?: string
   changes: readonly string[]
@@ -50,7 +50,10 @@ const policies: Rule = (vhost) => changeOf('policies', key(vhost))
 const queue: Rule = (vhost, name) => changeOf('queues', key(vhost, name))
 const globalParameter: Rule = (_, name) => changeOf('global parameters', key(name))
 
-/** The commands that a batch may run in parallel, each with the function that returns the objects it changes or depends on. */
+/**
+ * The write commands that a batch may run in parallel, each with the function that returns the objects it changes or
+ * depends on.
+ */
 const rules: Readonly<Record<string, Rule>> = {
   add_user: user,
   change_password: user,

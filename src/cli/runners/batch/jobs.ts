@@ -32,7 +32,9 @@ export class BatchJob {
   constructor(
     readonly line: number,
     public access: LineAccess,
-    /** Whether the command makes a change, so that its output is only a confirmation. */
+    /**
+     * Whether the command is an `ActionCommand` or `RemovalCommand` that writes. Its stdout only confirms the change.
+     */
     readonly isChange: boolean,
     scope: Scope,
   ) {

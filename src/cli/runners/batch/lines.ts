@@ -4,7 +4,7 @@ export interface BatchLine {
   argv: string[]
 }
 
-/** An invalid line. The message quotes nothing of the line, which may contain secrets. */
+/** An invalid line of a batch. The message is printed, so it must not quote a secret from the line. */
 export interface InvalidLine {
   number: number
   message: string
@@ -68,7 +68,10 @@ function findLexemeProblem(lexeme: string): string | undefined {
   return /\$\(|`/.test(unescaped) ? describeShellSyntax('command substitution') : undefined
 }
 
-/** Returns an error message if an argument begins or ends with a shell operator. Quoted text is never an operator. */
+/**
+ * Returns an error message if an argument has a shell operator (see `operatorPattern`). Quoted text is never an
+ * operator.
+ */
 function findOperatorProblem(lexemes: readonly string[]): string | undefined {
   const masked = lexemes.map((lexeme) => (isBare(lexeme) ? lexeme : 'x')).join('')
   const operator = operatorPattern.exec(masked)?.[0]
@@ -76,8 +79,8 @@ function findOperatorProblem(lexemes: readonly string[]): string | undefined {
 }
 
 /**
- * Matches a shell operator, such as `|` or `>`, at the start or end of an argument, which `batch` rejects. It does not match
- * arguments such as `^(a|b)$` and `<rabbit@one.1.2.3>`.
+ * Matches the shell operators that `batch` rejects: `|`, `&` or `;` at either end of an argument, or a redirection such
+ * as `2>` at its start. It does not match arguments such as `^(a|b)$` and `<rabbit@one.1.2.3>`.
  */
 const operatorPattern = /^(?:[|&;]+>?|\d*>[>&]?|<+(?!.*>$))|[|&;]+$/
 

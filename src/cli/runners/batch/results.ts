@@ -22,7 +22,10 @@ export class BatchPrinter {
   constructor(
     readonly jobs: readonly BatchJob[],
     readonly io: Io,
-    /** Whether to omit the stdout of write commands that succeed, such as `Adding vhost "orders" ...`. */
+    /**
+     * Whether to omit the confirmations of successful changes, such as `Adding vhost "orders" ...`. See
+     * `BatchJob.isChange`.
+     */
     readonly isBrief = false,
   ) {}
 

@@ -46,7 +46,7 @@ export function toStatusObject(values: StatusValues): Term {
   })
 }
 
-/** Converts the status of a node for the `erlang` formatter. Values that the API does not report are omitted. */
+/** Converts the status of a node for the `erlang` formatter. Most values that the API does not report are omitted. */
 export function toStatusTerm(values: StatusValues): Term {
   const {os_pid, applications = [], memory, mem_limit, mem_calculation_strategy, proc_total, proc_used} = values.node
   const {disk_free, disk_free_limit, run_queue, net_ticktime, config_files, log_files, db_dir} = values.node

@@ -116,8 +116,8 @@ interface ConnectionRequest {
   fields: string[]
   vhost?: string | undefined
   /**
-   * The protocol whose connections the caller wants, such as `MQTT`. `awaitKnown` does not wait for the statistics of new
-   * connections that use another protocol.
+   * The protocol whose connections the caller wants, such as `MQTT`. `awaitKnown` does not wait for the statistics of
+   * new connections whose port implies another protocol.
    */
   protocol?: ProtocolName
   /** Whether the caller needs the statistics of new connections that use `protocol`. */
@@ -195,12 +195,12 @@ const fetchConnections = (client: HttpClient, request: ConnectionRequest) =>
   )
 
 /**
- * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`, and the requests of `listTracked`. Stream,
- * MQTT and direct connections are omitted.
+ * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`, and the requests of `listTracked`.
+ * Stream, MQTT and direct connections are omitted.
  *
  * @param fields the response fields to request, including `vhost` if one is given
  * @param vhost defaults to all virtual hosts
- * @throws StatisticsDisabled (69) if only the statistics have one of the fields
+ * @throws StatisticsDisabled (69) if one of the fields needs statistics, and they are disabled
  */
 export async function list(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
   const connections = await fetchConnections(client, {
@@ -311,8 +311,9 @@ export async function listByProtocol(
 }
 
 /**
- * Counts the client connections of a node as rabbitmqctl does: `GET /api/connections`. AMQP connections count on all
- * versions, stream and MQTT connections from 3.12 on.
+ * Counts the client connections of a node as rabbitmqctl does: `GET /api/connections`. From 3.12 on, all but direct
+ * connections count, including stream and MQTT connections. Before 3.12, AMQP connections count, and so do those whose
+ * protocol is not known yet.
  */
 export async function countOnNode(client: HttpClient, node: string, version: string): Promise<number> {
   const isCounted = (connection: Connection) =>
