@@ -3,7 +3,7 @@ import {type Term, termMap} from '../../lib/erlang/term.js'
 import type {Effect} from '../parser/command_class.js'
 import {ApiCommand} from './api.js'
 
-/** A command that makes a change. After its banner it prints no output, unless `perform` returns a result. */
+/** A command that makes a change. `printOutcome` prints the result of `perform`. */
 export abstract class ActionCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'write'
 

@@ -44,7 +44,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The parsed flags. `prepare` fills in the virtual host, node and timeout from the environment and the profile. */
   declare protected flags: ApiFlags<T>
-  /** The connection to the broker. The method `route()` creates it, and `prepare()` opens it. */
+  /**
+   * The connection to the broker. `route()` creates it, unless an enclosing command such as `batch` supplies one.
+   * `prepare()` opens it.
+   */
   connection!: Connection
   readonly node: CommandNode = new CommandNode(this, () => this.flags.node)
   /** The value of --vhost on the command line. Unlike `flags.vhost`, it does not fall back to RMQCTL_VHOST or the profile. */
@@ -228,6 +231,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
    *
    * A command that exists only in rmqctl (`isExtension`) runs up to its first write request, where the HTTP client
    * throws `DryRunEnd`. Any other command only checks its JSON arguments, since rabbitmqctl's dry run needs no broker.
+   * In compatibility mode, this method does nothing.
    */
   protected override async preview(): Promise<void> {
     const {effect, isExtension} = this.statics
@@ -256,10 +260,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Prints the banner. On a terminal, a write command adds the broker:
+   * Prints the banner. On a terminal, a command that sets `verifyWith` adds the broker:
    * `Deleting vhost "orders" on prod (https://mq.example:15671) ...`. Other commands add only the profile, unless it is
-   * `default`: `Listing vhosts on prod ...`. The banner is held back while the command may still fall back to the node's CLI
-   * tool, which prints a banner of its own.
+   * `default`: `Listing vhosts on prod ...`. The banner is held back while the command may still fall back to the
+   * node's CLI tool, which prints a banner of its own.
    */
   protected override announce(banner: string): void {
     const profile = this.connection.settings.profile === 'default' ? undefined : this.connection.settings.profile

@@ -39,7 +39,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static effect: Effect
   /**
    * Whether the first argument is a file that the command writes. Such a command is skipped under RMQCTL_DRY_RUN, and
-   * cannot run on several clusters.
+   * can run on several clusters only if the file is `-` (stdout).
    */
   static writesFile = false
   /** The heading below which `help` lists the command. */
@@ -200,7 +200,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Checks the command's preconditions on the broker before `work` or `preview` is called. By default, it does nothing. */
   protected async preflight(): Promise<void> {}
 
-  /** Runs in place of `work` under --dry-run. It must throw any error that `work` would throw before making its first change. */
+  /**
+   * Runs in place of `work` under --dry-run. Override it to run the checks that `work` makes before its first change.
+   */
   protected async preview(): Promise<void> {}
 
   protected abstract work(): Promise<void>
@@ -224,8 +226,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /**
-   * Overrides oclif's `warn` to print through `io.warn`, which redacts secrets, and is silent when a script calls rmqctl
-   * under the name of one of RabbitMQ's CLI tools.
+   * Overrides oclif's `warn` to print through `io.warn`, which redacts secrets, and in compatibility mode prints only
+   * if stderr is a terminal.
    */
   override warn(input: Error | string): Error | string {
     this.io.warn(`Warning: ${input instanceof Error ? input.message : input}`)

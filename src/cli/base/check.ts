@@ -5,7 +5,10 @@ import type {Effect} from '../parser/command_class.js'
 import {timeout} from '../parser/flags.js'
 import {ApiCommand} from './api.js'
 
-/** A health check, which reports its result through the exit code. With -s it prints no output. */
+/**
+ * A health check, which reports its result through the exit code. -s suppresses its plain-text output, unless the
+ * result sets `ignoresSilent`.
+ */
 export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override section = 'Monitoring, observability and health checks'

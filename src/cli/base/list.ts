@@ -79,8 +79,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /** The column that --match applies to. */
   static nameColumn = 'name'
   /**
-   * Whether rabbitmqctl streams this list row by row. If so, a list without rows prints nothing; otherwise it prints the
-   * formatter's form of an empty list, such as `[]` in JSON.
+   * Whether rabbitmqctl streams this list row by row. It affects only an empty list, which is then formatted as zero
+   * rows instead of as the value `[]`. For example, the table formatter prints nothing instead of a blank line.
    */
   static printsRowByRow = false
 
@@ -247,7 +247,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   /**
    * Fetches the objects to list, one for each row.
    *
-   * @param fields the response fields that the columns and the sort order read
+   * @param fields the response fields that the columns, the filters and the sort order read
    * @param vhost the virtual host to list, if the command has --vhost. If it is `undefined`, the items are those of all
    *   virtual hosts, from cluster-wide requests, and each has a `vhost` field.
    */

@@ -123,8 +123,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   /**
    * Runs `check`, which tests the precondition of a later write, and may read both the old and the new cluster.
    *
-   * @returns a function to call just before the write. It runs `check` again if a retry or a rate limiter has meanwhile
-   *   delayed a request to either cluster.
+   * @returns a guard for `HttpClient.withGuard`. The guarded client runs `check` again before a write if a retry or a
+   *   rate limiter has meanwhile delayed a request to either cluster.
    */
   protected runCheck(check: () => Promise<unknown>) {
     const sumSince = (ms: number) => this.client.delays.sumSince(ms) + this.old.client.delays.sumSince(ms)

@@ -13,11 +13,11 @@ import {printOutcome} from './action.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
 /**
- * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
- * --where select. Without --yes it only lists them. Its `flags` include `bulkFlags`.
+ * A command that removes one object by name. Outside compatibility mode, it can instead remove all objects that --match
+ * and --where select. Without --yes it only lists the selected objects. Its `flags` include `bulkFlags`.
  *
- * With --match or --where, the first argument is omitted although it is `required` (see `getArgDefinitions`), and the usual
- * banner is not printed.
+ * With --match or --where, the first argument is omitted although it is `required` (see `getArgDefinitions`), and the
+ * usual banner is not printed.
  */
 export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'write'

@@ -77,7 +77,7 @@ function completeFlagValue(name: string, prefix: string, scope: Scope): Promise<
   return completeValue({...scope, name, isArgument: false, prefix})
 }
 
-/** Removes the candidates that begin with a dash, which would be parsed as flags. */
+/** Removes the candidates that would be parsed as flags, such as a queue named `-x`. */
 const omitFlagLikeValues = (completions: Completions): Completions => ({
   ...completions,
   candidates: completions.candidates.filter(({value}) => !isFlag(value)),

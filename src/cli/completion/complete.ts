@@ -19,7 +19,8 @@ const noCompletions: Completions = {candidates: []}
 
 /**
  * Prints the completions for a command line: one candidate per line, then `:` and a numeric directive for the shell. It
- * prints no errors, never prompts for a password and runs no commands.
+ * prints no errors, never prompts for a password and runs no `password_command`. With `RMQCTL_TAB_REFRESH` set, it only
+ * refreshes the cached names.
  *
  * @param tokens the arguments after the program name; the last one is completed. bash passes them in `COMP_LINE`
  *   instead, and the only token is the text that it will replace.

@@ -27,8 +27,8 @@ interface NameQuery {
 const backgroundTimeoutMs = failureBackoffMs - 2000
 
 /**
- * Fetches the names of objects on the broker that begin with a prefix. Falls back to the cache if the request fails. If it
- * is too slow, a background process fills the cache for the next completion.
+ * Returns the names of objects on the broker that begin with a prefix. Cached names are used if they are recent, or if
+ * the request fails. If the broker is too slow, a background process fills the cache for the next completion.
  *
  * @throws ToolError for unusable settings, including a password that requires a prompt or a command
  */

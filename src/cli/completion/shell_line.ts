@@ -3,7 +3,7 @@ export type OpenQuote = '' | "'" | '"'
 
 /** A command line up to the cursor, as bash parses it. Variables and command substitutions are not expanded. */
 export interface ParsedShellLine {
-  /** The unquoted tokens. The last one ends at the cursor and may be empty. */
+  /** The tokens, with their quotes and escapes removed. The last one ends at the cursor and may be empty. */
   tokens: string[]
   quote: OpenQuote
   /** Whether the last token is the target of a redirection. */

@@ -155,7 +155,10 @@ function listFixedValues({id, Class, name, isArgument}: ValueQuery): readonly st
   return staticValues[`${id} ${name}`] ?? staticValues[name]
 }
 
-/** Completes a value of the form `key=value`. Returns `undefined` if the argument or flag takes another form. */
+/**
+ * Completes a value of the form `key=value`. Returns `undefined` unless the argument or flag takes a policy key, a
+ * condition on a column or a profile setting.
+ */
 function completePair({id, Class, name, prefix}: ValueQuery): Completions | undefined {
   const policyKeys = policyKeysByCommand[id]
   if (policyKeys && name === 'key=value') return completePolicyPair(policyKeys, prefix)
@@ -172,8 +175,8 @@ const takesPath = ({id, name}: ValueQuery) =>
   name.endsWith('file') || pathNames.has(name) || pathNames.has(`${id} ${name}`)
 
 /**
- * Returns the type of broker object, such as `queues`, whose names complete an argument or flag; `undefined` if it does not
- * take the name of an existing object.
+ * Returns the type of broker object, such as `queues`, whose names complete an argument or flag; `undefined` if no
+ * names are offered for it.
  */
 function findObjectKind({id, name, isArgument}: ValueQuery): NameKind | undefined {
   if (isArgument && creatingCommands.has(id)) return undefined

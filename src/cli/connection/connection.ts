@@ -79,7 +79,10 @@ export class Connection {
     return this.client.withOptions({...this.settings, waitsForStatistics: false, hooks: createHooks(io, this.settings)})
   }
 
-  /** Sends further requests only to the URL that this node serves, if the settings have several URLs and one is the node's. */
+  /**
+   * Sends further requests only to the URL of the node `name`, if the settings have several URLs and one is that
+   * node's.
+   */
   async preferNode(name: string): Promise<void> {
     if (this.client.hasSeveralUrls) this.client = (await this.client.forNode(name)) ?? this.client
   }

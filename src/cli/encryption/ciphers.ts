@@ -52,7 +52,7 @@ const saltLength = 16
 export const isCipher = (name: string) => ciphers.includes(name)
 export const isHash = (name: string) => hashes.includes(name)
 
-/** The ciphers that this build of Node.js supports. */
+/** Lists those of RabbitMQ's ciphers that this build of Node.js supports. */
 export const listUsableCiphers = () => ciphers.filter((name) => getCiphers().includes(toOpensslName(name)))
 export const listUsableHashes = () => hashes.filter((name) => getHashes().includes(toOpensslName(name)))
 
@@ -74,7 +74,7 @@ export function assertUsable({cipher, hash}: EncryptionMethod): void {
 /**
  * Encrypts as RabbitMQ does. Returns the salt, the initialization vector and the padded ciphertext, in Base64.
  *
- * @throws Error if the cipher cannot be used with the hash
+ * @throws Error if the cipher or the hash is unavailable, or the hash has a variable length (SHAKE)
  */
 export async function encrypt(plaintext: Buffer, passphrase: string, method: EncryptionMethod): Promise<string> {
   const {name, keyLength, ivLength, blockSize} = getCipherParameters(method)

@@ -41,7 +41,11 @@ export async function writeDefinitionsText({shutdown}: Context, path: string, te
   })
 }
 
-/** Checks that `writeDefinitionsText` can write a file, without creating it. @throws ToolError (65) */
+/**
+ * Checks that `path` is not a directory and, if the file does not exist, that its parent directory is writable.
+ *
+ * @throws ToolError (65)
+ */
 export function assertWritableFile(path: string): void {
   try {
     const existing = statSync(path, {throwIfNoEntry: false})

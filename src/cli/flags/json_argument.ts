@@ -33,10 +33,11 @@ export async function parseJsonArgument(io: Io, {text}: JsonSource): Promise<Jso
 }
 
 /**
- * Parses an argument that must be a JSON object. Do not use it for secrets: from 3.11 on, the error quotes the text.
+ * Parses an argument that must be a JSON object. Do not use it for secrets: in compatibility mode, the error for
+ * invalid JSON quotes the text if the broker runs 3.11 or later, as rabbitmqctl does.
  *
  * @param subject a noun phrase, such as `The definition of a policy`
- * @throws ToolError (69) with the message of the broker's version
+ * @throws ToolError (69) if the argument is not a valid JSON object
  */
 export async function parseObjectArgument(
   client: HttpClient,

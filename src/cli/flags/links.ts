@@ -104,7 +104,7 @@ const sides = ['src', 'dest'] as const
 /**
  * Checks the flags of `declare_shovel`.
  *
- * @throws UsageError (64) if the source or the destination is empty, or is the default exchange
+ * @throws UsageError (64) if the source or the destination has an empty name, or is the default exchange
  */
 export function validateShovel(flags: ShovelFlags): void {
   for (const side of sides) {

@@ -104,9 +104,10 @@ async function promptForSettings(context: Context, keys: readonly string[], prof
 }
 
 /**
- * Returns the `kube_context` and `kube_cluster` settings that tie a profile to the current Kubernetes cluster, so that a
- * later `kubectl config use-context` or `KUBECONFIG` cannot redirect the profile. A saved `kube_cluster` is replaced only if
- * `kube_context` changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`.
+ * Returns the `kube_context` and `kube_cluster` settings that tie a profile to the current Kubernetes cluster, so that
+ * a later `kubectl config use-context` or `KUBECONFIG` cannot redirect the profile. A saved `kube_cluster` is replaced
+ * only if `kube_context` changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`. If `changes`
+ * unsets `kubernetes` or `kube_context`, the result is that of `unpinKubernetesCluster`.
  */
 async function pinKubernetesCluster(
   context: Context,
@@ -145,7 +146,7 @@ function getSaved({tables}: Profiles, profile: string): TomlTable {
 }
 
 /**
- * Validates a profile as it would be after `changes`, and returns the problems that do not prevent saving it.
+ * Validates a profile as it would be after `changes`, and returns the findings, none of which prevents saving it.
  *
  * @throws UsageError (64) if a changed value is malformed, or if settings conflict
  */
@@ -221,8 +222,8 @@ function parseAssignment(key: SettingKey, rawValues: readonly string[]): Profile
 }
 
 /**
- * Makes paths absolute, because they are relative to the working directory on a command line, but to the config file in a
- * profile.
+ * Converts a setting from the command line for saving. A list of one item becomes that item. Paths become absolute,
+ * because they are relative to the working directory on a command line, but to the config file in a profile.
  */
 function toProfileValue(key: SettingKey, value: ProfileValue): ProfileValue {
   if (pathKeys.has(key)) return resolve(`${value}`)

@@ -50,8 +50,9 @@ export const publishFlags = {
 type PublishFlags = InferredFlags<typeof publishFlags>
 
 /**
- * A message to publish. If it comes from a backup file (--from), `line` is its line number, `queue` the queue to restore it
- * to, and `total` the number of messages in the file.
+ * A message to publish. If it comes from a backup file (--from), `line` is its line number, `queue` the queue to
+ * restore it to, and `total` the number of messages in the file. `queue` is absent with --exchange or --routing-key,
+ * and `total` for standard input or a pipe.
  */
 export type InputMessage = Message & {queue?: string | undefined; line?: number; total?: number | undefined}
 

@@ -16,9 +16,10 @@ const requiredJwkFields: Record<string, string[]> = {oct: ['k'], RSA: ['n', 'e']
 type SigningKeyFlags = {[F in keyof typeof signingKeyFlags]?: string | undefined}
 
 /**
- * Checks the OAuth 2 signing key in --json, --pem or --pem-file.
+ * Checks that exactly one of --json, --pem and --pem-file gives an OAuth 2 signing key, and validates a key in --json
+ * or --pem. The file of --pem-file is on the node's machine, and is not read.
  *
- * @throws UsageError unless exactly one valid key is given
+ * @throws UsageError
  */
 export function assertSigningKey({json, pem, 'pem-file': file}: SigningKeyFlags): void {
   const keys = [json, pem, file].filter((key) => key !== undefined)

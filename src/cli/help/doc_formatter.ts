@@ -15,8 +15,9 @@ import type {DocPage} from '../parser/doc_pages.js'
 const pipeWidth = 80
 const maxWidth = 120
 /**
- * The most characters in a short table cell, such as `yes` or `3.13.7`. A table that is too wide is normally printed
- * with one line per cell. If all cells after the first column are short, they share a line instead: `A: yes; B: no`.
+ * The most characters in a short table cell, such as `yes` or `3.13.7`. When `#formatTable` prints a row as a block,
+ * each cell normally has its own line. If all cells after the first column are short, they share a line instead:
+ * `A: yes; B: no`.
  */
 const maxMatrixCellLength = 12
 
@@ -88,8 +89,8 @@ export class DocFormatter {
   }
 
   /**
-   * Formats a table. The last column is wrapped if half of the width remains for it. Otherwise each row becomes a block of
-   * labelled lines.
+   * Formats a table. If it is too wide, the last column is wrapped. If less than half of the width remains for that
+   * column, each row becomes a block of labelled lines instead.
    */
   #formatTable(table: Tokens.Table, width: number): string[] {
     const grid = [table.header, ...table.rows].map((cells) => cells.map(({tokens}) => this.#formatCell(tokens)))

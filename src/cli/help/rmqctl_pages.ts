@@ -176,7 +176,7 @@ const shortForms: DescriptionListItem[] = [
   ['-h', '--help'],
 ]
 
-/** Formats the page `help options`, which lists the flags of all commands. */
+/** Formats the page `help options`, which lists the global flags. */
 function formatGlobalFlagsPage(stream: Output): string {
   const width = getWrapWidth(stream)
   const toItems = (flagDefinitions: FlagDefinitions) =>

@@ -12,7 +12,7 @@ import {flagsWithoutVariable} from '../parser/variables.js'
 /** The tool and the topic whose commands a help page lists. */
 export type HelpTopic = Pick<Invocation, 'manifest' | 'tool' | 'topic'>
 
-/** A layout of the help: rmqctl's own, or that of RabbitMQ's CLI tools. Each method returns text without a trailing newline. */
+/** A layout of the help: rmqctl's own, or that of RabbitMQ's CLI tools. */
 export interface HelpPages {
   /** The page for an invocation without a command, formatted for stderr. */
   formatOverview(context: Context, invocation: Invocation): Promise<string> | string

@@ -21,12 +21,14 @@ interface VhostList<R> {
 }
 
 /**
- * Fetches the objects of a list for --all-vhosts, each with a `vhost` field. It sends cluster-wide requests, but reads each
- * virtual host separately if the cluster is large (`overview.isLarge`), or a response is too large or overdue. Virtual hosts
- * that the user can see but not access, as with the monitoring tag, are skipped with a note.
+ * Fetches the objects of a list for --all-vhosts, each with a `vhost` field. It sends cluster-wide requests, but reads
+ * each virtual host separately if `growsWithTopology` is set and the cluster is large (`overview.isLarge`), or if a
+ * response is too large or overdue. Virtual hosts that the user can see but not access, as with the monitoring tag, are
+ * skipped with a note.
  *
- * @returns the objects in batches: all at once, or one batch for each virtual host, in alphabetical order
- * @throws ToolError (77) if the user can access no virtual host
+ * @returns the objects in batches: all at once, or one batch for each virtual host, in byte order of the virtual host
+ *   names
+ * @throws ToolError (77) if the user can see virtual hosts, but can access none of them
  */
 export async function* listInAllVhosts<R extends object>(
   {client, io}: ConnectedCommand,

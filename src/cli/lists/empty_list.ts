@@ -40,7 +40,8 @@ export async function explainEmptyList({client, io, printer}: ConnectedCommand, 
 
 /**
  * Returns a hint on why a list is empty. It describes the access that the user lacks, if any. Otherwise it suggests
- * --all-vhosts if --vhost was not given and the list would have rows in another virtual host.
+ * --all-vhosts if --vhost was not given and the list would have rows in another virtual host. At most
+ * `maxVhostsToSearch` are tried.
  */
 async function findHint(client: HttpClient, {vhost, explicitVhost, listIn}: EmptyList): Promise<string | undefined> {
   const missingAccess = await describeMissingAccess(client, vhost)

@@ -7,7 +7,10 @@ import {type Columns, column, getNestedField, parseColumnNames, readCell} from '
 import type {listFlags} from '../parser/flags.js'
 import {parseSelection, type Selection} from '../views/conditions.js'
 
-/** The static members of a list command that define its columns and its order. `ListCommand` documents them. */
+/**
+ * The static members of a list command that define its columns and its order. See `ListCommand` for `key`, `toSortKey`
+ * and `nameColumn`.
+ */
 interface ListDefinition {
   flags?: FlagInput
   columns: Columns<never>
@@ -35,7 +38,7 @@ export class ListQuery {
   /**
    * Determines the available columns, and parses --match and --where.
    *
-   * @param spansProfiles whether the list merges the rows of several profiles, and so gets a `profile` column
+   * @param spansProfiles whether to add a `profile` column, which is needed to merge the rows of several profiles
    * @throws UsageError for an invalid --match or --where
    */
   constructor(definition: ListDefinition, flags: ListFlags & {vhost?: string}, spansProfiles: boolean) {
@@ -138,7 +141,7 @@ export class ListQuery {
   }
 }
 
-/** Compares two cells for --sort. Empty values come last in both directions. */
+/** Compares two cells for --sort. `null` comes last in both directions. */
 function compare(one: Term, other: Term, direction: 1 | -1): number {
   if (one === null || other === null) return Number(one === null) - Number(other === null)
   if (isNumber(one) && isNumber(other)) return direction * (one < other ? -1 : Number(one > other))
