@@ -77,6 +77,16 @@ describe('after a lost response', () => {
     expect(await messages()).toBe(1)
   })
 
+  it('a quorum queue that was redeclared keeps a message that it has not counted yet', async () => {
+    const outcome = await run(['delete_queue', name], async () => {
+      await callApi(broker, 'PUT', queue, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+      await expect.poll(messages, {timeout: 30_000}).toBe(0)
+      await publish()
+    })
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('may have taken effect')})
+    await expect.poll(messages, {timeout: 30_000}).toBe(1)
+  })
+
   it('a queue that has messages is not purged twice', async () => {
     await publish()
     expect(await run(['purge_queue', name])).toMatchObject({exitCode: 0, stderr: ''})

@@ -137,8 +137,10 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
   try {
     await client.delete(path`/queues/${vhost}/${name}/contents`, {
       // Messages in the queue may have arrived after the first request.
-      outcomeIfLost: async () =>
-        (await find(client, vhost, name, ['messages_ready']))?.messages_ready === 0 ? 'done' : 'unknown',
+      outcomeIfLost: async () => {
+        const queue = await find(client, vhost, name, ['type', 'messages_ready'])
+        return queue?.messages_ready === 0 && isZeroConclusive(queue) ? 'done' : 'unknown'
+      },
     })
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, vhost, name)
@@ -334,13 +336,20 @@ async function findBeforeDeletion(client: HttpClient, vhost: string, name: strin
 
 /**
  * Determines the outcome of a queue deletion whose response was lost: `GET /api/queues/{vhost}/{name}`. A queue that still
- * exists may have been deleted and then redeclared by an application, so the deletion is retried only if the queue is empty.
+ * exists may have been deleted and then redeclared by an application, so the deletion is retried only if the queue is known
+ * to be empty.
  */
 export async function checkDeletionOutcome(client: HttpClient, vhost: string, name: string): Promise<ChangeOutcome> {
-  const queue = await find(client, vhost, name, ['messages'])
+  const queue = await find(client, vhost, name, ['type', 'messages'])
   if (!queue) return 'done'
-  return queue.messages === 0 ? 'undone' : 'unknown'
+  return queue.messages === 0 && isZeroConclusive(queue) ? 'undone' : 'unknown'
 }
+
+/**
+ * Whether a message count of 0 settles the outcome of a purge or deletion whose response was lost. A stale count may omit
+ * what an application has just published. Applications do not declare or use rmqctl's own temporary queues.
+ */
+const isZeroConclusive = (queue: Queue): boolean => !hasStaleCounts(queue) || queue.name.startsWith('rmqctl-')
 
 function toAmqpError(error: unknown): AmqpError | undefined {
   if (!HttpError.is(error, 400)) return undefined

@@ -116,6 +116,25 @@ describe('after a lost response,', () => {
     await expectRefusal(send(), 'may have taken effect', 1)
   })
 
+  it.each<Case>([
+    ['a purge', () => queues.purge(client, '/', 'q')],
+    ['a deletion', () => queues.remove(client, '/', 'q', [])],
+  ])('%s does not rely on the stale count of a quorum queue', async (_, send) => {
+    broker.addQueue('q', [], {'x-queue-type': 'quorum'})
+    loseResponse(/^DELETE/, () => {})
+    await expectRefusal(send(), 'may have taken effect', 1)
+  })
+
+  it.each([
+    ['q', 'classic'],
+    ['rmqctl-move-1', 'quorum'],
+  ])('the deletion of the empty queue %s of type %s is repeated', async (name, type) => {
+    broker.addQueue(name, [], {'x-queue-type': type})
+    loseResponse(/^DELETE/, () => {})
+    await queues.remove(client, '/', name, [])
+    expect([broker.writes.length, broker.queues.has(name)]).toEqual([2, false])
+  })
+
   it.each(['purge', 'delete'])('rabbitmqadmin does not %s a queue with newer messages', async (verb) => {
     loseResponse(/^DELETE/, fill)
     await runAs('rabbitmqadmin', {RMQCTL_RETRIES: '1'}, verb, 'queue', 'name=q')
