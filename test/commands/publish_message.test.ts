@@ -10,6 +10,15 @@ describe('publish_message', () => {
     expect(await run('publish_message')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
+  it.each(['colour', 'constructor'])('rejects the unknown property %s', async (name) => {
+    expect(await run('publish_message', '--routing-key', 'invoices', '--property', `${name}=1`, 'hello')).toMatchObject(
+      {
+        exitCode: 64,
+        stderr: expect.stringContaining(`unknown property '${name}'`),
+      },
+    )
+  })
+
   it('does not warn about --file, which other commands ignore', async () => {
     const file = writeDefinitionsFile('hello')
     const {exitCode, stderr} = await run('publish_message', '--dry-run', '--routing-key', 'invoices', '--file', file)

@@ -216,7 +216,7 @@ const propertyNames = Object.keys(propertyTypes)
  * @throws ToolError (64) for an invalid number, or an unknown property, which the broker would silently drop
  */
 export function parseProperty(name: string, text: string): Json {
-  const type = propertyTypes[name]
+  const type = Object.hasOwn(propertyTypes, name) && propertyTypes[name]
   if (!type)
     throw new ToolError(`unknown property '${name}': use one of ${propertyNames.join(', ')}, or --header.`, 'usage')
   if (type === 'text') return text
