@@ -77,6 +77,6 @@ const characterClasses: Partial<Record<string, string>> = {
  * for any other, such as `\K` or `\1`.
  */
 function validateEscape(text: string): string {
-  if (/^\\(?:[\W_bBdDfnrtw]|x.+)$/s.test(text)) return text
+  if (/^\\(?:[\W_bBdDfnrtwW]|x.+)$/s.test(text)) return text
   throw new UnsupportedPattern(text)
 }

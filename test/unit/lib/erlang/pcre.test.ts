@@ -13,6 +13,7 @@ describe('an Erlang regular expression', () => {
     ['(?P<x>a)(?<y>b)', 'ab', 'a'],
     ['a(?#not a group)b', 'ab', 'a'],
     ['a{', 'a{', 'a'],
+    ['^a\\Wb', 'a.b', 'a_b'],
   ] as const) {
     it(`is read as Erlang reads it: ${pattern}`, () => {
       expect(compilePcre(pattern).test(matching)).toBe(true)
