@@ -84,6 +84,10 @@ export class Mutex {
   /** Runs a task while holding the lock. */
   async run<T>(task: () => Promise<T>): Promise<T> {
     const release = await this.acquire()
-    return task().finally(release)
+    try {
+      return await task()
+    } finally {
+      release()
+    }
   }
 }

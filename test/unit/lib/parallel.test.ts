@@ -2,7 +2,7 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {awaitAll, concurrency, consumeConcurrently} from '../../../src/lib/parallel.js'
+import {awaitAll, concurrency, consumeConcurrently, Mutex} from '../../../src/lib/parallel.js'
 
 describe('concurrent writes', () => {
   it('inParallel starts nothing after an error, and rejects when nothing is in flight', async () => {
@@ -26,4 +26,13 @@ describe('concurrent writes', () => {
     await expect(awaitAll([slow, Promise.reject(new Error('earlier'))])).rejects.toThrow('earlier')
     expect(isDone).toBe(true)
   })
+})
+
+it('a mutex is released if its task throws synchronously', async () => {
+  const mutex = new Mutex()
+  const fail = () => {
+    throw new Error('refused')
+  }
+  await expect(mutex.run(fail)).rejects.toThrow('refused')
+  expect(await mutex.run(async () => 'next')).toBe('next')
 })
