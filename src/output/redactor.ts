@@ -13,6 +13,9 @@ export const minSecretLength = 4
  */
 const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'category', 'status'])
 
+/** The output fields whose keys and values users choose. Within them, `keywordFields` are redacted like any other. */
+const userDataFields: ReadonlySet<Term> = new Set(['arguments', 'definition', 'headers', 'value'])
+
 /** Replaces the secrets registered with `add`, such as passwords and tokens, with placeholders in output. */
 export class Redactor {
   /** The secrets, indexed by their first `minSecretLength` characters. */
@@ -66,11 +69,14 @@ export class Redactor {
    * Redacts the strings in a term before it is serialised. Map keys and the values of `keywordFields` are unchanged.
    */
   term(term: Term): Term {
-    if (this.#secrets.size === 0) return term
+    return this.#secrets.size === 0 ? term : this.#redactTerm(term, false)
+  }
+
+  #redactTerm(term: Term, isUserData: boolean): Term {
     if (typeof term === 'string') return this.text(term)
-    if (term instanceof TermMap) return new TermMap(term.entries.map((entry) => this.#redactField(entry)))
-    if (term instanceof Tuple) return new Tuple(term.elements.map((element) => this.term(element)))
-    return Array.isArray(term) ? term.map((item) => this.term(item)) : term
+    if (term instanceof TermMap) return new TermMap(term.entries.map((entry) => this.#redactField(entry, isUserData)))
+    if (term instanceof Tuple) return new Tuple(term.elements.map((element) => this.#redactTerm(element, isUserData)))
+    return Array.isArray(term) ? term.map((item) => this.#redactTerm(item, isUserData)) : term
   }
 
   /**
@@ -80,8 +86,9 @@ export class Redactor {
     return this.#secrets.size === 0 ? rows : Array.from(rows, (row) => row.map((cell) => this.#redactField(cell)))
   }
 
-  #redactField<K extends Term>([key, value]: readonly [K, Term]): [K, Term] {
-    return [key, keywordFields.has(key) ? value : this.term(value)]
+  #redactField<K extends Term>([key, value]: readonly [K, Term], isUserData = false): [K, Term] {
+    if (keywordFields.has(key) && !isUserData) return [key, value]
+    return [key, this.#redactTerm(value, isUserData || userDataFields.has(key))]
   }
 
   /**

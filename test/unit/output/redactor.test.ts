@@ -1,5 +1,6 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
+import {TermMap} from '../../../src/lib/erlang/term.js'
 import {Redactor} from '../../../src/output/redactor.js'
 import {createTestContext} from '../../helpers/context.js'
 import {useSharedProcess} from '../../helpers/process.js'
@@ -111,4 +112,15 @@ describe('the secrets of a definitions file', () => {
     expect(stdout).toContain('app-${env:PW}')
     expect(stdout + stderr).not.toContain('s3cret')
   })
+})
+
+it('redacts an argument that has the name of a keyword field', () => {
+  const redactor = new Redactor()
+  redactor.add('create')
+  const toChange = (argument: string) =>
+    new TermMap([
+      ['action', 'create'],
+      ['arguments', new TermMap([['action', argument]])],
+    ])
+  expect(redactor.term(toChange('create'))).toEqual(toChange('****'))
 })
