@@ -31,7 +31,7 @@ import {findKubernetesTarget, findUrls, hasAddress, isAddressKey, restrictToTarg
 import {loadTls} from './tls.js'
 import {isTable, type TomlTable} from './toml.js'
 import {parseDestination} from './tunnels/ssh.js'
-import {parseUrl} from './urls.js'
+import {extractPassword, parseUrl} from './urls.js'
 import {parseTemplate} from './via_template.js'
 
 /** The result of validating one setting, one profile or, if `profile` is absent, the config file as a whole. */
@@ -254,7 +254,8 @@ type FileProblem = Pick<ConfigFinding, 'status'> & Explanation
 /** Checks whether other users can modify a config file or read the secrets in it. */
 export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'tables'>): Promise<FileProblem[]> {
   const {file, tables} = profiles
-  const usedKeys = [...tables.values()].filter(isTable).flatMap((table) => Object.keys(table))
+  const profileTables = [...tables.values()].filter(isTable)
+  const usedKeys = profileTables.flatMap((table) => Object.keys(table))
   const trustProblem = await findOwnershipProblem(file)
   if (trustProblem) {
     const hasCommands = usedKeys.some((key) => commandKeys.has(key))
@@ -262,10 +263,15 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
     return [{status: hasCommands ? 'failed' : 'warning', summary, detail: `${trustProblem.remedy}.`}]
   }
   const {mode} = (process.platform !== 'win32' && (await stat(file).catch(() => undefined))) || {mode: 0}
-  if ((mode & 0o044) === 0 || !usedKeys.some((key) => secretKeys.includes(key))) return []
+  if ((mode & 0o044) === 0 || !profileTables.some(hasSecret)) return []
   return [
     {status: 'warning', summary: `Other users can read ${file}, which contains secrets`, detail: 'run chmod 600.'},
   ]
+}
+
+function hasSecret(profile: TomlTable): boolean {
+  const urls = [profile.url, profile.proxy].flat().filter((url) => typeof url === 'string')
+  return secretKeys.some((key) => key in profile) || urls.some((url) => extractPassword(url) !== '')
 }
 
 /** Calls `check`, and returns the message of the ToolError that it throws, or '' if it throws nothing. */

@@ -1,6 +1,5 @@
 import {homedir} from 'node:os'
 import {delimiter, dirname, join, resolve} from 'node:path'
-import {unescape as unescapeUri} from 'node:querystring'
 import {ConfigError, ignoreError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {type ConnectionFlags, createFlagLayer, type SettingKey} from './layers.js'
@@ -8,6 +7,7 @@ import {listTokenFiles} from './oauth/token_file.js'
 import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import type {Settings} from './resolve.js'
 import {isTable} from './toml.js'
+import {extractPassword} from './urls.js'
 
 /** The credentials that rmqctl itself uses, and the files that hold them. */
 export interface OwnCredentials {
@@ -67,7 +67,7 @@ export async function listOwnCredentials(
     ...(['password', 'token', 'key_passphrase', 'oauth_client_secret'] as const).flatMap(findValues),
     // In `X-Key: Bearer TOKEN`, the secret is the last word. A short one is more likely a name.
     ...findValues('http_header').flatMap((lines) => lines.match(/[^\s:]{8,}(?=\s*$)/gm) ?? []),
-    ...findValues('proxy').map((url) => unescapeUri(/^(?:\w+:\/\/)?[^:]*:(.*)@/.exec(url)?.[1] ?? '')),
+    ...(['url', 'proxy'] as const).flatMap(findValues).map(extractPassword),
     ...logins.map((login) => ('token' in login ? login.token : login.password)),
   ]
   const usernames = [

@@ -44,6 +44,10 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
   return {url, ...userinfo}
 }
 
+/** Returns the decoded password in the URL of a broker or a proxy, even a malformed one; '' if there is none. */
+export const extractPassword = (url: string): string =>
+  unescapeUri(/^[^:]*:(.*)@/.exec(url.replace(/^\s*\w+:\/\//, ''))?.[1] ?? '')
+
 /**
  * Creates the error for an AMQP URI given as the management URL. It suggests a `config add` command for the same host:
  * HTTPS on port 443 for `amqps`, as on hosted brokers, and otherwise HTTP on 15672.

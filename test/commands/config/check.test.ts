@@ -94,6 +94,8 @@ token_command = ["sh", "-c", "false"]`
     ['insecure = true', 'insecure', 0o600, /use cacert instead/],
     ['password = "s3cret"', '', 0o600, /are only for http:\/\/localhost:15672/],
     ['url = "https://x"\npassword = "s3cret"', '', 0o644, /Other users can read .*config\.toml/],
+    ['url = "https://alice:s3cret@x"', '', 0o644, /Other users can read/],
+    ['url = "https://x"\nproxy = "https://alice:s3cret@gateway"', '', 0o644, /Other users can read/],
     ['url = "https://x"', '', 0o622, /Others can write to .*config\.toml: run chmod go-w/],
   ]
   it.each(warnings)('warns of %s', async (text, setting, mode, message) => {

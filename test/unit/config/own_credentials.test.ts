@@ -25,3 +25,11 @@ it('lists the secrets of other profiles and of the current login', async () => {
   const {secrets} = await listOwnCredentials({config}, createTestContext(), createSettings(origin))
   expect(secrets).toEqual(['hunter2', 's3cret'])
 })
+
+it.each([
+  ['https://alice:hunter%32@eu:15671', ['hunter2']],
+  ['https://alice@eu:15671', []],
+])('lists any password in the URL %s of another profile', async (url, expected) => {
+  const config = writeTemporaryFile('config.toml', `[eu]\nurl = ["${url}"]\n`)
+  expect((await listOwnCredentials({config}, createTestContext())).secrets).toEqual(expected)
+})
