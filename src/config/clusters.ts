@@ -11,6 +11,7 @@ import {hasAddress, isAddressKey} from './target.js'
  */
 const clusterIndependentVariables = new Set([
   'RMQCTL_CONFIG',
+  'RMQCTL_ENDPOINT_ORDER',
   'RMQCTL_KEEP_CREATOR_PERMISSIONS',
   'RMQCTL_TIMEOUT',
   'RMQCTL_RETRIES',

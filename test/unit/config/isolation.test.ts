@@ -2,9 +2,9 @@ import {mkdirSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import nock from 'nock'
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {resolveCluster} from '../../../src/config/clusters.js'
+import {omitClusterVariables, resolveCluster} from '../../../src/config/clusters.js'
 import {CredentialResolver} from '../../../src/config/credentials.js'
-import {createFlagLayer} from '../../../src/config/layers.js'
+import {createFlagLayer, settingSpecs} from '../../../src/config/layers.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {findUrls, type UrlSource} from '../../../src/config/target.js'
 import {createSshTunnel} from '../../../src/config/tunnels/ssh.js'
@@ -51,6 +51,14 @@ it('a second cluster does not get the password of the environment', async () => 
     targets: [target],
   } = await resolveCluster('http://green', {}, createTestContext({...env, RMQCTL_PASSWORD: 's3cret'}))
   expect(await target?.login.getCredentials()).toMatchObject({password: 'guest'})
+})
+
+it('a second cluster gets exactly the general settings of the environment', () => {
+  for (const [key, {scope}] of Object.entries(settingSpecs)) {
+    const variable = `RMQCTL_${key.toUpperCase()}`
+    const isolated = omitClusterVariables(createTestContext({[variable]: '1'}))
+    expect(variable in isolated.env, variable).toBe(scope === 'general')
+  }
 })
 
 it('config add does not test a new profile with the headers of the environment', async () => {
