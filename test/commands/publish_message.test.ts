@@ -80,6 +80,19 @@ describe('publish_message', () => {
     expect(broker.getPayloads('orders')).toHaveLength(exitCode === 0 ? 2 : 0)
   })
 
+  it.each([
+    [[], {delivery_mode: 2}],
+    [['--transient'], {}],
+  ])('restores a persistent message with %j and the properties %j', async (flags, properties) => {
+    const broker = new FakeBroker()
+    broker.addQueue('orders')
+    const published: unknown[] = []
+    broker.on(/^POST .*publish$/, (body) => void published.push(body.properties))
+    const line = `${JSON.stringify({routing_key: 'orders', payload: '', properties: {delivery_mode: 2}})}\n`
+    await run('publish_message', '--from', writeDefinitionsFile(line), ...flags)
+    expect(published).toEqual([properties])
+  })
+
   it('names the null headers of all messages of a file in one warning', async () => {
     new FakeBroker().addQueue('orders')
     const lines = ['eta', 'group'].map((name) =>

@@ -11,7 +11,7 @@ import {
 } from '../../client/api/messages/index.js'
 import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
 import {ToolError} from '../../lib/errors.js'
-import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
+import {isObject, type JsonObject, omitFields, parseUserJson} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
 import {NotText, openInput, readBytes, readTextLines, splitLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
@@ -171,7 +171,8 @@ async function parseSavedMessage(text: string, line: number): Promise<ReceivedMe
  */
 async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<BackupRecord> {
   const message = await parseSavedMessage(text, line)
-  const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
+  const {headers, ...saved} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
+  const properties = flags.transient ? omitFields(saved, ['delivery_mode']) : saved
   const originalHeaders = omitDeliveryCounts(headers)
   const binaryHeader = findBinaryHeader(originalHeaders)
   if (binaryHeader !== undefined && !flags['allow-data-loss'])
