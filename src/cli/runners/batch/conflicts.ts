@@ -96,7 +96,8 @@ export function getLineAccess(id: string, vhost: string, [name, ...values]: read
 
 /**
  * Whether a write command in a batch may remove an object, a permission or messages. Only the `add_…` commands and a
- * `set_permissions` that grants something are known not to. Even `set_policy` may, since a length limit drops messages.
+ * `set_permissions` that grants something are assumed not to, so that provisioning runs in parallel. Even `set_policy` may,
+ * since a length limit drops messages.
  */
 function mayRemove(id: string, values: readonly string[]): boolean {
   if (id === 'set_permissions') return values.every((pattern) => pattern === '' || pattern === '^$')
