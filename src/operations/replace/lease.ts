@@ -120,8 +120,8 @@ export class Lease {
   }
 
   /**
-   * Takes the lease by declaring its queue, under the first of the names `NAME`, `NAME-1`, `NAME-2` … whose queue is not
-   * down. Returns false if another rmqctl command holds the lease under any of these names.
+   * Takes the lease by declaring its queue. If that queue is down, switches to the first of `NAME-1`, `NAME-2` … that
+   * is not. Returns false if another rmqctl command holds the lease, with or without a suffix.
    */
   async #claim(leaseQueues: readonly queues.Queue[]): Promise<boolean> {
     const isDown = (name: string) => leaseQueues.some((queue) => queue.name === name && !isAvailable(queue))

@@ -27,7 +27,7 @@ export type Progress = {
 export type CurrentNode = {
   name: string
   before: NodeProcess
-  /** Whether a drain has been attempted and not undone. */
+  /** Whether the node may be in maintenance mode. Set before the drain starts, or if the node was already drained. */
   isDrained: boolean
   /** Whether the restart command (--exec) has succeeded, so that only the wait for the node is left. */
   isExecuted: boolean

@@ -76,6 +76,6 @@ export function hasOutdatedStatistics(queue: ObservedQueue): boolean {
   return messages !== statistics.messages || (messages !== statistics.messages_persistent && !reportsTransient(queue))
 }
 
-/** Says, as a clause, how many messages a queue would lose when its node restarts, and why. */
+/** Says, as a clause, how many messages a queue would lose in the rolling restart, and why. */
 export const describeLoss = ({queue, messages, cause}: MessageLoss): string =>
   `${formatQueueName(queue)} on ${queue.node} would lose ${describeMessages(messages)}, because ${causeTexts[cause]}`

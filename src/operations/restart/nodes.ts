@@ -113,7 +113,7 @@ export async function listClusterProblems(
   ]
 }
 
-/** A program that the operator has supplied, with its arguments for one node. */
+/** An external program, with its arguments, that restarts, drains or revives one node. */
 export interface NodeCommand {
   argv: readonly string[]
   /** The command line, with secrets redacted. */

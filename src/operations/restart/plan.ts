@@ -56,15 +56,18 @@ export interface RestartOptions {
    */
   trustedChecksums: readonly string[]
   /**
-   * The time limit for each of two waits per node: until `canStop` allows stopping it, and until it is back after the
-   * restart. It also limits the drain and restart commands, and the final wait for the cluster.
+   * The time limit for each step, such as a wait for `canStop`, a drain or the final wait for the cluster. The restart
+   * command and the wait for the node to return count as one step.
    */
   timeoutMs: number
 }
 
 export interface PlannedNode {
   name: string
-  /** The RabbitMQ version that the node last reported. `undefined` while the node is down. */
+  /**
+   * The RabbitMQ version that the node last reported. `undefined` if it has reported none to this command, for example
+   * because it has been down.
+   */
   version: string | undefined
   commands: NodeCommands
   status: 'pending' | 'skipped' | 'restarted' | 'failed'

@@ -38,7 +38,9 @@ export function findState(states: readonly NodeState[], name: string): NodeState
 }
 
 /**
- * Creates the check that a node can be stopped: all other nodes are in service, and their replicas have caught up.
+ * Creates the check that a node can be stopped: all nodes are in service without alarms or partitions, the replicas on
+ * the other nodes have caught up, and no queue or exchange is being replaced. Stopping the node must lose no quorum
+ * and, without `allowsLoss`, no messages.
  *
  * @param current the journal entry of the node if its restart has already begun, otherwise `null`. With an entry, the
  *   node itself may be drained or down.

@@ -194,7 +194,7 @@ export class RestartRun {
     return (await isRevived) ?? false
   }
 
-  /** Fetches the state of a node. @returns `undefined` if the API does not tell */
+  /** Fetches the state of a node. Returns `undefined` if a request fails or the node has left the cluster. */
   #findState = (name: string): Promise<NodeState | undefined> =>
     fetchNodeStates(this.#client.withTimeout(cleanupTimeoutMs / 1000))
       .then((states) => findState(states, name))

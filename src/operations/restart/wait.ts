@@ -15,7 +15,8 @@ import {LeaseHeldError} from './journal.js'
 export type Check = (client: HttpClient) => Promise<string[]>
 
 /**
- * Thrown to stop a rolling restart when waiting cannot help. Its message is the reason, worded as part of a sentence.
+ * Thrown to stop a rolling restart after a failed command, a timeout, a signal or a problem that waiting cannot
+ * resolve. Its message is the reason, worded as part of a sentence.
  */
 export class StepFailed extends ToolError {
   constructor(reason: string) {
@@ -117,7 +118,11 @@ export class Waiter {
     await this.until(goal, checkAndCommit, startedAt + pauseMs)
   }
 
-  /** Checks that the restart has not been interrupted. @throws StepFailed after SIGINT or SIGTERM */
+  /**
+   * Checks that the restart has not been interrupted.
+   *
+   * @throws StepFailed after SIGINT or SIGTERM
+   */
   assertNotInterrupted(): void {
     if (this.#signal.aborted) throw new StepFailed(`it was interrupted by ${this.#signal.reason}`)
   }

@@ -43,8 +43,8 @@ export const withLinks = (
 })
 
 /**
- * Lists shovels. A shovel that is only defined gets the state `not started`, or `unknown` if the listing of running
- * shovels fails.
+ * Lists shovels. A shovel that is defined but reports no state gets the state `not started`. If the broker cannot list
+ * the states, every shovel in the result has the state `unknown`.
  */
 async function listAllShovels(
   client: HttpClient,

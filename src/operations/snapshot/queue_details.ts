@@ -45,8 +45,8 @@ const statisticsFields = [
  *
  * @returns `undefined` if the queue does not exist, or is deleted between the requests
  * @throws ToolError (77) if the user may lack access to it
- * @throws QueueUnavailable (69) before 3.13, which returns neither the details nor the bindings of a queue whose node
- *   is down
+ * @throws QueueUnavailable (69) if the queue's node is down and the broker is older than 3.13. Such a broker returns
+ *   neither the details nor the bindings of the queue.
  */
 export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
   await client.awaitStatistics()

@@ -99,8 +99,8 @@ function findCeleryQueues({routing, topology}: VhostState): Set<string> {
 
 /**
  * Fetches what decides whether queue redeclarations succeed in a virtual host: its default queue type, the broker's
- * `quorum_relaxed_checks_on_redeclaration` setting, and the connected applications that may redeclare queues. Those are
- * `'unknown'` if statistics are disabled.
+ * `quorum_relaxed_checks_on_redeclaration` setting, and the connected applications that may redeclare queues. The
+ * applications (`vhostClients`) are `'unknown'` if statistics are disabled.
  */
 export async function fetchDeclarationRules(client: HttpClient, state: VhostState): Promise<DeclarationRules> {
   const [settings, connections] = await Promise.all([
@@ -111,8 +111,8 @@ export async function fetchDeclarationRules(client: HttpClient, state: VhostStat
 }
 
 /**
- * Lists the connected applications whose protocol lets them declare arbitrary queues: all but MQTT and stream protocol
- * clients.
+ * Lists the external applications (see `listExternalApplications`) whose protocol lets them declare arbitrary queues:
+ * all but MQTT and stream protocol clients.
  */
 const listDeclaringClients = (connections: readonly Connection[]) =>
   clients.listExternalApplications(connections.filter(({protocol = ''}) => !/mqtt|stream/i.test(protocol)))

@@ -21,7 +21,10 @@ export interface QueueClient {
   consumer?: {exclusive: boolean}
 }
 
-/** Whether a connection's user name is that of an actual user. The broker's own shovels and federation links have none. */
+/**
+ * Whether a connection's user name is that of an actual user. Shovels and federation links that connect inside the
+ * broker without credentials have no user.
+ */
 const isRealUser = (user: string) => user !== 'none' && user !== ''
 
 /** The connection fields that identify a client application: its name, library, user and host. */

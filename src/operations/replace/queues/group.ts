@@ -50,8 +50,8 @@ export interface QueueReplacement {
    */
   durableAt: number
   /**
-   * The `clock.now()` time at which messages were last moved from the old queue to its temporary queue. A message count of
-   * the old queue is reliable only if it was refreshed after this time.
+   * The `clock.now()` time since which no messages have been moved from the old queue to its temporary queue. A message
+   * count of the old queue is reliable only if it was refreshed after this time.
    */
   movedAt: number
 }
@@ -110,8 +110,8 @@ export class QueueGroup {
   }
 
   /**
-   * Runs one phase of the replacement, such as draining the old queues. If `phase` itself throws, the replacement of every
-   * queue in the group fails.
+   * Runs one phase of the replacement, such as draining the old queues. If `phase` itself throws a ToolError, the
+   * replacement of every queue in the group fails.
    *
    * @throws LeaseLostError (3) if another rmqctl command has taken over
    */

@@ -24,8 +24,8 @@ export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queu
 }
 
 /**
- * The first phase: reads how far each replacement has come, and cleans up after an interrupted or failed attempt. No
- * temporary shovel may be running.
+ * The first phase: reads how far each replacement has come, and cleans up after an interrupted or failed attempt. Call
+ * it only after the temporary shovels of that attempt have ended; see `finishPendingMoves`.
  */
 export async function inspectQueues(group: QueueGroup): Promise<void> {
   const queuesByName = await refreshQueues(group)

@@ -60,9 +60,9 @@ const phases = [
  * Replaces queues and preserves their messages and bindings, which temporary queues hold in the meantime. Every phase
  * is idempotent: if the process or the broker stops midway, another call resumes from there.
  *
- * A queue that fails is rolled back, and `onItemDone` gets its error. The error has exit code 3 if the old queue was
- * deleted with its messages (as a stream or an unavailable queue is). A new queue that does not accept all messages is
- * not rolled back, and is reported with LeftoverMessagesError (3).
+ * A queue that fails before it has its new definition is rolled back, and `onItemDone` gets its error. The error has
+ * exit code 3 if the old queue was deleted with its messages (as a stream or an unavailable queue is). A new queue that
+ * does not accept all messages is not rolled back, and is reported with LeftoverMessagesError (3).
  *
  * @throws IncompleteReplacementError (3) if a rollback fails too, for example because the broker is unreachable
  * @throws LeaseLostError (3) if another rmqctl command has taken over

@@ -30,8 +30,8 @@ import {moveMemberMessages} from './moves.js'
 type BacklogMover = (member: QueueReplacement, guard: Guard) => Promise<unknown>
 
 /**
- * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue, for example to
- * a lower `max-length`; `undefined` if it would not.
+ * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue, for
+ * example to a lower `max-length`. Returns `undefined` if it would not, or if `allowsLoss` permits the loss.
  */
 type LossFinder = (member: QueueReplacement) => Promise<string | undefined>
 
@@ -45,8 +45,8 @@ class LossPredicted extends Error {
 
 /**
  * Moves the messages and bindings from each temporary queue back to the redeclared queue. If a redeclared queue rejects
- * messages or would drop them, its replacement fails with LeftoverMessagesError (3). Its bindings are still moved, but
- * the remaining messages stay in the temporary queue.
+ * messages, or would drop some that `allowsLoss` does not cover, its replacement fails with LeftoverMessagesError (3).
+ * Its bindings are still moved, but the remaining messages stay in the temporary queue.
  *
  * @param moveBacklog moves the messages of one queue, before its bindings are moved
  */
@@ -121,8 +121,8 @@ async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueRe
 }
 
 /**
- * Moves the last messages from a temporary queue to the redeclared queue: those that arrived after its backlog was moved,
- * while it still had the bindings.
+ * Moves the last messages from a temporary queue to the redeclared queue: those that arrived between the move of the
+ * backlog and the move of the bindings.
  *
  * @throws LeftoverMessagesError (3) if the redeclared queue rejects them
  */
@@ -189,8 +189,9 @@ interface Destinations {
 }
 
 /**
- * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue; `undefined` if
- * it would not. The messages are counted only if the queue's limits could cause a loss.
+ * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue. Returns
+ * `undefined` if it would not, or if `allowsLoss` is set and the checked queue has the planned definition. The messages
+ * are counted only if the queue's limits could cause a loss.
  */
 async function findRestoreLoss(
   group: QueueGroup,

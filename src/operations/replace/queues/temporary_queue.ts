@@ -73,7 +73,8 @@ async function proveLastingExchanges(group: QueueGroup, members: readonly QueueR
 }
 
 /**
- * Selects the queues being replaced that need a temporary queue, and returns the message count of each.
+ * Selects the queues being replaced that need a temporary queue and have none yet. Returns how many messages each has
+ * to move, which is 0 for a stream.
  *
  * Only an empty classic queue without bindings can do without one: its count is current, and deleting it with
  * `if-empty` fails safely if a message arrives. A queue with bindings always needs one, to receive the messages that
