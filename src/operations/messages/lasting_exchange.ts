@@ -158,8 +158,9 @@ export async function listPermissionWarnings(
 }
 
 /**
- * Warns of users who can consume from a queue, but lack write permission on the exchange through which moved messages arrive
- * (`QUEUE.rmqctl`). Retries that they publish to that exchange, as Celery does, would be lost. Changes nothing.
+ * Warns of users who can consume from a queue, but lack write permission on the exchange through which moved messages
+ * arrive (`QUEUE.rmqctl`). Retries that they publish to that exchange, as Celery does, would be lost. Without the
+ * administrator tag, prints a general warning instead. Changes nothing.
  */
 export async function warnOfDeniedConsumers(client: HttpClient, queue: ResourceRef): Promise<void> {
   const deliveries = [{queue: queue.name, exchange: (await chooseLastingExchange(client, queue)).name}]

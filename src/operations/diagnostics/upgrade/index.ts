@@ -107,7 +107,7 @@ const applicationRules: readonly UpgradeRule[] = [
 ]
 
 /**
- * Finds what breaks or changes for the applications of a cluster when they move to a cluster of another version.
+ * Finds what breaks or changes for the applications of a cluster when they move to a cluster of a later version.
  *
  * @param to the version of the new cluster, such as `4.2.5`
  * @param onlyVhost defaults to all virtual hosts

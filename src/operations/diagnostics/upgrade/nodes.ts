@@ -171,7 +171,7 @@ export const delayedMessagesRule: UpgradeRule = {
   },
 }
 
-/** The plugins that ship with any version of RabbitMQ. */
+/** The plugins that ship with at least one version of RabbitMQ. */
 const bundledPlugins = new Set(
   (
     'amqp1_0 auth_backend_cache auth_backend_http auth_backend_internal_loopback auth_backend_ldap auth_backend_oauth2 ' +

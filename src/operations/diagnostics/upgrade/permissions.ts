@@ -38,7 +38,7 @@ function createMatcher(
   return (name) => matchers.some((isMatch) => isMatch(name))
 }
 
-/** A user who may declare something passively before the upgrade, and not afterwards. */
+/** A user who loses the right to declare something passively in the upgrade, or whose permissions are unknown. */
 interface AffectedUser {
   user: string
   vhost: string

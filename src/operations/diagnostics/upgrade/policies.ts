@@ -20,9 +20,9 @@ export const locatorPoliciesRule: UpgradeRule = {
 }
 
 /**
- * Reports policies that will stop applying to their queues. A policy does not apply to a queue at all if it has one key
- * that the queue type does not support. The supported keys vary by version, and a mirrored queue changes type when it
- * is converted to a quorum queue.
+ * Reports policies that will stop applying to their queues, if the queues lose a supported setting as a result. A
+ * policy does not apply to a queue at all if it has one key that the queue type does not support. The supported keys
+ * vary by version, and a mirrored queue changes type when it is converted to a quorum queue.
  */
 export const inapplicablePoliciesRule: UpgradeRule = {
   name: 'inapplicable-policies',

@@ -35,8 +35,9 @@ const isLegacyMqttQueue = ({name}: Queue, version: string) =>
   name.startsWith('mqtt-subscription-') && !supports(version, 'nativeMqtt')
 
 /**
- * Lists the classic queues that are neither durable nor exclusive, which RabbitMQ 4.3 rejects by default. Returns an empty
- * array if `rabbitmq.conf` explicitly permits this deprecated feature.
+ * Lists the classic queues that are neither durable nor exclusive, which RabbitMQ 4.3 rejects by default. Omits old
+ * MQTT queues (`isLegacyMqttQueue`). Returns an empty array if `rabbitmq.conf` explicitly permits
+ * `transient_nonexcl_queues`.
  */
 export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext): Queue[] =>
   permittedFeatures?.has(transientFeature)
@@ -245,9 +246,10 @@ export const consumerTimeoutRule: UpgradeRule = {
 const undefinedTypeSource = 'rabbit_amqqueue.erl of 4.2.3, seen from 3.13.7 to 4.2.5'
 
 /**
- * Reports queues whose `x-queue-type` is the string `undefined`, copied from the default queue type of their virtual
- * host. After the upgrade, a client that redeclares such a queue without a type gets 406 PRECONDITION_FAILED, because
- * the broker then assumes `classic` instead of `undefined`. `convert_queues` repairs both the queue and the default.
+ * Reports durable, non-exclusive queues whose `x-queue-type` is the string `undefined`, copied from the default queue
+ * type of their virtual host. After the upgrade, a client that redeclares such a queue without a type gets 406
+ * PRECONDITION_FAILED, because the broker then assumes `classic` instead of `undefined`. `convert_queues` repairs both
+ * the queue and the default.
  */
 export const undefinedQueueTypeRule: UpgradeRule = {
   name: 'undefined-queue-type',

@@ -23,7 +23,10 @@ export const unfinishedUpgradeRule: UpgradeRule = {
   find: ({cluster}) => mixedVersionsRule.find(cluster),
 }
 
-/** Reports quorum queues with fewer than three members, which lose their majority while one node restarts. */
+/**
+ * Reports quorum queues with fewer than three members, which lose their majority while one member restarts. Reports
+ * nothing on a single-node broker.
+ */
 export const tooFewMembersRule: UpgradeRule = {
   name: 'too-few-members',
   source,

@@ -8,7 +8,7 @@ import type {DiagnosticRule, RuleFinding} from '../finding.js'
 /** The input of the upgrade rules. Optional fields are `undefined` if the information is not available. */
 export interface UpgradeContext {
   cluster: ClusterView
-  /** The current version, such as `4.0.5`. */
+  /** The current version, such as `4.0.5`; the oldest if the nodes differ. */
   from: string
   /** The target version, such as `4.3`. */
   to: string

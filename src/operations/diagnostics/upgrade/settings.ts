@@ -154,9 +154,10 @@ export const rejectedSettingsRule: UpgradeRule = {
 }
 
 /**
- * Lists the settings that would keep an upgraded node from starting, for the user to look for in `rabbitmq.conf`. The API
- * cannot prove that they are unset: it shows only one node, and does not tell a default from an explicit value. It also
- * omits the settings of disabled plugins, which a starting node still validates.
+ * Lists the settings that would keep an upgraded node from starting, for the user to look for in `rabbitmq.conf`. Omits
+ * those that `rejectedSettingsRule` reports. The API cannot prove that a setting is unset: it shows only one node, and
+ * does not tell a default from an explicit value. It also omits the settings of disabled plugins, which a starting node
+ * still validates.
  */
 export const uncheckedSettingsRule: UpgradeRule = {
   name: 'unchecked-settings',

@@ -1,7 +1,7 @@
 import {isAtLeast, seriesOf, sortVersions} from '../../../model/capabilities.js'
 
 interface SeriesRequirements {
-  /** The minimum versions from which an in-place upgrade is supported. */
+  /** The minimum version of each series from which a direct in-place upgrade is supported. */
   from: readonly string[]
   /** The minimum Erlang version. */
   erlang: string

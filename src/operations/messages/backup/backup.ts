@@ -21,7 +21,8 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile'
  * Prints messages, or writes them to `file`, and then removes them from the queue. If the process is interrupted,
  * reports how many were removed.
  *
- * @returns the number of messages that were ready in the queue after the last removal
+ * @returns the number of messages that were ready in the queue after the last removal; `undefined` if that found no
+ *   message, or there was no removal
  * @throws ToolError (65) if `isBackup` is set and a later restore could not republish the next message intact; see also
  *   `Drain.run`
  */
@@ -72,7 +73,10 @@ function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: st
     )
 }
 
-/** Reports what was removed before a signal or an output failure ended the process. */
+/**
+ * Reports what was removed before a signal or an output failure ended the command. Stops the removal first, and writes
+ * any messages that the output may have missed to a recovery file.
+ */
 async function reportInterruption(io: Io, drain: Drain, name: string, destination: string): Promise<void> {
   await drain.stop()
   const recovered = await drain.recoveryBuffer.writeToFile()

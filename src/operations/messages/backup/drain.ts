@@ -50,7 +50,8 @@ const maxWholeQueue = 1000
 
 /**
  * Removes messages from a queue in chunks. The HTTP API cannot fetch messages and acknowledge them in a later request,
- * so each chunk is first fetched and requeued, then saved, and only then removed.
+ * so each chunk is first fetched and requeued, then saved, and only then removed. `DrainOptions.isLossAllowed`
+ * describes the exception.
  *
  * With competing consumers, the removed messages may differ from the saved ones. A removed message that was not saved
  * beforehand is saved afterwards.
@@ -204,7 +205,11 @@ export class Drain {
     return peeked
   }
 
-  /** Peeks at all messages of a queue that requeues at its tail. @returns `undefined` if there are too many */
+  /**
+   * Peeks at all messages of a queue that requeues at its tail.
+   *
+   * @returns `undefined` if the queue has more messages than are to be removed, or than `maxWholeQueue`
+   */
   async #peekAtWholeQueue(): Promise<Received[] | undefined> {
     const [head] = await this.#fetchAndRequeue(1)
     if (!head?.message_count) return head ? [head] : []
@@ -220,6 +225,7 @@ export class Drain {
   /**
    * Fetches and requeues messages, and returns those that are back in the queue. Requeueing can push a message over the
    * queue's delivery limit. Such a message leaves the queue, so it is recorded as removed instead of being returned.
+   * From RabbitMQ 4.3, this cannot be detected, and all fetched messages are returned.
    */
   async #fetchAndRequeue(maxCount: number): Promise<Received[]> {
     const {plan, peek, isChunked} = this.#options

@@ -19,9 +19,9 @@ export interface Cancellation {
 }
 
 /**
- * Runs a move of messages so that Ctrl-C, SIGTERM or --timeout can cancel it safely: the running shovel ends, and no
- * further one starts. `move` gets a client without a deadline, so that it can still monitor that shovel after
- * --timeout.
+ * Runs a move of messages so that Ctrl-C, SIGTERM or --timeout can cancel it safely: the running shovel normally
+ * finishes its chunk, and no further one starts. `move` gets a client without a deadline, so that it can still monitor
+ * that shovel after --timeout.
  */
 export async function withCancellation<T>(
   {io, shutdown, signal}: Context,

@@ -44,7 +44,8 @@ interface KeyedRoute {
 }
 
 /**
- * Warns of each destination queue whose dead-letter exchange has no route for the routing key of a moved message.
+ * Warns of each destination queue whose dead-letter exchange may have no route for the routing key of a moved message.
+ * Skips queues with a `dead-letter-routing-key`.
  *
  * @param state the virtual host, loaded with the queues in `receivers` and the bindings behind any destination exchange
  * @see https://www.rabbitmq.com/docs/dlx#routing

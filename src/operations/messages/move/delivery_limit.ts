@@ -113,8 +113,9 @@ export const planDeliveryLimit = async (client: HttpClient, queue: SourceQueue):
   queue.type === 'quorum' ? toDeliveryLimitPlan(queue, await fetchPolicyRules(client, queue.vhost)) : {}
 
 /**
- * Determines from the given policies whether a quorum queue has a delivery limit, which the requeues of a move could exceed.
- * Returns `{}` if not, a `temporaryPolicy` that raises the limit, or a `risk` of message loss if no policy can raise it.
+ * Determines from the given policies whether a quorum queue has a delivery limit, which the requeues of a move could
+ * exceed. Returns `{}` if not, a `temporaryPolicy` that raises the limit, or a `risk` of message loss if no policy can
+ * raise it or it is uncertain which policy applies.
  */
 export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
   const {vhost, name, type} = queue

@@ -112,7 +112,7 @@ async function keepsQueueBindings(client: HttpClient, {vhost, name}: ResourceRef
  * Messages that the exchange cannot route return to the source queue if all of these hold:
  *
  * - The exchange is a direct, fanout, topic or headers exchange in the source's virtual host.
- * - All its bindings lead to queues.
+ * - Each of its bindings leads to a queue, or to an exchange that routes every message to a queue.
  * - --routing-key is not given.
  *
  * Otherwise the exchange drops them, which needs --allow-data-loss.

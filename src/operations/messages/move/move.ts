@@ -112,7 +112,10 @@ interface Chunk {
 
 interface ChunkResult {
   outcome: ShovelOutcome
-  /** The number of messages that the shovel has taken from the source; an estimate if it was cancelled. */
+  /**
+   * The number of messages that the shovel has taken from the source; an estimate if it was cancelled. If it was
+   * starved or disrupted, this is still the size of the chunk.
+   */
   moved: number
 }
 
@@ -186,7 +189,7 @@ class Move {
     }
   }
 
-  /** Whether all messages are moved, the source has run empty, or the destination rejects messages. */
+  /** Whether all messages are moved, the source has run empty, or staged messages could not be delivered. */
   get #isFinished(): boolean {
     const {moved, total, isStarved, isBlocked = false} = this.result
     return moved >= total || isStarved || isBlocked

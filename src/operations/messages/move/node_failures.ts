@@ -9,9 +9,9 @@ import {maxTemporaryAgeMs} from '../../temporary.js'
 // and drops the messages (seen on 3.10.8). Later versions reject them.
 
 /**
- * Returns up to two nodes that host the source queue of a shovel. A move declares a queue on each that rejects
- * unroutable messages, so that they stay in the source (`defineRejectingQueue`). With two, one such queue survives any
- * single node failure that the source survives.
+ * Returns up to two nodes that host the source queue of a shovel. If a destination queue may become unroutable, the
+ * move declares a queue on each of these nodes to reject unroutable messages, so that they stay in the source
+ * (`defineRejectingQueue`). With two, one such queue survives any single node failure that the source survives.
  *
  * @returns an empty array from 3.13 on, where a node failure makes no queue unroutable
  */

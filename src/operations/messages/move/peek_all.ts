@@ -8,7 +8,7 @@ import {withPeeks} from '../peek.js'
 import type {DeliveryLimitPlan} from './delivery_limit.js'
 import {type HeaderFilter, selectMessages} from './header_filter.js'
 
-/** The most messages that one peek fetches. The broker holds them all in memory. */
+/** The most messages that `peekAll` fetches. The broker holds them all in memory. */
 export const maxPeekedMessages = 1000
 
 /**
@@ -31,7 +31,9 @@ export async function peekAll(
     .catch(ignoreError(DryRunEnd))
 }
 
-/** The most messages to peek at in a quorum queue, which shuffles a peek of more than 32 (seen on 4.2.5). */
+/**
+ * The most messages that `peekAtQuorumQueue` fetches. A quorum queue shuffles a peek of more than 32 (seen on 4.2.5).
+ */
 const maxOrderedPeek = 30
 
 /**

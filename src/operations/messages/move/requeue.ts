@@ -62,8 +62,8 @@ export async function requeueMessages(
 }
 
 /**
- * Whether a risk of message loss comes from `max-length`. `requeue_messages` ignores such a risk, because it moves only as
- * many messages at a time as fit.
+ * Whether a risk of message loss comes from `max-length`. Such a risk does not keep `requeue_messages` from starting:
+ * it moves only as many messages at a time as fit or, with --header, checks each delivery.
  */
 const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
 
@@ -151,8 +151,10 @@ class Requeue {
   }
 
   /**
-   * Checks that the queues of origin known before the move are available and would keep the messages. `RequeueRoute` checks a
-   * queue that it discovers during the move right before it delivers to that queue.
+   * Checks that the queues of origin known before the move are available and would keep the messages. `RequeueRoute`
+   * checks a queue that it discovers during the move right before it delivers to that queue.
+   *
+   * @returns the functions with which the move checks `queues` again, and measures their capacity
    */
   async #checkOrigins(queues: readonly string[]): Promise<Pick<MoveOptions, 'findLoss' | 'fetchCapacity'>> {
     const {client} = this

@@ -52,8 +52,8 @@ export interface MoveResult extends ShovelOutcome {
    */
   rejected: number
   /**
-   * The number of messages that were republished to the source, for example because --header did not select them. `total`,
-   * `moved` and `rejected` omit them.
+   * The number of messages that were republished to the source because --header did not select them, or
+   * `requeue_messages` had no queue to send them to. `total`, `moved` and `rejected` omit them.
    */
   returned: number
 }
@@ -65,7 +65,7 @@ export interface BindingDestination {
 
 /**
  * The exchange to which the shovel of a move publishes, and the temporary exchanges, queues and policies behind it. A
- * route from `toQueue` keeps messages in the source queue if the destination queue disappears:
+ * route created by `TemporaryRoute.toQueue()` keeps messages in the source queue if the destination queue disappears:
  * - If the destination is deleted, the exchange is auto-deleted, which stops the shovel.
  * - If the destination's node goes down, the broker rejects the messages; see `#addRejectingExchange`.
  */
@@ -88,8 +88,8 @@ export class TemporaryRoute {
   readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
   /**
-   * Maps each destination queue to the fanout exchange that `#ensureGuard` has put in front of it. While the queue's
-   * node is down, that exchange makes the broker reject messages for the queue instead of dropping them.
+   * Maps each queue that may become unroutable to the fanout exchange that `#ensureGuard` has put in front of it. While
+   * the queue's node is down, that exchange makes the broker reject messages for the queue instead of dropping them.
    */
   readonly #guards = new Map<string, Promise<string>>()
   #rejectingExchange: Promise<string> | undefined
@@ -136,8 +136,8 @@ export class TemporaryRoute {
   }
 
   /**
-   * Opens a `TemporaryRoute` to `exchange`. A shovel cannot publish to an internal exchange, so that gets a temporary one in
-   * front.
+   * Opens a `TemporaryRoute` to `exchange`. A shovel cannot publish to an internal exchange, so the route puts a
+   * temporary exchange in front of such an exchange.
    */
   static async toExchange(
     client: HttpClient,
