@@ -51,7 +51,8 @@ interface MigrationTarget {
   rejectsTransientQueues: boolean
   /**
    * The value of `--queue-type`: the type that durable classic queues get on the new cluster. Without it, they stay
-   * classic, unless quorum is already the default type of their virtual host on the new cluster.
+   * classic, unless quorum is already the default type of their virtual host on the new cluster. Queues that RabbitMQ
+   * manages are never converted; see `findConversionBlocker`.
    */
   queueType?: string | undefined
 }

@@ -16,10 +16,11 @@ const priorityOffset = 1_000_000
 
 /**
  * Sets operator policies that make quorum queues keep a message however often a shovel requeues it, for example because
- * the destination is full. From 4.0 on, the default delivery limit is 20; before 4.0 this does nothing.
- * Explicitly configured limits are preserved. Call it again whenever operator policies may have changed.
+ * the destination is full. From 4.0 on, the default delivery limit is 20; before 4.0 this does nothing. Explicitly
+ * configured limits are preserved. Call it again whenever operator policies may have changed.
  *
- * @throws ToolError (69) if a quorum queue has no running replica
+ * @throws ToolError (69) if a quorum queue has no running replica, in a virtual host that does not have these policies
+ *   yet
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
 export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: Iterable<string>): Promise<void> {

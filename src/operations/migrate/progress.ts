@@ -40,7 +40,7 @@ export async function fetchLinkProgress(
 
 /**
  * Lists the connected applications, excluding the broker's internal connections and the shovels of the migration. Other
- * shovels are included, because they also publish or consume.
+ * shovels are included if they connect over the network, because they also publish or consume.
  *
  * @param vhost `undefined` for all virtual hosts
  */

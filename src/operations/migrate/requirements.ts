@@ -23,7 +23,7 @@ const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true}
 export interface MigrationStep {
   /**
    * The clusters at which this `migrate` subcommand points the shovels that it creates or switches. Empty if it starts
-   * no shovel.
+   * no shovel, except that `migrate plan` uses the value of `migrate start`.
    */
   destinations: readonly ClusterSide[]
   createsQueues?: boolean

@@ -113,8 +113,8 @@ export async function fetchStoredLinks(
  * other cluster.
  *
  * The test compares the username in the shovel's URI with the users that `migrate` has generated on the old cluster for
- * the shovel's virtual host. If the username is not a generated one, or there are no such users, it checks only that
- * the old cluster marks the virtual host as migrating (`markerName`).
+ * the shovel's virtual host. If the username does not start with `rmqctl-migrate-`, or there are no such users, the
+ * test checks only that the old cluster marks the virtual host as migrating (`markerName`).
  */
 async function fetchLinkPredicate(
   oldClient: HttpClient,

@@ -36,8 +36,8 @@ export interface ReplaceOptions extends ProgressOptions {
    */
   shovels?: readonly ResourceRef[]
   /**
-   * Whether the plan moves no messages to temporary queues. If so, the test that the broker can run a shovel is
-   * skipped.
+   * Whether no messages are expected to move into or out of temporary queues. If so, the test that the broker can run a
+   * shovel is skipped.
    */
   movesNothing?: boolean
   /** The default queue type to set on the virtual host at the end, provided that every queue and exchange was replaced. */

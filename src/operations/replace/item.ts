@@ -27,8 +27,8 @@ export type ReplacementItem = {
   from: ResourceDefinition
   to: ResourceDefinition
   /**
-   * Whether the user accepts message loss: from a new queue with stricter limits than the old one, such as a lower
-   * `max-length`, or from replacing an exchange that has publishers.
+   * Whether the user accepts that this replacement may lose messages, for example because the new queue has a lower
+   * `max-length`, or because the exchange has publishers.
    */
   allowsLoss?: boolean
   /**
@@ -40,8 +40,8 @@ export type ReplacementItem = {
   bindings?: BindingIdentity[]
   /**
    * A declaration or deletion of this queue, or of its temporary queue, that may be in progress. It is recorded before
-   * the request is sent, because an interrupted request can leave the queue broken. No message is moved into that queue
-   * while this is set, so a recovery can safely delete it.
+   * the request is sent, because an interrupted request can leave the queue broken. No message is moved into
+   * `pending.queue` while this is set, so a recovery can safely delete it.
    */
   pending?: PendingRequest
 }

@@ -24,7 +24,7 @@ export type Journal = {
    * restored.
    */
   blockedUsers: {user: string; limit?: Json}[]
-  /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
+  /** The default queue type to set on the virtual host after all `items` are replaced, before users are unblocked. */
   defaultType?: string | undefined
   /**
    * Whether shovels may be missing: the replacement deletes those that use the queues being replaced, and recreates them at
@@ -51,7 +51,9 @@ export interface StoredJournal {
   hasUnknownFormat?: true
 }
 
-/** A global parameter that is named like a journal, but is invalid or unverified, so that rmqctl only reports it. */
+/**
+ * A global parameter that is named like a journal, but is invalid or unverified, and what to tell the user about it.
+ */
 export interface UnusableJournal {
   name: string
   /** The arguments of the rmqctl command to suggest to the user, such as `['clear_global_parameter', name]`. */
@@ -134,8 +136,9 @@ export async function isVerified(client: HttpClient, stored: StoredJournal): Pro
 }
 
 /**
- * Returns a journal if it matches its stored checksum, and otherwise `undefined`. After a mismatch, it rereads the
- * journal and checks again up to `retries` times, because a running replacement may just have updated both.
+ * Returns `stored` or a newer version of it that passes `isVerified`, or else `undefined`. After a mismatch, the
+ * journal is reread, because a running replacement may just have updated it and its checksum. Up to `retries` newer
+ * versions are checked.
  */
 export async function findVerified(
   client: HttpClient,

@@ -63,7 +63,8 @@ const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type ===
  */
 const idleTimeoutMs = ({type, messages}: QueueDepth): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
 /**
- * How long a shovel may hold unacknowledged messages without progress. After a broker crash it may hang indefinitely.
+ * How long a shovel may make no progress before rmqctl deletes it as stalled. After a broker crash, a shovel may hang
+ * indefinitely.
  */
 const stallTimeoutMs = 15_000
 /**
@@ -260,8 +261,9 @@ class ShovelMonitor {
 }
 
 /**
- * Waits for the end of a shovel that is already defined, for example by a killed command. Warns of possible duplicates if it
- * was idle, stalled or disrupted. The broker may have stored the shovel without starting it; see `shovels.listUnstarted`.
+ * Waits for the end of a shovel that is already defined, for example by a killed command. Warns of possible duplicates
+ * if the shovel stalled, was disrupted, or took none of the source's ready messages. The broker may have stored the
+ * shovel without starting it; see `shovels.listUnstarted`.
  *
  * @throws ToolError as `waitForShovel` does, except IdleShovelError
  */
@@ -305,7 +307,7 @@ const toShovelDefinition = ({
  *
  * @param isBrokerDown whether the previous poll failed
  * @param cachedDepth recent counts to use instead of fetching them
- * @returns the counts if the shovel exists, `undefined` if it has ended, or the error if the broker is unavailable
+ * @returns the counts if the shovel exists, `undefined` if it does not, or the error if the broker is unavailable
  */
 async function pollShovel(
   client: HttpClient,

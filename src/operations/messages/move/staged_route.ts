@@ -59,8 +59,8 @@ interface Layout {
 /** A temporary staging queue, and the queue or exchange to which its messages are delivered. */
 interface Lane extends Omit<Transfer, 'count'> {
   /**
-   * Whether it was verified before the move that the destination (`to`) would lose no message. If not, each delivery verifies
-   * it.
+   * Whether it was verified before the move that the destination (`to`) would lose no message. If not, each delivery
+   * verifies it. Neither check runs with --allow-data-loss.
    */
   isChecked: boolean
   /**
@@ -76,12 +76,12 @@ export type BindingPattern = Pick<Binding, 'routing_key' | 'arguments'>
 type TransferResult = Awaited<ReturnType<typeof transferStaged>>
 
 /**
- * A `TemporaryRoute` that moves messages in two hops. One shovel publishes them to a temporary exchange, which sorts them
- * into a staging queue for each destination. Another shovel delivers them from there, so that consumers do not see that
- * exchange's name.
+ * A `TemporaryRoute` that moves messages in two hops. One shovel publishes them to a temporary exchange, which sorts
+ * them into a staging queue for each destination. Another shovel delivers them from there, so that consumers do not see
+ * that exchange's name. The exception is `openExchangeCopy` without --header, which stages only unroutable messages.
  *
- * Messages without a destination return to the source queue only at the end of the move. A priority queue would otherwise
- * deliver them again, ahead of the unsorted ones.
+ * Messages without a destination return to the source queue only at the end of the move. A priority queue would
+ * otherwise deliver them again, ahead of the unsorted ones.
  */
 export class StagedRoute extends TemporaryRoute {
   /** The number of messages delivered to each queue or exchange, by name. Those that got none are absent. */
@@ -322,8 +322,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Returns the staged messages that have no destination (see `ReturnReason`) to the source queue. If that fails, `close`
-   * tries again and reports any error.
+   * Returns the staged messages that have no destination (see `ReturnReason`) to the source queue. If the source queue
+   * rejects or would lose messages, this method does not throw: `close` tries again and reports any error.
    */
   override async flush(signal: AbortSignal) {
     let wasDisrupted = false

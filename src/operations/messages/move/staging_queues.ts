@@ -68,12 +68,15 @@ export interface TransferTarget extends ResourceRef {
    * were subject to them before the move.
    */
   operation?: 'move' | 'requeue' | 'return'
-  /** Checks whether the target exchange still routes every staged message to a queue. Not set for rmqctl's own exchanges. */
+  /**
+   * Checks whether the target exchange still routes every staged message to a queue. Not set for a queue, for rmqctl's
+   * own exchanges, or for an exchange that was not certain to route every message before the move.
+   */
   stillRoutes?: (() => Promise<boolean>) | undefined
   openRoute: (client: HttpClient, from: ResourceRef) => Promise<TemporaryRoute>
 }
 
-/** Describes a queue as the target of staged messages, which reach it through the exchange `QUEUE.rmqctl`. */
+/** Describes a queue as the target of staged messages, which normally reach it through the exchange `QUEUE.rmqctl`. */
 export const toQueueTarget = (
   {vhost, name}: ResourceRef,
   operation: TransferTarget['operation'] = 'move',
@@ -107,7 +110,8 @@ export interface Transfer {
 export class WouldLoseMessages extends ToolError {}
 
 /**
- * Checks that the queues in `to.receivers` would lose nothing if they got `count` messages from the staging queue `from`.
+ * Checks that the queues in `to.receivers` can take `count` messages from the staging queue `from` without a risk of
+ * message loss, other than the risks that `to.operation` tolerates.
  *
  * @throws WouldLoseMessages (3), or ToolError (65) if a receiving queue does not exist
  */

@@ -57,8 +57,8 @@ export class TapQueue {
 }
 
 /**
- * The name prefix of the queues from which `trace_tail --enable` reads, if it has turned tracing on. rmqctl turns tracing
- * off again after deleting the last such queue.
+ * The name prefix of the queues from which `trace_tail --enable` reads, if it or a concurrent `trace_tail` has turned
+ * tracing on. rmqctl turns tracing off again after deleting the last such queue.
  */
 export const autoDisableTapPrefix = 'rmqctl-trace-off-'
 /** The name prefix of all temporary queues from which `trace_tail` reads copies of messages (tap queues). */
