@@ -321,7 +321,8 @@ export class TemporaryRoute {
     if (this.#hasGeneratedName && !(await exchanges.find(this.#client, this.#source.vhost, this.name)))
       throw createError('its temporary exchange was deleted')
     if (this.#queue === undefined) {
-      if (this.exchange === this.name || (await exchanges.find(this.#client, this.vhost, this.exchange))) return
+      const isChecked = this.#hasGeneratedName && this.exchange === this.name
+      if (isChecked || (await exchanges.find(this.#client, this.vhost, this.exchange))) return
       throw createError(`the exchange '${this.exchange}' was deleted`)
     }
     const outgoing = await bindings.listBySource(this.#client, this.vhost, this.exchange)

@@ -26,6 +26,15 @@ describe('a temporary route', () => {
     expect(broker.exchanges.get((await open()).exchange)).toMatchObject({auto_delete: true})
   })
 
+  it('notices that its exchange is deleted, also if the caller has named it', async () => {
+    broker.addExchange('events', 'fanout')
+    const exchange = {vhost: '/', name: 'events', internal: true}
+    const route = await TemporaryRoute.toExchange(connectToMock(), source, exchange, 'entry')
+    await route.assertOpen()
+    broker.exchanges.delete('entry')
+    await expect(route.assertOpen()).rejects.toThrow("the exchange 'entry' was deleted")
+  })
+
   it('falls back on a queue that rejects everything if a node failure can unbind the destination', async () => {
     putOnOtherNode()
     const route = await open()
