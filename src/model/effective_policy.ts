@@ -293,8 +293,8 @@ const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSetting
 const unsupportedSettingsCache = new Map<string, Set<string>>()
 
 /**
- * Lists the policy keys that a queue type does not support on a version. A policy with such a key does not apply at
- * all.
+ * Lists the policy keys that a queue type does not support on a version. Queues of that type ignore the whole policy if
+ * it has such a key.
  */
 const listUnsupportedSettings = (type: string, version: string): Set<string> =>
   getOrCompute(unsupportedSettingsCache, `${type} ${version}`, () => {

@@ -12,7 +12,7 @@ export const countsFromStatistics = Symbol('countsFromStatistics')
 export interface Queue {
   name: string
   vhost: string
-  /** The node that hosts a classic queue's leader. Other queue types have `leader`. */
+  /** The node that hosts the queue or its leader. For a quorum queue or a stream, see also `leader`. */
   node?: string
   type: string
   [countsFromStatistics]?: 'always' | 'blocked'

@@ -1,7 +1,7 @@
 import type {JsonObject} from '../lib/json.js'
 import {type Capability, supports} from './capabilities.js'
 
-/** Arguments that classic queues support and quorum queues reject (3.10.8 to 4.3.6). */
+/** The classic queue arguments that quorum queues reject (3.10.8 to 4.3.6). */
 export const classicArguments = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
 
 const streamArguments = ['x-max-age', 'x-stream-max-segment-size-bytes', 'x-initial-cluster-size']
@@ -14,7 +14,10 @@ const classicAndQuorumArguments = [
   ...['x-dead-letter-exchange', 'x-dead-letter-routing-key'],
 ]
 
-/** For each queue type, the arguments of other types that rmqctl refuses, whatever the RabbitMQ version. */
+/**
+ * For each queue type, the arguments of other types that rmqctl refuses in a queue's definition, whatever the RabbitMQ
+ * version. Definitions exported from a broker are exempt.
+ */
 export const unsupportedArguments: Partial<Record<string, readonly string[]>> = {
   classic: [...quorumArguments, ...streamArguments],
   quorum: [...classicArguments, ...streamArguments],

@@ -29,8 +29,8 @@ export interface Topology {
   /** The queues whose bindings the broker does not list, as while their node is down. They may be bound to any exchange. */
   queuesWithUnknownBindings?: readonly string[]
   /**
-   * The names of the exchanges that were fetched from the broker. Routing through any other exchange throws NotLoaded.
-   * Absent if all exchanges were fetched.
+   * The exchange names that were looked up on the broker, whether or not they exist. Routing through any other exchange
+   * throws NotLoaded. Absent if all exchanges were fetched.
    */
   loadedExchanges?: ReadonlySet<string>
 }
@@ -75,7 +75,7 @@ interface Hop {
    * matches a binding.
    */
   alternate: string | undefined
-  /** Whether the exchange has a policy that the user cannot see, which may set an alternate exchange. */
+  /** Whether unmatched messages may go to an unknown alternate exchange, set by a policy that the user cannot see. */
   hasUnknownPolicy: boolean
 }
 
@@ -105,8 +105,8 @@ const maxCachedRoutes = 500
 export class Routing {
   readonly queuesWithUnknownBindings: readonly string[]
   /**
-   * The names of the `QUEUE.rmqctl` exchanges, through which rmqctl delivers to single queues. Applications do not publish
-   * to them, so their bindings are ignored when the routing keys in a queue are inferred.
+   * The names of the `QUEUE.rmqctl` exchanges, through which rmqctl delivers to single queues. Their bindings are
+   * ignored when the routing keys in a queue are inferred.
    */
   readonly lastingExchanges: ReadonlySet<string>
   readonly #exchanges: ReadonlyMap<string, Exchange>

@@ -147,7 +147,8 @@ export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
 })
 
 /**
- * Whether one more message of average size is known to fit under the length limits of the queue `name`.
+ * Whether one more message of average size fits under the length limits of the queue `name`, judging by its last known
+ * length. False if a limit applies to a count or size that is unknown.
  *
  * @param state the state from which the limits are read
  * @param counted the state from which the queue's length is read. Pass it to test the current length against the limits

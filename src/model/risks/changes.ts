@@ -194,7 +194,7 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
  * Finds how a change may lose the dead letters that a queue has been unable to deliver. With at-least-once
  * dead-lettering, the queue keeps them, hidden from consumers, until a dead-letter queue accepts them. They are at risk
  * in two cases:
- * - The queue is replaced, and a shovel cannot move them.
+ * - The queue is replaced or migrated. Shovels cannot move such messages.
  * - The queue gets a new dead-letter queue, whose TTL may expire them.
  */
 function findHeldHazards(transition: Transition): Hazard[] {

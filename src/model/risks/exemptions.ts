@@ -65,8 +65,9 @@ const backlogCauses: Risk['cause'][] = [
 ]
 
 /**
- * Waives `--allow-data-loss` for a new TTL or dead-letter route of an empty queue, since it affects only future messages, as
- * the user intends. A queue that holds at-least-once dead letters does not count as empty.
+ * Waives `--allow-data-loss` for a change to the `message-ttl` or the dead-lettering of an empty queue, since it
+ * affects only future messages, as the user intends. A queue that holds at-least-once dead letters does not count as
+ * empty.
  */
 const emptyQueue: Exemption = ({cause}, {isEmpty}) => isEmpty && backlogCauses.includes(cause)
 

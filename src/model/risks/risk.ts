@@ -72,7 +72,10 @@ export interface Risk extends RiskObject {
    * When the loss happens: `now` if the operation itself drops messages, and `later` if that takes time or further traffic.
    */
   when: 'now' | 'later'
-  /** How many messages are certain to be lost unless a client consumes them. `'unknown'` if the loss may or may not happen. */
+  /**
+   * How many messages are certain to be lost unless a client consumes them. `'unknown'` if the loss is uncertain, or
+   * the number cannot be predicted.
+   */
   messages: Count
   /**
    * The changed settings that cause the risk, by policy key. `from` or `to` is absent if the setting is unset on that side.
@@ -99,8 +102,8 @@ export interface Risk extends RiskObject {
   /** The time until the messages are lost: the sum of the TTLs and other time limits along their dead-letter route. */
   delayMs?: number
   /**
-   * Whether the messages at risk may be dead-lettered instead of dropped. They are still at risk, because no dead-letter
-   * queue is certain to receive and keep them.
+   * Whether the messages at risk may be passed on by a dead-letter or alternate exchange instead of being dropped. The
+   * risk remains because no queue is certain to keep them, or because they may push other messages out of a full queue.
    */
   isDeadLettered?: boolean
   /**

@@ -12,8 +12,8 @@ import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, 
 import {applyStage, isDefaultTypeSwitch} from './stage.js'
 
 /**
- * Applies the changes of a plan in stages and records their outcomes. If a change fails, the other changes
- * of its stage are still applied, and the later stages are skipped. A ToolError is recorded instead of being thrown.
+ * Applies the changes of a plan in stages and records their outcomes. If a change fails, the later stages are skipped,
+ * but other changes of its own stage may still be applied. A ToolError is recorded instead of being thrown.
  */
 export async function applyChanges(execution: Execution): Promise<void> {
   const {changes, outcomes, signal} = execution

@@ -11,8 +11,8 @@ import {toRiskObject} from '../plan/replacement_risks.js'
 import {checkRisks, type Execution, revalidate} from './revalidate.js'
 
 /**
- * Replaces queues and exchanges, one virtual host at a time, and records the outcomes. If the plan also changes a
- * virtual host's default queue type, that happens in the same step. While the default and a queue's type differ,
+ * Replaces queues and exchanges, one virtual host at a time, and records the outcomes. If `changes` includes a change
+ * of a virtual host's default queue type, it is applied in the same step. While the default and a queue's type differ,
  * clients that omit `x-queue-type` cannot redeclare the queue.
  */
 export async function applyReplacements(execution: Execution, changes: Change[]): Promise<void> {

@@ -140,9 +140,9 @@ const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined
 
 /**
  * Applies `changes` with one request each, to avoid a definitions import, which makes the broker garbage-collect all
- * its processes. Does nothing if there are more than 20, or if a binding among them needs an import. A change that is
- * not applied here, for example without permissions in its virtual host, stays pending, and `applyStage` then imports
- * it.
+ * its processes. Does nothing if there are more than 20 changes, or if a binding among them needs an import. A change
+ * that is not applied here, for example without permissions in its virtual host, stays pending, and `applyStage` then
+ * imports it.
  */
 async function writeWithoutImport(
   execution: Execution,
