@@ -8,9 +8,10 @@ import {ClusterView} from './cluster_view.js'
 
 /**
  * Adds recent statistics samples to a snapshot, for the `doctor` rules. Samples are fetched for stalled channels, for
- * queues that have messages or may lose them, and for the dead-letter queues of those queues.
+ * queues that have messages or may lose them, and for the dead-letter queues of those queues. Streams and unavailable
+ * queues are skipped.
  *
- * If one of these queues has been deleted meanwhile, it is removed from the snapshot. Otherwise the rules would take it
+ * If a sampled queue has been deleted meanwhile, it is removed from the snapshot. Otherwise the rules would take it
  * for a queue without consumers and bindings.
  *
  * @param queueName fetches queue samples only for this queue and its dead-letter queues
@@ -95,8 +96,9 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
 }
 
 /**
- * Whether a worker seems to have stopped polling a queue: `basic.get` was called in three consecutive sampling intervals,
- * but not in the last ten seconds. A scheduled job, which polls briefly and then pauses, does not match.
+ * Whether a worker seems to have stopped polling a queue: no message is unacknowledged, and `basic.get` was called in
+ * three consecutive sampling intervals and then not for at least ten seconds. A scheduled job, which polls briefly and
+ * then pauses, does not match.
  */
 function hasPollingStopped({message_stats: stats, messages_unacknowledged: heldCount}: QueueSnapshot): boolean {
   if (heldCount) return false

@@ -60,7 +60,7 @@ export interface Finding {
   severity: Severity
   /** The name of the rule that reported the finding. */
   rule: string
-  /** The problem, as a clause that follows the names of the objects, or as a full sentence if there are no objects. */
+  /** The problem, as a clause that follows the names of the objects. If there are no objects, it stands alone. */
   message: string
   objects: FindingSubject[]
   /** The applications that cause the problem or are affected by it. */
@@ -123,8 +123,8 @@ export const isIgnoredFinding = ({rule, objects}: Finding, ignores: IgnoreTest):
 /**
  * Runs rules and returns their findings in rule order.
  *
- * @param ignores tells which objects the user ignores; they are split off into a separate finding, which the caller can
- *   omit
+ * @param ignores tells which objects the user ignores. In a `divisibleFinding`, they are split off into a separate
+ *   finding, which the caller can omit.
  */
 export const runRules = <Input>(
   rules: readonly DiagnosticRule<Input>[],

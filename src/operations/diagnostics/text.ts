@@ -11,8 +11,8 @@ import {escapeLineForTerminal, wrapLine} from '../../output/terminal.js'
 import {type Finding, type FindingSubject, isError, type Severity} from './finding.js'
 
 /**
- * The most findings per rule, and applications per finding, shown without `--verbose`. Also limits the object names in a
- * finding.
+ * The most findings per rule, and applications per finding, shown without `--verbose`. It also limits the object names
+ * in a finding, even with `--verbose`.
  */
 const maxListed = 5
 

@@ -61,8 +61,8 @@ export type Effects = Readonly<{
   /** The identities (`itemKeyOf`) of all objects in a virtual host that is being deleted. */
   contents?: ReadonlySet<string>
   /**
-   * The number of queues in a deleted virtual host or, for a policy, of the existing queues that it applies to before
-   * or after the plan.
+   * The number of queues in a deleted virtual host. For a policy, the number of queues that it applies to before or
+   * after the plan, not counting those that the plan creates or deletes.
    */
   queues?: number
   /**
@@ -142,7 +142,7 @@ export const isRiskOf = ({kind, action, item}: Change, risk: Risk): boolean =>
 export const keepsMessages = ({action, live, effects}: Change): boolean =>
   action === 'replace' && live?.type !== 'stream' && effects.outage === undefined
 
-/** Returns the virtual host that a change affects. */
+/** Returns the virtual host that a change affects, or the string `'undefined'` if there is none, as for a user. */
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 /**
@@ -229,7 +229,7 @@ interface PlanOptions extends PruneOptions {
  * and risks.
  *
  * @throws ToolError (65) if an object depends on one that is neither in the files nor on the broker, such as the
- *   virtual host of a queue
+ *   virtual host of a queue. A binding in an exported file is ignored instead (`Plan.dangling`).
  */
 export async function createPlan(desired: DesiredState, live: LiveState, options: PlanOptions): Promise<Plan> {
   const isSelected = ({kind, item}: DesiredItem) => options.isSelected(kind, item)

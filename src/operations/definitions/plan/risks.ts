@@ -46,7 +46,7 @@ export async function loadPlanState(
 /**
  * Starts or continues to watch for activity on the quorum queues that `changes` delete. The message count of a quorum
  * queue lags, so 0 means empty only after the queue has been idle for a while. The queues of all virtual hosts are
- * watched together, so that rmqctl waits only once.
+ * watched together, so that rmqctl waits only once. Deletions with `effects.hasRisk` are skipped.
  */
 export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[]): Promise<IdlePeriod[]> {
   const deletions = changes.filter(({action, effects}) => action === 'delete' && !effects.hasRisk)
@@ -181,7 +181,10 @@ const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueReco
     ),
   )
 
-/** Whether a risk involves dead-lettering or rerouting messages into an existing queue that is already full. */
+/**
+ * Whether a risk involves dead-lettering or rerouting messages into an existing queue that is full. The
+ * queue's current length is compared with the limits that it will have after the plan.
+ */
 const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): boolean =>
   displaced.some((name) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before))
 

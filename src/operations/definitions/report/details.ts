@@ -15,8 +15,8 @@ export function redactDifference({isSecret, item}: Change, {path, from, to}: Dif
 }
 
 /**
- * Redacts the credentials in each string of a value. A URL is recognised by its scheme, and other strings are judged by
- * the name of their field.
+ * Redacts the credentials in each string of a value, with `redactSecrets`. A string that starts with a scheme is
+ * treated as a URL, whatever the name of its field.
  *
  * @param name the name of the field that holds `value`
  */

@@ -36,7 +36,7 @@ export interface PlanEntry {
   isDestructive: boolean
   kind: string
   title: string
-  /** The lines that describe the change. The first is printed next to the title. */
+  /** The lines that describe the change. The first is printed next to the title, if there is room. */
   details: string[]
   /** Why the change was not, or cannot be, applied. */
   outcome: string[]
@@ -91,7 +91,10 @@ export function groupPlanEntries({plan: {recoveries, changes}, outcomes}: PlanRe
   })
 }
 
-/** Formats the heading of a virtual host in a plan. A name that could be mistaken for another line is quoted. */
+/**
+ * Formats the heading of a virtual host in a plan, normally just its name. A name with unusual characters becomes
+ * `vhost` followed by the quoted name, and `cluster` becomes `vhost cluster`.
+ */
 function formatVhostHeading(vhost: string, changes: readonly Change[]): string {
   const name = String(changes.find((change) => change.redactedItem)?.redactedItem?.vhost ?? vhost)
   if (name === 'cluster') return 'vhost cluster'

@@ -184,7 +184,7 @@ async function checkNode(client: HttpClient, {name, source}: TargetNode): Promis
 
 /**
  * Checks that the virtual host exists and that the user has permissions in it. The API shows permissions only to
- * administrators.
+ * administrators. If no virtual host was selected, a missing or hidden default one does not fail the check.
  */
 async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user: session.CurrentUser) {
   const name = JSON.stringify(vhost)

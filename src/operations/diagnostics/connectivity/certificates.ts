@@ -70,7 +70,10 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
   return socket
 }
 
-/** Reports OpenSSL's verification result for the chain. Validity errors are left to `checkExpiry`. */
+/**
+ * Checks that the certificate chain is trusted, given the verification `error` of the handshake (empty if none). Dates
+ * and hostnames are left to `checkExpiry` and `checkNames`.
+ */
 function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): ConnectivityResult {
   const isValidityError = /EXPIRED|NOT_YET_VALID/.test(error)
   const isTrusted = isValidityError ? hasTrustedRoot(certificate, tls) : error === '' || /ALTNAME/.test(error)

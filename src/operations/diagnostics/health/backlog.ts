@@ -174,7 +174,10 @@ function hasLostItsConsumers(queue: QueueSnapshot): boolean {
   return getsWork && hasHadConsumer(queue) && isConstant(stats?.deliver_get_details)
 }
 
-/** Whether a queue is one level in a chain of delay queues, each of which dead-letters to another with a shorter TTL. */
+/**
+ * Whether a queue is a delay queue that dead-letters to another with a shorter TTL, as in a chain of delay levels.
+ * False if clients have consumed from either queue, or if the second dead-letters back to the first.
+ */
 function isDelayLevel(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const onlyDelays = (each: QueueSnapshot) =>
     cluster.retention(each).isDelayQueue &&

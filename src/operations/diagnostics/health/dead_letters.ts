@@ -27,7 +27,8 @@ interface DeadEnd {
    * Which dead letters are unroutable:
    * - `all`: every one.
    * - `some`: those with certain routing keys, which publishers may never use.
-   * - `…-without-cc`: as above, but extra routing keys in a message's `CC` header may still route it.
+   * - `all-without-cc`: every one, unless an extra routing key in its `CC` header routes it.
+   * - `some-without-cc`: as `some`, but the unroutable key may occur only in `CC` headers, where it does no harm.
    */
   affects: 'all' | 'all-without-cc' | 'some' | 'some-without-cc'
 }

@@ -28,8 +28,9 @@ export function findReachedLimit(
 }
 
 /**
- * Reports queues at their length limit. It is an error if messages are arriving, and the queue either rejects them or drops
- * its oldest ones without dead-lettering them to a queue. Otherwise, or for a limit of 0 or 1, it is a warning.
+ * Reports queues at their length limit. It is an error if clients are publishing to the queue, and it either rejects
+ * their messages or drops its oldest ones without dead-lettering them to a queue. Otherwise, or for a limit of 0 or 1,
+ * it is a warning.
  */
 export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   cluster.queues.flatMap((queue) => {

@@ -32,7 +32,10 @@ function listUnknownPolicies(cluster: ClusterView): NamedPolicy[] {
   return [...new Set(targets.flatMap((target) => findUnknownPolicy(target, cluster.policyRules(target.vhost)) ?? []))]
 }
 
-/** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */
+/**
+ * Reports policies that match a queue but apply to no queue or exchange. A catch-all that is only overridden by
+ * narrower policies of higher priority is not reported.
+ */
 export const ineffectivePolicyRule = healthRule('ineffective-policy', 'unused', (cluster) => {
   const {policies} = cluster.snapshot
   if (policies.length === 0) return []

@@ -21,7 +21,7 @@ import {hasTooManyWildcards} from './bindings.js'
 import type {UpgradeContext} from './rule.js'
 import {gainsCapability} from './rule.js'
 
-/** The part of `UpgradeContext` that does not depend on the target version. */
+/** The input of the upgrade rules, without the target version and the upgrade path. */
 export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
 
 /**
