@@ -10,7 +10,7 @@ import {type Change, changesDefaultType} from '../plan/plan.js'
 
 /**
  * Builds definitions that revert the given changes: they restore updated and deleted objects, but not messages, and
- * mark created objects as absent. `apply` accepts them with `--replace`, unless that loses messages.
+ * mark created objects as absent. Like any definitions, they may need options such as `--replace` to be applied.
  */
 export async function buildUndoDefinitions(client: HttpClient, changes: readonly Change[]): Promise<JsonObject> {
   const {rabbitmq_version} = await overview.get(client)
@@ -33,7 +33,10 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
   }
 }
 
-/** Fetches the contents of a virtual host, or the permissions of a user or an exchange, which the broker deletes with it. */
+/**
+ * Fetches objects that the broker may delete together with `live`: the contents of a virtual host, the permissions of a
+ * user, or the topic permissions for an exchange.
+ */
 async function fetchDependents(client: HttpClient, kind: Kind, live: JsonObject): Promise<DefinitionItem[]> {
   if (kind === vhost) return fetchVhostContents(client, String(live.name))
   if (kind === user) return fetchUserPermissions(client, String(live.name))

@@ -36,11 +36,12 @@ export interface DumpResult {
 }
 
 /**
- * Reads the broker's definitions as a starting point for a definitions file: without built-in objects and default values,
- * and with `${env:NAME}` references in place of secrets. Each object type that the user can read gets a top-level list,
- * such as `queues`, even if it is empty.
+ * Reads the broker's definitions as a starting point for a definitions file: without built-in objects and default
+ * values, and with `${env:NAME}` references in place of secrets. The top-level list of a dumped object type, such as
+ * `queues`, is present even if it is empty.
  *
- * @param onlyVhost the only virtual host to dump; the dumped objects then have no `vhost` field
+ * @param onlyVhost the only virtual host to dump. The dump then has no cluster-wide objects, such as users, and its
+ *   objects have no `vhost` field.
  * @throws VhostNotFound (65), and the errors of `listReadableKinds`
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
@@ -89,7 +90,8 @@ const isSelfDeleting = ({auto_delete, exclusive, arguments: args}: JsonObject) =
 
 /**
  * Whether an object belongs in a dump. Objects that RabbitMQ or a plugin creates do not, nor do temporary ones such as
- * auto-delete queues, or the bindings of omitted objects. Bindings of built-in exchanges are kept.
+ * auto-delete queues, or the bindings of omitted objects. However, a binding is not omitted merely because its exchange
+ * is built in.
  */
 function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
   if (kind.isBuiltIn?.(item) || kind.isLeftover?.(item)) return false
@@ -129,7 +131,9 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
     : definition
 }
 
-/** Removes optional fields that have their default value, and puts the name first. */
+/**
+ * Removes optional fields that are empty or have their default value, except `tags` and `limits`. Puts the name first.
+ */
 function withoutDefaults(kind: Kind, item: Template): Template {
   // Omitted tags and limits are unmanaged, not empty.
   const keptFields = [...(kind.schema.required as string[]), 'tags', 'limits']

@@ -12,7 +12,7 @@ export class InterpolatedString {
 /** Definitions, or one object in them, with `${env:NAME}` references in place of secrets. */
 export type Template = JsonObjectWith<InterpolatedString>
 
-/** The longest item, in characters, that YAML output puts on one line. A longer item gets one line per field. */
+/** The longest object in a list, in characters of JSON, that YAML output puts on one line. */
 const maxInlineItemLength = 140
 
 /** Serialises definitions as JSON, or as YAML with one line per short item. */

@@ -43,7 +43,7 @@ export interface Kind {
   includes?: (item: JsonObject) => boolean
   /** The display name of an object in a plan. Default: its name. */
   title?: (item: JsonObject) => string
-  /** What a plan shows about a new object, such as the type of a queue. */
+  /** A short description, such as the type of a queue, that a plan may show for an object it creates or deletes. */
   detail?: (item: JsonObject) => string
   /**
    * Describes conflicting fields of an object in a definitions file, as a clause, or returns `undefined`.
@@ -54,8 +54,8 @@ export interface Kind {
   /** Fields of which an object has at most one. An override file that sets one removes the others. */
   mutuallyExclusiveFields?: readonly string[]
   /**
-   * Converts an object to a normal form, in which objects from files and from the broker can be compared. Fields that the
-   * result omits are left unchanged on the broker.
+   * Converts an object to a normal form, in which objects from files and from the broker can be compared. Top-level
+   * fields that the result omits are not compared.
    */
   normalize: (item: JsonObject) => JsonObject
   /**
@@ -161,8 +161,8 @@ export const itemKeyOf = (kind: Kind, item: JsonObject): string =>
   }, kind.plural)
 
 /**
- * Returns the name that `--only` and `rmqctl.owns` match for an object: the destination for a binding, the user for a
- * permission.
+ * Returns the name that `--only` and `rmqctl.owns` match for an object. For a binding, that is its destination; for a
+ * permission, its user; for virtual host limits, the virtual host.
  */
 export const nameOf = (item: JsonObject): string => String(item.destination ?? item.name ?? item.user ?? item.vhost)
 

@@ -164,7 +164,7 @@ export class DesiredStateBuilder {
     await this.#log.addItemNote(desiredItem, `${describeItem(desiredItem)} has no effect: it is built in or temporary`)
   }
 
-  /** Logs a problem if an object is defined twice with different fields, in files of which neither overrides the other. */
+  /** Logs a problem if two definitions of an object differ. Call it only if neither overrides the other. */
   async #checkDuplicate(desiredItem: DesiredItem, existingItem: DesiredItem): Promise<void> {
     if (isSameJson(existingItem.item, desiredItem.item)) return
     const hint =
@@ -191,8 +191,8 @@ export class DesiredStateBuilder {
   }
 
   /**
-   * If `onlyVhost` is set, checks that every object belongs to it, and that none connects to another virtual host of
-   * this cluster.
+   * If `onlyVhost` is set, checks that every object belongs to it, and that no shovel or federation upstream has an
+   * invalid URI or a local URI of another virtual host.
    */
   async #checkConfinement(): Promise<void> {
     const {onlyVhost, isValidationOnly = false, filter = new ItemFilter()} = this.#options

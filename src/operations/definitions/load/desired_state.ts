@@ -39,7 +39,10 @@ interface ManagedScope {
   category: Category
   /** The virtual host of the objects. Absent for users, virtual hosts and global parameters. */
   vhost?: string
-  /** Whether a name matches the file's `rmqctl.owns` pattern, so that its object may be pruned. Default: all names. */
+  /**
+   * Whether a name matches the file's `rmqctl.owns` pattern, so that its object may be pruned. Default: all names. If
+   * there is a pattern, this scope prunes no users, virtual hosts or global parameters.
+   */
   owns?: NamePredicate
 }
 

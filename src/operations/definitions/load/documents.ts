@@ -15,7 +15,10 @@ export interface DefinitionsDocument {
   /** The name of the file that contains the document, or `standard input`. */
   file: string
   value: JsonObject
-  /** Finds the line on which a value starts; `undefined` for JSON that is very long or on a single line. */
+  /**
+   * Finds the line of the key or list entry at `path`. Returns `undefined` if the line is unknown, as for JSON that is
+   * very long or on a single line.
+   */
   lineOf: (path: DocumentPath) => Promise<number | undefined>
 }
 
@@ -179,7 +182,7 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
     })
 }
 
-/** How many nodes and characters the YAML aliases of one file may add when they are expanded. */
+/** By how much the size of a YAML file with expanded aliases (`measureExpanded`) may exceed twice its text length. */
 const maxAliasExpansion = 2_000_000
 const aliasProblem = 'an alias (*name) or a merge (<<) in the YAML is unresolved or expands too far.'
 

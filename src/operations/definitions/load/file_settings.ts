@@ -120,8 +120,8 @@ export class SettingsReader {
 }
 
 /**
- * Returns `commonSettings`, those of the earlier definitions files, if the next file has the same `rmqctl.vhost` and
- * `rmqctl.owns`, and otherwise `{}`. `--override` files inherit the final result.
+ * Returns the `rmqctl.vhost` and `rmqctl.owns` of a document, or `{}` if either differs from `commonSettings`, the
+ * result for the earlier documents. `--override` files inherit the final result.
  */
 const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSettings = {vhost, owns}): FileSettings =>
   vhost === commonSettings.vhost && owns?.name === commonSettings.owns?.name ? commonSettings : {}

@@ -136,7 +136,7 @@ function readReferencedFile(path: string, target: string): string {
   }
 }
 
-/** Parses a boolean or a number like YAML, but never a collection. `007` remains a string. */
+/** Parses `true`, `false` or a plain decimal number. Any other text, such as `007` or `1e3`, remains a string. */
 function parseScalar(text: string): Json {
   if (text === 'true' || text === 'false') return text === 'true'
   return /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(text) ? parseNumber(text) : text

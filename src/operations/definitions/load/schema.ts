@@ -114,8 +114,8 @@ export interface SchemaViolation {
 /**
  * Validates a document against the schema. Returns an empty array if it is valid.
  *
- * @param tolerance `unknown` accepts unknown fields, which an export from another RabbitMQ version may have;
- *   `incomplete` accepts missing required fields, as in an override file
+ * @param tolerance `unknown` accepts unknown fields and any values in `arguments`, as an export may have; `incomplete`
+ *   accepts missing required fields and `null` fields, as in an override file
  */
 export function findSchemaViolations(value: JsonObject, tolerance?: 'unknown' | 'incomplete'): SchemaViolation[] {
   const input = toValidatorInput(value, tolerance === 'incomplete')

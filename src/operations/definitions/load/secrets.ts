@@ -83,7 +83,10 @@ function isQuotedInMessages(path: DocumentPath): boolean {
  */
 const isInPair = (path: DocumentPath) => path.slice(-2).every((segment) => typeof segment === 'number')
 
-/** Returns a problem if a `${…}` reference puts a secret where it cannot be redacted, such as in a key or an object's name. */
+/**
+ * Returns a problem if a `${…}` reference is the key of a pair, or puts a likely secret in a field that messages may
+ * quote, such as a name. A likely secret comes from a file, or from a variable that `secretVariablePattern` matches.
+ */
 export function describeMisplacedReference({path, reference}: ResolvedReference): string | undefined {
   if (isInPair(path) && path.at(-1) === 0) return `${reference} cannot be used as a key`
   const mayBeSecret = reference.startsWith('${file:') || secretVariablePattern.test(reference)

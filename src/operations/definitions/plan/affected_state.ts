@@ -103,7 +103,8 @@ async function fetchCounts(client: HttpClient, vhost: string, names: readonly st
 
 /**
  * Lists the other queues that are linked to the queues in `names` by dead-lettering. It first follows dead-letter
- * routes backwards from `names`, and then forwards from `names` and every queue found.
+ * routes backwards from `names`, and then forwards from `names` and every queue found. A result of more than 20 queues
+ * may be incomplete.
  *
  * @param states the virtual host before and after a change; the routes of both are followed
  */

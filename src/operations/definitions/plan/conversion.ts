@@ -51,7 +51,8 @@ export interface QuorumConversion {
  * converted and the broker can change the default.
  *
  * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if the clients of a named queue,
- *   or of every selected queue, are incompatible with quorum queues
+ *   or of every selected convertible queue, are incompatible with quorum queues, or if a replacement in one of the
+ *   virtual hosts has a journal of an unknown format
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
   const [{rabbitmq_version: version}, liveVhosts, journals] = await Promise.all([

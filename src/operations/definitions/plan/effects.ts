@@ -382,9 +382,9 @@ function findUnwritableBinding({action, effects: {bindings = []}}: Change): stri
 }
 
 /**
- * Sets `blocker`, the reason to refuse a change, if the node of a classic queue is down before RabbitMQ 3.13. Such a
- * broker can neither delete the queue nor list its bindings. This blocks changes to the queue and its bindings, and the
- * deletion or replacement of any exchange in the virtual host.
+ * Sets `blocker`, the reason to refuse a change, if the node of a classic queue is down and the broker is older than
+ * RabbitMQ 3.13. Such a broker can neither delete the queue nor list its bindings. This blocks changes to the queue and
+ * its bindings, and the deletion or replacement of any exchange in the virtual host.
  */
 async function withOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]) {
   const isAffected = ({kind, action, effects}: Change) =>

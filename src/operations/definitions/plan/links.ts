@@ -24,7 +24,8 @@ type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
  * Finds how a plan's changes to federation upstreams and shovels may lose messages.
  *
  * @param isAccepted whether the user has already accepted a risk. Ruling a risk out can mean waiting for the message
- *   count of a shovel's source queue; accepted risks skip that wait.
+ *   count of a shovel's source queue. The wait is skipped if that is a quorum queue and all risks at the shovel's
+ *   destination are accepted.
  */
 export async function fetchLinkRisks(
   client: HttpClient,

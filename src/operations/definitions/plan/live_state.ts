@@ -22,7 +22,10 @@ export class LiveState {
 
   constructor(
     objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
-    /** The queues that rmqctl has created for its own use, temporarily or for a migration. `find` and `list` omit them. */
+    /**
+     * The fetched queues that rmqctl has created for its own use, temporarily or for a migration. `find` and `list`
+     * omit them.
+     */
     readonly internalQueues: readonly ResourceRef[] = [],
   ) {
     this.#objects = objects
@@ -42,7 +45,10 @@ export class LiveState {
 
 /** The part of a broker to read. */
 interface Scope {
-  /** The virtual hosts whose objects are read; by default, all. The virtual hosts themselves are always read. */
+  /**
+   * The virtual hosts whose objects are read; by default, all. The definitions of these virtual hosts are read even if
+   * `kinds` omits that type.
+   */
   vhosts?: readonly string[] | undefined
   /** The object types, such as queues, to list in full. */
   kinds: readonly Kind[]
@@ -133,8 +139,8 @@ function listLoaded(kind: Kind, states: readonly VhostState[]): JsonObject[] | u
 }
 
 /**
- * Fetches the virtual hosts and the objects of `selectedKinds`, except built-in ones, exclusive queues and rmqctl's
- * internal objects. Selecting bindings also selects queues and exchanges.
+ * Fetches the virtual hosts and the objects of `selectedKinds`, except built-in ones, shovels that delete themselves,
+ * exclusive queues and rmqctl's internal objects. Selecting bindings also selects queues and exchanges.
  *
  * @param onlyVhost the only virtual host to read; default: all
  */
@@ -148,7 +154,7 @@ export async function fetchUserDefinedItems(
   return live.list().filter(({kind, item}) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
 }
 
-/** Fetches all objects in a virtual host except built-in ones, exclusive queues and rmqctl's internal objects. */
+/** Fetches the objects in a virtual host, with the same exceptions as `fetchUserDefinedItems`. */
 export const fetchVhostContents = async (client: HttpClient, name: string): Promise<DefinitionItem[]> =>
   (await fetchUserDefinedItems(client, name, kinds.filter(isInVhost))).filter(({kind}) => isInVhost(kind))
 
