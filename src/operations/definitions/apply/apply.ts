@@ -94,6 +94,7 @@ async function raiseLimits(execution: Execution, changes: readonly Change[]): Pr
   const getClient = guardChanges(execution, {objects, risks: [], checkedAt: clock.now()})
   await revalidate(execution, objects, checkObjects)
   for (const [change, limits] of increases) {
+    if (execution.signal.aborted) return
     if (!outcomes.isPending(change)) continue
     await vhostLimits
       .create(getClient(change), limits)

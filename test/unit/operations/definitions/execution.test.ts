@@ -276,6 +276,16 @@ describe('a queue is not deleted', () => {
 })
 
 describe('an interruption', () => {
+  it('during the check of a limit does not raise it', async () => {
+    setLimit(1)
+    await execute(higherLimit, () => {
+      broker.responses.delete('/vhost-limits')
+      interruptAt(/^GET \/vhost-limits/)
+      broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': 1}}]])
+    })
+    expect([interruption.signal.aborted, broker.writes]).toEqual([true, []])
+  })
+
   it('starts no further stage', async () => {
     setLimit(1)
     await execute(higherLimit, () => interruption.abort())
