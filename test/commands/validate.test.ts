@@ -30,6 +30,16 @@ describe('validate', () => {
     expect(await run(command, '--dry-run', write('dry.yaml', 'queues: 7'))).toMatchObject({exitCode: 65})
   })
 
+  it.each([
+    'parameters: [{component: policy, name: p, value: {}}]',
+    'rmqctl: {absent: {parameters: [{component: policy, name: p}]}}',
+  ])('rejects a policy that is written as a parameter: %s', async (text) => {
+    expect(await run('validate', write('policy.yaml', text))).toMatchObject({
+      exitCode: 65,
+      stderr: expect.stringContaining('a policy belongs under policies'),
+    })
+  })
+
   it('lists broken references, which are not an error', async () => {
     const file = write('refs.yaml', "users:\n  - name: a\n    password: '${env:NOBODY_SETS_THIS}'\n")
     expect(await run('validate', file)).toEqual({

@@ -31,7 +31,10 @@ export const parameterSchema = {
 }
 
 /** The runtime parameter components that `apply` treats as object types of their own, and not as parameters. */
-const excludedComponents = new Set(['operator_policy', 'vhost-limits', 'policy'])
+const excludedComponents = new Set(['operator_policy', 'vhost-limits'])
+
+/** The broker stores policies as runtime parameters, but a definitions file lists them under `policies`. */
+const isPolicy = ({component}: JsonObject) => component === 'policy'
 
 /** Runtime parameters: shovels, federation upstreams and the components of other plugins. */
 export const parameter: Kind = {
@@ -43,6 +46,7 @@ export const parameter: Kind = {
   title: ({component, name}) => `${component} ${name}`,
   schema: parameterSchema,
   includes: ({component}) => !excludedComponents.has(String(component)),
+  findFieldConflict: (item) => (isPolicy(item) ? 'a policy belongs under policies' : undefined),
   normalize: ({vhost, component, name, value = {}}) =>
     ({vhost, component, name, value: unwrapSingleUris(value)}) as JsonObject,
   async list(client, vhosts) {
@@ -63,7 +67,9 @@ export const parameter: Kind = {
 }
 
 const toLiveItems = (liveParameters: readonly JsonObject[]) =>
-  liveParameters.filter((item) => parameter.includes?.(item)).map((item) => parameter.normalize(item))
+  liveParameters
+    .filter((item) => parameter.includes?.(item) && !isPolicy(item))
+    .map((item) => parameter.normalize(item))
 
 /**
  * Fetches the runtime parameters of one virtual host from its definitions export, because no other endpoint lists all
