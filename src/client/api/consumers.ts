@@ -82,9 +82,7 @@ export const listAll = (client: HttpClient, vhost?: string) =>
 
 /**
  * Counts the consumers of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. New consumers appear
- * within five seconds.
- *
- * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ * within five seconds. A user without access to the virtual host gets either an error (77) or an empty map.
  */
 export async function countByQueue(client: HttpClient, vhost: string): Promise<Map<string, number>> {
   return countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => queue.name)

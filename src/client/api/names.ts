@@ -30,7 +30,7 @@ const namePageSize = 500
 /**
  * Lists the names of the objects that start with a prefix: `GET /api/{kind}[/{vhost}]`, with streams from
  * `GET /api/queues/{vhost}` and shovels and upstreams from `GET /api/parameters/{component}/{vhost}`. Connections,
- * exchanges, queues and streams are limited to one page of `namePageSize` names.
+ * exchanges and queues are limited to one page of `namePageSize` names. Streams are selected from that page of queues.
  */
 export async function listNames(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<string[]> {
   const objects = await fetchObjects(client, kind, vhost, prefix)

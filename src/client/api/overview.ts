@@ -43,14 +43,14 @@ export async function countObjects(client: HttpClient, kind: 'queues' | 'exchang
 }
 
 /**
- * The most objects that are listed cluster-wide in one request. Beyond it, a listing approaches the broker's request timeout
- * (60 seconds) and rmqctl's limit on the response size (100 MB).
+ * The number of objects above which a cluster counts as large. A cluster-wide listing then approaches the broker's
+ * request timeout (60 seconds) and rmqctl's limit on the response size (100 MB).
  */
 const maxClusterWideObjects = 20_000
 
 /**
- * Whether the cluster is known to have more than `maxClusterWideObjects` objects of the given `kinds` in total, so that they
- * must be listed by virtual host: `GET /api/overview`. Only users with the monitoring tag see the number of connections.
+ * Whether the cluster is known to have more than `maxClusterWideObjects` objects of the given `kinds` in total:
+ * `GET /api/overview`. Only users with the monitoring tag see the number of connections.
  */
 export async function isLarge(
   client: HttpClient,

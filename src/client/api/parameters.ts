@@ -173,7 +173,7 @@ export async function clearGlobal(client: HttpClient, name: string): Promise<voi
 }
 
 /**
- * Checks that a virtual host exists and is accessible. No endpoint returns the parameters of a single virtual host, but
- * listing its policies requires the same permission.
+ * Checks that a virtual host exists and is accessible. No endpoint returns all parameters of a single virtual host, so
+ * this lists its policies, which requires the same permission.
  */
 const assertVhostExists = (client: HttpClient, vhost: string) => policies.listInVhost(client, 'policies', vhost)

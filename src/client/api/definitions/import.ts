@@ -22,7 +22,7 @@ import {describeOwner, getItems, getKey, identityFields, listArgumentOwners, map
  * are reset. The main import comes last, because it may change the authenticated user's password or tags, so that later
  * requests would be refused.
  *
- * @throws VhostNotFound (65) on 3.x
+ * @throws VhostNotFound (65) on 3.x, if an object belongs to a virtual host that does not exist
  * @throws UnsupportedFeature (69) before any change, for definitions that the RabbitMQ version would ignore
  * @throws ToolError (69) with the broker's message if it rejects the definitions
  * @throws NothingChanged (2) if it would lock out the last administrator
@@ -62,7 +62,7 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
  *
  * @param newVhosts the virtual hosts of the definitions that do not exist yet
  * @throws UnsupportedFeature (69) if the broker would reject or ignore a part of the definitions
- * @throws NothingChanged (65) for a null argument
+ * @throws NothingChanged (65) if the `arguments` of a queue, exchange or binding contain null
  */
 export async function assertImportable(
   client: HttpClient,

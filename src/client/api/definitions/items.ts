@@ -34,8 +34,8 @@ export const describeOwner = ({name, source, destination, vhost}: JsonObject) =>
   `${name === undefined ? `the binding of '${source}' to '${destination}'` : `'${name}'`}${vhost ? ` in vhost '${vhost}'` : ''}`
 
 /**
- * Selects the definitions that belong to `vhost`. A file without a `vhosts` list is the export of a single virtual
- * host. All its objects are then selected and assigned to `vhost`, even if they name another virtual host.
+ * Selects the definition of `vhost` and its objects in `vhostCategories`. A file without a `vhosts` list is the export
+ * of a single virtual host. Its objects are then assigned to `vhost`, even if they name another virtual host.
  */
 export function selectVhost(definitions: JsonObject, vhost: string): Record<string, JsonObject[]> {
   const selected: Record<string, JsonObject[]> = {

@@ -48,8 +48,8 @@ export type ReceivedMessage = Message & {
 }
 
 /**
- * Publishes a message and waits for the broker's confirmation: `POST /api/exchanges/{vhost}/{name}/publish`. Never
- * retried.
+ * Publishes a message and waits for the broker's confirmation: `POST /api/exchanges/{vhost}/{name}/publish`.
+ * The request is not retried if its response is lost.
  *
  * @returns whether the message was routed to a queue
  * @throws ToolError (65) if the exchange or virtual host does not exist, (69) if a queue rejects the message, (75) if
@@ -116,7 +116,8 @@ export async function findDownReceiver(
 }
 
 /**
- * What happens to fetched messages: `keep` requeues them, `remove` acknowledges them, and `reject` dead-letters them.
+ * What happens to fetched messages: `keep` requeues them, `remove` acknowledges them, and `reject` dead-letters them,
+ * or drops them if the queue has no dead letter exchange.
  */
 export type AckMode = 'keep' | 'remove' | 'reject'
 

@@ -32,7 +32,7 @@ export interface ClusterNode {
   enabled_plugins?: string[]
 }
 
-/** A resource alarm on one node. File descriptor alarms exist up to 4.2, and only the serving node reports them. */
+/** A resource alarm on one node. File descriptor alarms exist up to 4.2, and are reported only for the serving node. */
 export interface NodeAlarm {
   node: string
   resource: 'disk' | 'memory' | 'file descriptors'
@@ -225,8 +225,8 @@ export async function listLogFiles(client: HttpClient, name: string): Promise<st
 }
 
 /**
- * The memory use of a node in bytes, by category. `total` has one value for each calculation strategy: use the largest,
- * not their sum.
+ * The memory use of a node in bytes, by category. `total` has the node's whole memory use as measured by each
+ * calculation strategy, such as `rss`. `strategy` names the one that the node uses.
  */
 export interface MemoryBreakdown {
   strategy: string

@@ -151,9 +151,9 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
 }
 
 /**
- * Checks that a queue is not down: `GET /api/nodes`, and `GET /api/queues/{vhost}` unless all nodes are known to be running.
- * Call it before purging, unbinding or fetching messages: if the queue's node was killed, those requests hang until the node
- * is back (4.0.5, 4.2.5).
+ * Checks that a queue's node is not down: `GET /api/nodes`, and `GET /api/queues/{vhost}` unless all nodes are known to
+ * be running and not drained. Call it before purging, unbinding or fetching messages: if the queue's node was killed,
+ * those requests hang until the node is back (4.0.5, 4.2.5).
  *
  * @throws QueueUnavailable (69)
  */

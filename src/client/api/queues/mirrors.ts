@@ -42,8 +42,8 @@ const idleTimeoutMs = 10_000
  * `POST /api/queues/{vhost}/{name}/actions`, then polls `GET /api/queues/{vhost}/{name}`. The API responds immediately,
  * even if it cannot synchronise the queue.
  *
- * @throws ToolError (69) with the message of rabbitmqctl if the queue is missing (65 from 3.11.16 on) or not mirrored,
- *   or if synchronisation stops before it is complete
+ * @throws ToolError (69) with the message of rabbitmqctl if the queue is missing (65 from 3.11.16 on) or not mirrored
+ * @throws ToolError (69) if synchronisation stops before it is complete
  */
 export async function synchronise(client: HttpClient, vhost: string, name: string): Promise<void> {
   const queue = await getClassicQueue(client, vhost, name)

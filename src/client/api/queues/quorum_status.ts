@@ -58,8 +58,8 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
  * Fetches the current end of the Raft log of a quorum queue's leader: `GET /api/queues/quorum/{vhost}/{name}/status`.
  *
  * @returns a `position` that changes whenever the log does, and whether the queue has applied all entries. The result is
- *   `undefined` if the broker is older than 3.13.7, the queue does not have exactly one leader, or the request fails, as on
- *   4.2.5 while the node of a replica is dead.
+ *   `undefined` if the broker is older than 3.13.7, the queue does not have exactly one leader, or the broker does not
+ *   report the queue's status, as on 4.2.5 while the node of a replica is dead.
  */
 export async function findLogPosition(client: HttpClient, vhost: string, name: string) {
   if (!(await nodeSupports(client, 'quorumStatus'))) return undefined

@@ -34,9 +34,9 @@ export interface GrowOptions {
 
 type ReplicaAction = 'add' | 'delete'
 
-/** How long the broker needs after a leader election before it accepts the next membership change. */
+/** How long to wait before retrying a change of replicas that was rejected because of a recent leader election. */
 const electionDelayMs = 500
-/** How long `growToCount` waits for the new replicas of one round to catch up. */
+/** The longest that `growToCount` waits between rounds for new replicas to catch up. It does not wait before 4.3. */
 const catchUpTimeoutMs = 60_000
 
 /**
@@ -221,8 +221,8 @@ async function changeAll(
 
 /**
  * Whether every replica of a quorum queue reports itself as a voter or non-voter, so that none is offline or awaiting
- * promotion. From 4.3 on, that is a precondition for adding or removing a replica. Also true if the user may not read
- * the queue's status.
+ * promotion. From 4.3 on, `grow`, `growToCount` and `shrink` change only such queues. Also true if the user may not
+ * read the queue's status.
  */
 async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueue): Promise<boolean> {
   try {
@@ -255,7 +255,7 @@ const reasonMessages: Record<string, string> = {
   timeout: 'the operation timed out and may not have been completed',
 }
 
-/** Thrown when the request to add or remove a replica is valid, but the quorum queue rejects it (69) or times out (75). */
+/** Thrown when the broker or rmqctl refuses to change the replicas of one queue (69), or the change times out (75). */
 class ReplicaChangeError extends ToolError {
   constructor(
     readonly reason: string,
