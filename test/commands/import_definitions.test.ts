@@ -4,6 +4,8 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
 import {deriveResponse} from '../helpers/derived_responses.js'
+import {accessRefused} from '../helpers/fake_broker.js'
+import {FakeDirectory, fullAccess} from '../helpers/fake_directory.js'
 import {interceptGrantRemoval, management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -291,4 +293,19 @@ it('suggests the tag that an imported one resembles', async () => {
   post({users}).reply(204)
   const stderr = "Note: the tag 'admin' of user 'a' has no meaning in RabbitMQ. Did you mean administrator?\n"
   expect(await run('-q', 'import_definitions', holding(JSON.stringify({users})))).toEqual({...silent, stderr})
+})
+
+it("creates all virtual hosts on 3.8.19 even if the creator's permissions in the first cannot be removed", async () => {
+  const broker = new FakeDirectory('3.8.19')
+  for (const name of ['a', 'b']) {
+    broker.responses.set(`/vhosts/${name}`, undefined)
+    broker.responses.set(`/permissions/${name}/guest`, {vhost: name, user: 'guest', ...fullAccess})
+  }
+  broker.accept(/^(PUT \/vhosts|POST \/definitions|DELETE \/permissions\/b)/)
+  broker.on(/^DELETE \/permissions\/a/, () => accessRefused)
+  expect(await run('import_definitions', holding('{"vhosts": [{"name": "a"}, {"name": "b"}]}'))).toMatchObject({
+    exitCode: 3,
+    stderr: expect.stringContaining("virtual host 'a' was created, but"),
+  })
+  expect(broker.writes).toContain('PUT /vhosts/b')
 })

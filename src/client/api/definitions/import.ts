@@ -119,8 +119,7 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], permissi
   const names = items.map(({name}) => String(name))
   try {
     // An import into 3.8.19 would lose the descriptions.
-    if (!(await nodeSupports(client, 'vhostMetadataUpdate')))
-      for (const item of items) await vhosts.create(client, String(item.name), toVhostMetadata(item))
+    if (!(await nodeSupports(client, 'vhostMetadataUpdate'))) await createSeparately(client, items)
     else
       await withoutCreatorPermissions(client, names, (outcomeIfLost) =>
         client.post('/definitions', {vhosts: items}, {outcomeIfLost}),
@@ -132,6 +131,22 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], permissi
     const isOverwritten = (name: string) => permissions.some(({user, vhost}) => user === caller && vhost === name)
     return error.vhosts.every(isOverwritten) ? undefined : error
   }
+}
+
+/**
+ * Creates virtual hosts one by one.
+ *
+ * @throws PermissionCleanupError only after all of them have been created
+ */
+async function createSeparately(client: HttpClient, items: JsonObject[]): Promise<void> {
+  const errors: PermissionCleanupError[] = []
+  for (const item of items)
+    await vhosts.create(client, String(item.name), toVhostMetadata(item)).catch((error) => {
+      if (!(error instanceof PermissionCleanupError)) throw error
+      errors.push(error)
+    })
+  const failedVhosts = errors.flatMap((error) => error.vhosts)
+  if (errors[0]) throw new PermissionCleanupError(failedVhosts, errors[0].cause as ToolError)
 }
 
 function toVhostMetadata(item: JsonObject) {
