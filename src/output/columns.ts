@@ -36,7 +36,7 @@ export const column = <R>(requiredFields: readonly string[], read: (item: R) => 
 /**
  * Defines columns that are named after fields of the API response.
  *
- * @param convert converts the value to a term, by default strings to binaries; it also receives the whole item
+ * @param convert converts the field's value to a term, and also receives the whole item. The default is `fromJson`.
  * @param extraFields other fields that `convert` reads
  */
 export const fields =

@@ -1,6 +1,9 @@
 import {measureWidth} from './width.js'
 
-/** Matches a word and the spaces before it. Quoted text is part of one word, as in a shell. An apostrophe is no quote. */
+/**
+ * Matches a word and the spaces before it. Quoted text is part of one word, as in a shell. The apostrophe in a word
+ * such as `queue's` does not start a quotation.
+ */
 const wordPattern = / *(?:\\[^ ]|(?<!\w)'[^']*'|"[^"]*"|[^ ])+/g
 
 /**

@@ -26,7 +26,7 @@ export interface Output {
    * rmqctl was not invoked under the name of a RabbitMQ CLI tool.
    */
   readonly isInteractive: boolean
-  /** Whether text can be redrawn in place. Editors and simple consoles set TERM=dumb. */
+  /** Whether text can be redrawn in place: true on a terminal, unless `TERM` is `dumb`, as in some editors. */
   readonly canRedraw: boolean
   readonly hasColor: boolean
   /** Whether output is held in memory, and is therefore lost if the process exits. */
@@ -159,8 +159,8 @@ export class Io {
   }
 
   /**
-   * Writes one line of prose to stdout. It is escaped, so that a newline in an object's name cannot forge another line, and
-   * wrapped on a terminal.
+   * Writes one line of prose to stdout. It is escaped, so that a newline in an object's name cannot forge another line,
+   * and wrapped if `stdout.isInteractive` is true.
    */
   log(line: string): void {
     this.printRedacted(foldFor(this.stdout, joinLines([this.redactor.text(line)])))
@@ -194,8 +194,8 @@ export class Io {
   }
 
   /**
-   * Writes an error message to stderr, redacted. It is wrapped and escaped on a terminal. In a pipe, it is escaped only if
-   * it may quote untrusted input.
+   * Writes an error message to stderr, redacted. It is wrapped if `stderr.isInteractive` is true, and escaped on any
+   * terminal. In a pipe, it is escaped only if it may quote untrusted input.
    *
    * @param usage text to append, which may have bold headings
    */
@@ -230,7 +230,9 @@ export class Io {
     if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.alert(...lines)
   }
 
-  /** Writes a guess at what the user meant to stderr, unless rmqctl runs under the name of one of RabbitMQ's CLI tools. */
+  /**
+   * Writes advice about a likely mistake to stderr, unless rmqctl runs under the name of one of RabbitMQ's CLI tools.
+   */
   hint(line: string): void {
     if (!this.options.isCompatibilityMode) this.alert(line)
   }
@@ -266,8 +268,8 @@ export class Io {
   }
 
   /**
-   * Runs `task` and, if it takes long, shows the text of `describe` on the last line of the terminal. With `logsWaits`, the
-   * text is written to stderr as ordinary lines instead, unless `kind` is `work`.
+   * Runs `task` and, if it takes long, reports the text of `describe`. With `showsProgress`, the text is shown on the
+   * last line of the terminal. With `logsWaits`, it is written to stderr as ordinary lines, unless `kind` is `work`.
    */
   async withProgress<T>({kind, describe}: Activity, task: () => Promise<T>): Promise<T> {
     if (this.options.logsWaits && kind !== 'work') return this.#logWait(describe, task)

@@ -6,8 +6,8 @@ import {foldFor} from './io.js'
 import {raiseSignal} from './signals.js'
 
 /**
- * Reads a password from stdin: the first line of a pipe, trimmed as by rabbitmqctl, or a line typed at a terminal
- * without echo.
+ * Reads a password from stdin: the first line of a pipe, or a line typed at a terminal without echo. The line is
+ * trimmed, as by rabbitmqctl.
  *
  * @param prompt always printed at a terminal; for a pipe only if not `isQuiet`, as in rabbitmqctl
  * @returns `undefined` if stdin ends before a line is read
@@ -19,7 +19,8 @@ export async function readPassword(context: Context, prompt: string, isQuiet: bo
 }
 
 /**
- * Reads one secret per prompt from stdin: a trimmed line of a pipe, or a line typed at a terminal without echo.
+ * Reads one secret per prompt from stdin: a line of a pipe, or a line typed at a terminal without echo. Each line is
+ * trimmed.
  *
  * @returns `undefined` if stdin ends before the last secret
  */

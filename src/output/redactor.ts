@@ -66,7 +66,8 @@ export class Redactor {
   }
 
   /**
-   * Redacts the strings in a term before it is serialised. Map keys and the values of `keywordFields` are unchanged.
+   * Redacts the strings in a term before it is serialised. Map keys are unchanged, as are the values of `keywordFields`
+   * outside `userDataFields`.
    */
   term(term: Term): Term {
     return this.#secrets.size === 0 ? term : this.#redactTerm(term, false)
@@ -80,7 +81,8 @@ export class Redactor {
   }
 
   /**
-   * Redacts the cells of rows before they are serialised. Column names and the values of `keywordFields` are unchanged.
+   * Redacts the cells of rows before they are serialised. Column names are unchanged, as are the values of
+   * `keywordFields` outside `userDataFields`.
    */
   rows(rows: Iterable<Row>): Iterable<Row> {
     return this.#secrets.size === 0 ? rows : Array.from(rows, (row) => row.map((cell) => this.#redactField(cell)))

@@ -190,9 +190,9 @@ export interface VolumeRequest extends Pick<Queue, 'name' | 'type'> {
 }
 
 /**
- * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than `since`, a time from
- * `clock.now()`. A count or size that a queue does not report is `'unknown'`. The longer wait for sizes is skipped if all
- * queues with `needsBytes` are empty.
+ * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than `since`, a time
+ * from `clock.now()`. A count or size that a queue does not report is `'unknown'`. Sizes are fetched only for the
+ * queues with `needsBytes`. They need a longer wait, which is skipped if all those queues are empty.
  */
 export async function fetchVolumes(
   client: HttpClient,
@@ -249,9 +249,10 @@ export interface InitialDepths {
 }
 
 /**
- * Counts the messages that did not reach the destination and were requeued in the source. Clients may change the count of
- * either queue during the move, so the result is the smaller of two estimates: how many more messages than expected the
- * source has, and how many fewer the destination has.
+ * Counts the messages that did not reach the destination and were requeued in the source. Clients may change the count
+ * of either queue during the move, so the result is the smaller of two estimates: how many more messages than expected
+ * the source has, and how many fewer the destination has. If the destination is an exchange, only the first estimate is
+ * used.
  *
  * @param size the number of messages that the shovels counted as moved
  */

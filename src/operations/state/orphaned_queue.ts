@@ -20,11 +20,11 @@ export type PendingRequest = {
 export const probeTimeout = 10
 
 /**
- * Deletes a quorum queue that a killed rmqctl left half declared or half deleted. If the HTTP client disconnects before the
- * response, the broker abandons the operation: the queue is listed, but accepts no messages and never responds (3.10.8 to
- * 4.3.6). Does nothing if the queue works, does not exist or is of another type.
+ * Deletes a quorum queue that a killed rmqctl left half declared or half deleted. If the HTTP client disconnects before
+ * the response, the broker abandons the operation: the queue is listed, but accepts no messages and never responds
+ * (3.10.8 to 4.3.6). Does nothing if the queue works, does not exist or is of another type.
  *
- * @throws ToolError (69) if the queue does not respond and may contain messages, or if one of its members is down
+ * @throws ToolError (69) if the queue does not respond, and either may contain messages or has a member that is down
  */
 export async function removeOrphanedQueue(client: HttpClient, vhost: string, request: PendingRequest): Promise<void> {
   const remove = (guarded: HttpClient) => ignoreNotFound(queues.remove(guarded, vhost, request.queue, []))

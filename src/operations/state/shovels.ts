@@ -19,8 +19,8 @@ type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 /** The source or the destination of a shovel. */
 export interface End {
   /**
-   * Where each URI in the shovel's `src-uri` or `dest-uri` leads. `address` is the broker's network address, or '' for this
-   * cluster.
+   * Where each URI in the shovel's `src-uri` or `dest-uri` leads. `address` is the broker's network address, or '' if
+   * the URI has no host, and so leads to this cluster.
    */
   locations: {address: string; vhost: string}[]
   /**

@@ -19,8 +19,8 @@ export function formatValue(term: Term, options: FormatOptions): string {
 
 /**
  * Formats rows as aligned columns. If the terminal is too narrow, empty columns are omitted unless the user selected
- * them, and long headings take two lines. If the table still does not fit, each row becomes a block of `name: value`
- * lines.
+ * them, long headings take two lines, and long cells are truncated. If too much would be lost (see `fitColumns`), each
+ * row becomes a block of `name: value` lines.
  */
 export function formatRows(source: Iterable<Row>, options: FormatOptions): string {
   const tableRows = [...source]

@@ -36,7 +36,7 @@ export interface AlignedListOptions {
   keyFields: readonly string[]
   /** Whether the user selected the columns, in which case none is omitted. */
   hasExplicitColumns: boolean
-  /** A sentence to print for an empty list, which suggests where else to look. */
+  /** A sentence that follows `emptyText` and suggests where else to look. */
   hint?: string | undefined
   /** The sentence for an empty list, such as `No queues.` It is `undefined` if the user wants only rows. */
   emptyText: string | undefined

@@ -18,7 +18,7 @@ interface Key {
 /** Receives the events of a terminal. */
 export interface ScreenListener {
   /**
-   * Called when the user presses a key.
+   * Called when the user presses a key without Ctrl.
    *
    * @param key a character, or a name such as `up`, `return` and `escape`
    */

@@ -14,7 +14,7 @@ import {renderLine, type ScreenLine, type TextSpan} from './lines.js'
  *
  * @param interval the pause between runs, in seconds
  * @param isJson whether the output is JSON, in which case each appended result takes one line
- * @throws any error of the first run, and LoginRefused (77) of any run
+ * @throws any error of the first run; after that, LoginRefused (77) and any error that is not a ToolError
  */
 export async function watch(
   context: Context,
