@@ -116,7 +116,8 @@ export const selectFields = (resource: ResourceName, fields: readonly string[], 
   fields.filter((field) => sources.includes(findSource(resource, field)))
 
 /**
- * Whether a GET request asks for a value whose source is `statistics`. Values from `firstStatistics` do not count.
+ * Whether a GET request asks for a value whose source is `statistics`. Values from `firstStatistics` do not count. For
+ * a request without `columns`, only the resource's `otherFields` are considered.
  *
  * @param path relative to `/api`
  */

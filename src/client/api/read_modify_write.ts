@@ -16,7 +16,7 @@ class OutdatedBody extends Error {}
  *   its last request
  * @returns 201 if the object was deleted after the read and the PUT has recreated it; otherwise 204, even if no PUT was
  *   needed
- * @throws UnknownOutcome if the response was lost and the object has changed since
+ * @throws UnknownOutcome if the response was lost and a new read yields a different body
  */
 export async function readModifyWrite(
   client: HttpClient,

@@ -39,11 +39,12 @@ export interface Shovel {
   dest_exchange?: string
   dest_exchange_key?: string
   /**
-   * The number of messages left to forward. This field, `remaining_unacked`, `pending` and `forwarded` exist from 4.1 on.
+   * How many more messages the shovel will forward before it deletes itself (`src-delete-after`). This field,
+   * `remaining_unacked`, `pending` and `forwarded` exist from 4.1 on.
    */
   remaining?: number | 'unlimited'
   remaining_unacked?: number | 'unlimited'
-  /** The number of messages waiting to be forwarded. */
+  /** The number of messages that the shovel has received from its source, but not yet sent to its destination. */
   pending?: number
   forwarded?: number
 }
@@ -103,7 +104,7 @@ export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]
 
 /**
  * Lists the virtual hosts in which the user has no permissions: `GET /api/users/{user}/permissions` and
- * `GET /api/vhosts`. Their shovels are not listed, even for administrators.
+ * `GET /api/vhosts`. The user must be an administrator. `GET /api/shovels` omits the shovels of these virtual hosts.
  *
  * @param onlyVhost the only virtual host to check; by default, all
  * @returns `undefined` for a user of an external authentication backend, such as OAuth 2
@@ -174,12 +175,12 @@ export function parseUri(uri: string): {address: string; vhost: string} | undefi
 }
 
 /**
- * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. An existing shovel of that name is replaced. If the
- * new shovel fails to start, it is deleted again.
+ * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. An existing shovel of that name is replaced.
+ * If the broker rejects the shovel (400) or fails to start it (500), any shovel of that name is deleted.
  *
- * If the PUT is refused because an administrator lacks permissions in a virtual host that the shovel uses, the shovel is
- * imported with `POST /api/definitions`. That is only a fallback, because an import makes the broker garbage-collect all its
- * processes.
+ * If the PUT is refused because an administrator lacks permissions in a virtual host that the shovel uses, the shovel
+ * is imported with `POST /api/definitions`. That is only a fallback, because an import makes the broker garbage-collect
+ * all its processes.
  *
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already

@@ -46,8 +46,9 @@ export async function hasStatistics(client: HttpClient): Promise<boolean> {
 }
 
 /**
- * Whether all nodes collect statistics: `GET /api/nodes`, or `GET /api/overview` without the monitoring tag. The collector
- * process can terminate permanently while its node keeps running (seen on 3.10.8).
+ * Whether the broker answers a request for statistics without a 500: `GET /api/nodes`, or `GET /api/overview` without
+ * the monitoring tag. A node's statistics collector can terminate permanently while the node keeps running, which
+ * causes the 500 (seen on 3.10.8). To test whether statistics are enabled, use `hasStatistics`.
  */
 export async function areCollected(client: HttpClient): Promise<boolean> {
   const request = session.canMonitor(await session.whoami(client))
@@ -96,9 +97,9 @@ export async function assertStatistics(client: HttpClient, subject: string): Pro
 
 /** The rate and history of a metric, from one of the API's `*_details` fields. */
 export interface MetricDetails {
-  /** Events per second, over the last few seconds. */
+  /** The change of the metric per second, over the last few seconds. */
   rate?: number
-  /** Events per second, averaged over the requested period. */
+  /** The change of the metric per second, averaged over the requested period. */
   avg_rate?: number
   /** The past values of the metric, newest first. Timestamps are in milliseconds since the Unix epoch. */
   samples?: {sample: number; timestamp: number}[]

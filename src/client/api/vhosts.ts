@@ -71,7 +71,10 @@ function isDeleted(item: unknown): boolean {
   return fields.sort().join() === 'default_queue_type,metadata'
 }
 
-/** Lists the names of the virtual hosts that are not running on the given node: `GET /api/vhosts`. */
+/**
+ * Lists the names of the virtual hosts that are not running on the given node: `GET /api/vhosts`. Empty before 3.7,
+ * where the API does not report their states.
+ */
 export async function listDownOn(client: HttpClient, node: string): Promise<string[]> {
   const vhosts = await list(client, ['name', 'cluster_state'])
   const names = vhosts.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
@@ -212,7 +215,8 @@ async function getMetadata(client: HttpClient, name: string) {
  * Updates deletion protection (`POST` or `DELETE /api/vhosts/{name}/deletion/protection`) and then metadata
  * (`PUT /api/vhosts/{name}`).
  *
- * @throws ToolError (3) if only the protection was changed; the errors of `update` and `setDeletionProtection`
+ * @throws ToolError (3) if the protection was changed but the metadata update then failed; otherwise the errors of
+ *   `update` and `setDeletionProtection`
  */
 export async function updateMetadata(
   client: HttpClient,
@@ -284,12 +288,13 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 }
 
 /**
- * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. If the virtual host's
- * name is not a valid path segment, such as `..`, filters the objects from `GET /api/{resource}`. Returns an empty array if
- * the RabbitMQ version lacks this type of object.
+ * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. If the virtual
+ * host's name is not a valid path segment, such as `..`, filters the objects from `GET /api/{resource}`. Returns an
+ * empty array if the RabbitMQ version lacks this type of object.
  *
- * @param name `undefined` for all virtual hosts that the user can access; each item then has a `vhost` field
- * @param fetchItems sends the GET for a path. Its further arguments, such as `vhost`, are fields that it must request too.
+ * @param name the virtual host, or `undefined` for all that the user can access; each item then has a `vhost` field
+ * @param fetchItems sends the GET for a path. Its further arguments, such as `vhost`, are fields that it must request
+ *   too.
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -318,7 +323,9 @@ export async function listContents<T>(
 
 /**
  * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. Returns an empty
- * array for an unknown virtual host, as rabbitmqctl does.
+ * array for a virtual host that is known not to exist, as rabbitmqctl does.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listContentsOrEmpty<T>(...args: Parameters<typeof listContents<T>>): Promise<T[]> {
   return (await listContents(...args).catch(ignoreError(VhostNotFound))) ?? []
@@ -351,7 +358,7 @@ export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boo
  * absent, not merely hidden: `GET /api/exchanges/{vhost}/amq.default`. Does not throw for a virtual host that is known
  * not to exist, or whose name is not a valid path segment.
  *
- * @throws ToolError (77) if the user has or may have no access
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function assertNotHidden(client: HttpClient, name: string): Promise<void> {
   try {
@@ -376,7 +383,7 @@ const denyAccess = (name: string, message: string) =>
  * administrators and monitoring users can tell the difference. Requests `GET /api/whoami` and, for a monitoring user,
  * `GET /api/vhosts`.
  *
- * @returns VhostNotFound (65), or ToolError (77) if the user has or may have no access
+ * @returns VhostNotFound (65), or ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function explainNotFound(client: HttpClient, name: string): Promise<ToolError> {
   const user = await session.whoami(client)

@@ -2,9 +2,9 @@ import {ConfigError} from '../../lib/errors.js'
 import {formatDateTime} from '../../lib/numbers.js'
 
 /**
- * A username and password, or an OAuth 2 token. `source` is the flag, environment variable or profile key that supplied
- * the secret, for error messages. It is absent for a password entered at a prompt and for the default password. `renewal` is a
- * clause that says how to get a new token.
+ * A username and password, or an OAuth 2 token. `source` says where the password or token came from, such as a flag or
+ * a Kubernetes Secret, for error messages. It is absent for a password entered at a prompt and for the default
+ * password. `renewal` is a clause that says how to get a new token.
  */
 export type Credentials =
   {username: string; password: string; source?: string} | {token: string; source: string; renewal?: string}
@@ -22,10 +22,10 @@ export function authorizationHeader(credentials: Credentials): string {
 }
 
 /**
- * Validates an OAuth 2 token, and returns it unchanged.
+ * Checks that an OAuth 2 token can be sent in an HTTP header, and returns the token unchanged.
  *
  * @param source the flag, environment variable or profile key that supplied the token, for the error message
- * @throws ConfigError (78) if it cannot be sent in an HTTP header
+ * @throws ConfigError (78) if the token is empty or has a character other than visible ASCII
  */
 export function validateToken(text: string, source: string): string {
   if (/^[\x21-\x7e]+$/.test(text)) return text

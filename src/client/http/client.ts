@@ -137,7 +137,7 @@ export class HttpClient {
     return shellJoin([name, ...(this.#failover.current.target.connectionArgs ?? []), ...args])
   }
 
-  /** Whether there is more than one URL to fail over between. */
+  /** Whether more than one URL is configured, even if `forNode` has restricted this client to one. */
   get hasSeveralUrls(): boolean {
     return this.#failover.endpointCount > 1
   }

@@ -85,8 +85,8 @@ export const proxyAuthError = (proxy: ForwardProxy, options?: ErrorOptions): Con
   )
 
 /**
- * Translates the failure of a forward proxy into a ToolError. Returns `undefined` if the failure comes from the broker
- * instead.
+ * Translates the failure of a forward proxy into a ToolError. Returns `undefined` if the error does not show that the
+ * proxy is the cause.
  */
 function translateProxyError(
   cause: Error,
@@ -111,8 +111,8 @@ function translateProxyError(
 }
 
 /**
- * The advice for a connection that is refused or closed. Docker accepts connections to a published port at once, and
- * closes them until the broker listens.
+ * The advice for a connection that is refused or closed before the endpoint has ever responded. Docker accepts
+ * connections to a published port at once, and closes them until the broker listens.
  */
 const bootingHint = 'if the broker is still booting, wait for it with await_startup.'
 

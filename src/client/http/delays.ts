@@ -9,7 +9,8 @@ export class RetryDelays {
   readonly #intervals: {startMs: number; endMs: number}[] = []
   /**
    * The lock that a delayed write holds while it checks its precondition again, such as that a queue is empty. It is
-   * used while requests are rate limited (429), so that the checks do not delay each other.
+   * used if any request has recently waited for a retry, as behind a rate limiter, so that the checks do not delay each
+   * other.
    */
   readonly checkLock = new Mutex()
 

@@ -94,12 +94,13 @@ const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} 
 const mayBeRejection = (response: HttpResponse): boolean => response.status === 400 && !hasBrokerHeaders(response)
 
 /**
- * Determines why the response to a test request with an encoded slash (`Probe`) does not seem to come from RabbitMQ, using
- * `GET /api/whoami` and `GET /api/exchanges/%2F/amq.direct`.
+ * Determines why the response to a test request with an encoded slash (`Probe`) does not seem to come from RabbitMQ,
+ * using `GET /api/whoami` and `GET /api/exchanges/%2F/amq.direct`.
  *
  * @param send sends one test request, and resolves to `undefined` if there is no response
- * @returns `stopping` if the node is shutting down, `blocked` if a reverse proxy allows only some paths, or `kept` if
- *   encoded slashes arrive intact after all: the broker is LavinMQ, or a reverse proxy only hides the headers of the broker
+ * @returns `stopping` if `GET /api/whoami` fails too (as on a node that is shutting down), `blocked` if a reverse proxy
+ *   allows only some paths, or `kept` if encoded slashes arrive intact after all: the broker is LavinMQ, or a reverse
+ *   proxy only hides the headers of the broker
  */
 async function diagnoseProbeFailure(
   probe: Probe,

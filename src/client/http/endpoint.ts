@@ -42,11 +42,14 @@ export interface HttpRequest {
   headers?: Record<string, string>
   /** The serialised JSON body. */
   body?: string | undefined
-  /** Receives the undecoded response body, for `HttpClient.sendRaw`. If it is set, the response has `bytes`. */
+  /**
+   * Receives the bytes of the response body after any decompression, for `HttpClient.sendRaw`. If it is set, the
+   * response has `bytes`.
+   */
   onRawBody?: (bytes: Buffer) => void
   /** How long to wait for the response to begin. See `HttpClient.withResponseTimeout`. */
   responseTimeoutMs?: number | Promise<number> | undefined
-  /** The number of retries after a 429. By default there are none. */
+  /** The number of retries after a 429. `Failover.send` sets it to the client's `retries`. */
   retries?: number | undefined
   /**
    * The URLs that have already refused the login for this write request. After a refused login, a write is resent at

@@ -35,7 +35,7 @@ export interface ClientOptions {
 /** The options that may differ between clients that share connections. */
 export type SharedClientOptions = Omit<ClientOptions, 'targets'>
 
-/** The state shared by all clients that use the same connections. */
+/** The state shared by clients that use the same connections. An instance from `Failover.pin` has a shallow copy. */
 interface ClusterState {
   readonly allEndpoints: readonly Endpoint[]
   /**
@@ -146,7 +146,7 @@ export class Failover {
 
   /**
    * Tries the endpoints in turn until one responds, and retries the whole sequence if none does. A write does not fail
-   * over once an endpoint may have received it. If the connection then breaks, later requests start with the next
+   * over once an endpoint may have applied it. If the connection then breaks, later requests start with the next
    * endpoint.
    *
    * @param credentials overrides the credentials of all endpoints

@@ -50,7 +50,7 @@ export const createRequest =
       .map(normalizeQueue)
   }
 
-/** The fields and JSON types that are validated in each queue of a response. */
+/** The fields and JSON types that a queue in a response is expected to have. */
 export const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 
 /** The fields that show whether a queue is deleted when its client leaves. */

@@ -82,17 +82,17 @@ export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): 
 }
 
 /**
- * Whether a response to `GET /api/queues/{vhost}/{name}` has reliable message counts. They are reliable for a classic
- * queue, and for any queue on a single-node cluster (`GET /api/nodes`, cached). For a quorum queue whose leader is on
- * another node, the responding node reports 0 or an outdated count (3.13.7, 4.2.5).
+ * Whether a response to `GET /api/queues/{vhost}/{name}` has reliable message counts. If present, they are reliable for
+ * a classic queue, and for any queue on a single-node cluster (`GET /api/nodes`, cached). For a quorum queue whose
+ * leader is on another node, the responding node reports 0 or an outdated count (3.13.7, 4.2.5).
  */
 export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
   countOf(queue, field) !== 'unknown' && (queue.type === 'classic' || (await countNodes(client)) === 1)
 
 /**
  * Whether the broker treats a classic queue whose node is down as missing, as it does before 3.13 (seen on 3.10.8):
- * `GET /api/overview`. The queue is listed as `down`, but cannot be read or deleted. Until the node is back, its
- * bindings route nothing and are absent from listings and exports.
+ * `GET /api/overview` and `GET /api/nodes` (cached). The queue is listed as `down`, but cannot be read or deleted.
+ * Until the node is back, its bindings route nothing and are absent from listings and exports.
  */
 export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boolean> =>
   !(await clusterSupports(client, 'bindingsOfDownQueues'))

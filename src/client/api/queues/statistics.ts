@@ -29,7 +29,7 @@ type QueuePage = {items: MonitoredQueue[]; filtered_count: number}
 /** The filter, sort order and page size of a queue listing, which the broker applies. */
 export interface QueueSelection {
   vhost?: string | undefined
-  /** The text that a queue's name must contain for the queue to be listed. */
+  /** The text that a queue's name must contain for the queue to be listed. Case is ignored. */
   filter: string
   sort: 'messages_ready' | 'messages_unacknowledged' | 'name' | 'vhost'
   isDescending: boolean
@@ -100,7 +100,8 @@ const replyTimeoutMs = 2000
 
 /**
  * Returns a queue with its statistics added, for `top`: `GET /api/queues/{vhost}/{name}`. For a classic queue, a second
- * request adds the current message counts. Returns the queue unchanged if it has been deleted.
+ * request adds the current message counts. Nothing is added if the queue has been deleted. An unavailable queue is
+ * returned without its ready and unacknowledged counts.
  */
 export async function addDetails(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   const query = {...trendQuery, columns: queueColumns}

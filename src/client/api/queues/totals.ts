@@ -45,8 +45,9 @@ export async function listWithTotals(
 }
 
 /**
- * Gives crashed classic queues the state `down`. The metadata store still reports them as `running` (seen on 4.2.5), so
- * up to `maxRequeriedQueues` classic queues in `records` are checked with `GET /api/queues/{vhost}/{name}`.
+ * Corrects the state `running` to `minority` for queues that have lost quorum, and to `down` for crashed classic
+ * queues. The metadata store still reports a crashed queue as `running` (seen on 4.2.5), so up to `maxRequeriedQueues`
+ * classic queues in `records` are checked with `GET /api/queues/{vhost}/{name}`.
  *
  * @param records the queues that are in the metadata store, but missing from the listing with message counts
  *   (`enable_queue_totals`). Such a queue may have crashed, or may just have been declared.

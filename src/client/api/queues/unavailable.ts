@@ -81,9 +81,9 @@ export async function listWithUnknownBindings(client: HttpClient, vhost: string,
 }
 
 /**
- * Checks that the API is not omitting bindings of the given virtual hosts from listings and exports. Before 3.13, it omits
- * those of a classic queue whose node is down. On such versions this sends `GET /api/nodes` and, unless all nodes are
- * running, `GET /api/queues/{vhost}` for each virtual host.
+ * Checks that the API is not omitting bindings of the given virtual hosts from listings and exports. Before 3.13, it
+ * omits those of a classic queue whose node is down. On such versions this sends `GET /api/nodes` and, unless all nodes
+ * are known to be in service, `GET /api/queues/{vhost}` for each virtual host.
  *
  * @throws ToolError (69) that names a queue whose bindings the API omits
  */
@@ -101,8 +101,7 @@ export async function assertAllBindingsListed(client: HttpClient, vhostNames: re
 }
 
 /**
- * Checks that queues can accept and deliver messages, with the requests of `listUnavailable`. Queues that do not exist
- * are ignored.
+ * Checks that queues are running, with the requests of `listUnavailable`. Queues that do not exist are ignored.
  *
  * @throws QueueUnavailable (69) for the first that is down, unresponsive or has lost quorum
  */

@@ -55,8 +55,10 @@ export async function listNamesByPrefix(client: HttpClient, prefix: string): Pro
 }
 
 /**
- * Lists all users with their password hashes: `GET /api/users`, and `GET /api/definitions` if that omits a hash.
- * @throws MissingFromApi (69) if the export omits it too
+ * Lists all users with their password hashes: `GET /api/users`. If that omits a hash, the users are read from
+ * `GET /api/definitions`.
+ *
+ * @throws MissingFromApi (69) if the definitions omit a hash too
  */
 export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]> {
   const users = await list(client, ['name', 'password_hash', 'hashing_algorithm', 'has_password', 'tags'])
@@ -67,7 +69,8 @@ export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]
 }
 
 /**
- * Fetches a user with its password hash: `GET /api/users/{name}`, and `GET /api/definitions` if that omits the hash.
+ * Fetches a user with its password hash: `GET /api/users/{name}`. If that omits the hash, the user is read from
+ * `GET /api/definitions`.
  *
  * @throws UserNotFound (69)
  */
