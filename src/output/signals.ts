@@ -78,6 +78,8 @@ export class Shutdown {
    * Makes the first SIGINT or SIGTERM abort `signal` instead of terminating the process, so that the work in flight can
    * finish. A second signal terminates the process. Call `reraise` after the work.
    *
+   * `addHook` takes precedence: while a hook is registered, as during a prompt, the first signal runs it and terminates.
+   *
    * @returns a function that cancels the deferral
    */
   defer(onAbort: () => void): () => void {
