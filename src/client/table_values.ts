@@ -52,8 +52,9 @@ export const findNullEntry = (table: Json | undefined) => findEntry(table, (valu
 export const isBinary = (value: Json) => typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
 
 /**
- * Returns, as a clause, why the management API cannot write an AMQP table: it has a null or a binary, or is nested too
- * deeply. Returns `undefined` if the table can be written.
+ * Returns, as a clause, why rmqctl cannot write an AMQP table: the table has a null or bytes that are not UTF-8, which
+ * the management API cannot write, or is nested deeper than `maxDepth`. Returns `undefined` if the table can be
+ * written.
  */
 export function describeUnwritable(table: Json | undefined, noun = 'argument'): string | undefined {
   if (isTableTooDeep(table)) return `the ${noun}s are nested more than ${maxDepth} levels deep`

@@ -95,8 +95,8 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   }
 
   /**
-   * Treats the command's argument as a client, such as `10.0.0.5:50123`, and returns the full name of its connection, if
-   * any.
+   * Treats the command's argument as a client address, such as `10.0.0.5:50123`, or a client-provided name. Returns the
+   * full name of the matching connection, if any.
    *
    * @throws ToolError (65) if the client has several connections
    */

@@ -35,11 +35,12 @@ const conditionTexts = {
 
 /**
  * Deletes one queue, or all that match. With a name, `perform` counts the ready messages, and `queues.remove` checks
- * --if-empty and --if-unused and sends `DELETE /api/queues/VHOST/NAME`. With --if-exists, `ApiCommand.run` turns the error
- * for a missing queue into success.
+ * --if-empty and --if-unused and sends `DELETE /api/queues/VHOST/NAME`. Outside compatibility mode, a quorum queue with
+ * either flag goes to `removeQuorumQueue` first. With --if-exists, `ApiCommand.run` turns the error for a missing queue
+ * into success.
  *
- * With --match or --where, `BulkRemoval` lists the matching queues. With --yes, it calls `#removeSelected` for each one that
- * still matches.
+ * With --match or --where, `BulkRemoval` lists the matching queues. With --yes, it calls `#removeSelected` for each one
+ * that still matches.
  */
 export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queues.Queue> {
   static override summary = 'Delete a queue'

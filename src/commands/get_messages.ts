@@ -170,7 +170,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   /**
-   * Prints messages and requeues them.
+   * Fetches and requeues messages, and prints them or writes them to --output-file.
    *
    * @returns the number of messages that were queued behind the last one fetched
    */
@@ -228,7 +228,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   /**
-   * Prints messages and removes them.
+   * Removes or rejects messages, and prints them or writes them to --output-file.
    *
    * @returns the number of ready messages that remain in the queue, if known
    */

@@ -122,7 +122,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     throw new ToolError(`The file has no definitions for virtual host '${name}'.`, 'dataError')
   }
 
-  /** Returns rabbitmqctl's message that the import has started, although over HTTP it has already finished. */
+  /** Returns rabbitmqctl's message that the import has started. rmqctl prints it after the import has finished. */
   async #formatSuccessMessage() {
     const advice = (await nodeSupports(this.client, 'cliImportAdvice')) ? ' Watch target node logs for completion.' : ''
     return `Successfully started definition import. This process is asynchronous and can take some time.${advice}`

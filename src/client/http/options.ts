@@ -1,7 +1,7 @@
 import type {Socket} from 'node:net'
 import type {Login} from './login.js'
 
-/** Options for `tls.connect`. */
+/** The TLS settings after their files are read. `toConnectionOptions` converts them for `tls.connect`. */
 export interface TlsOptions {
   /** Whether to verify the server's certificate. Always set, so that NODE_TLS_REJECT_UNAUTHORIZED has no effect. */
   rejectUnauthorized: boolean
@@ -78,7 +78,10 @@ export interface Tunnel {
 export interface AccountSettings {
   /** Whether rmqctl's user keeps the full permissions that the management API grants to the creator of a virtual host. */
   keepsCreatorPermissions?: boolean
-  /** Whether to allow a change that locks rmqctl's own user out, such as its deletion, if no other administrator can log in. */
+  /**
+   * Whether to allow a change that locks rmqctl's own user out, such as its deletion, even if no other administrator
+   * can log in.
+   */
   allowsLockout?: boolean
 }
 
@@ -103,7 +106,10 @@ export interface ConnectionLimits {
   maxSockets: number
   /** The connect timeout. */
   connectMs: number
-  /** The maximum time between two bytes of a response. 0 disables it, and --timeout replaces it. */
+  /**
+   * The longest wait for the headers of a response, or for the next part of its body. 0 disables it, and --timeout
+   * replaces it.
+   */
   idleMs: number
   /** The maximum size of a response body, both before and after decompression. */
   maxResponseBytes: number

@@ -9,7 +9,7 @@ import {decodeReason, formatReason, parseCause} from './reason_text.js'
 export interface HttpResponse {
   /** The base URL of the management API that has responded, without userinfo. */
   url: string
-  /** The URL and any proxy, as shown in messages. */
+  /** The URL and any forward proxy or tunnel, as shown in messages. */
   label: string
   identity: CredentialsDescription
   status: number

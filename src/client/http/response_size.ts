@@ -2,8 +2,8 @@ import {getHeapStatistics, setFlagsFromString} from 'node:v8'
 
 /**
  * The most JSON values (scalars, objects and arrays) that a response may be estimated to have, and the most distinct
- * field names in its samples. They bound rmqctl's memory use. Even a 100 MB response from RabbitMQ has fewer. Names
- * have their own limit, because each costs more memory than a value.
+ * field names in the excerpts that `isTooExpensiveToParse` samples. These limits bound rmqctl's memory use. Even a 100
+ * MB response from RabbitMQ has fewer. Names have their own limit, because each costs more memory than a value.
  */
 const maxCounts = {values: 8_000_000, names: 2000}
 /**

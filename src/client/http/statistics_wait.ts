@@ -34,9 +34,10 @@ export class StatisticsWait {
 }
 
 /**
- * Returns how long the management statistics take to refresh, from `collect_statistics_interval` (or `quorum_tick_interval`
- * or `stream_tick_interval`, if longer) in `GET /api/config/effective`. Only administrators may read those; for other users,
- * the defaults are assumed.
+ * Returns how long the management statistics take to refresh, from `collect_statistics_interval` (or
+ * `quorum_tick_interval` or `stream_tick_interval`, if longer) in `GET /api/config/effective`. Only administrators may
+ * read those; for other users, the defaults are assumed. An interval below five seconds counts as five, and
+ * `collectionDelayMs` is added.
  */
 async function fetchDelayMs(client: WaitingClient): Promise<number> {
   const settings = await client.getText('/config/effective').catch(ignoreError(ToolError))

@@ -125,6 +125,7 @@ const describeLostResponse = ({method, path}: RequestLine) =>
  * none, the first failure.
  *
  * @param progress the start of the error message, which says what has succeeded. It must include its final punctuation.
+ *   It is omitted if `doneCount` is 0.
  * @returns the combined error. If no change has succeeded and at most one response was lost, there is nothing to
  *   combine, and one of `failures` is returned unchanged.
  */

@@ -16,12 +16,12 @@ const defaultBudgets = [13_000_000, 1_800_000]
 const setBudget = (budget: number) => setFlagsFromString(`--wasm-tiering-budget=${budget}`)
 
 /**
- * Calls a synchronous function, and makes V8 postpone the optimisation of any WebAssembly that it compiles. By default, V8
- * starts to optimise undici's HTTP parser within the first few responses. That takes longer than most commands, and the
- * process cannot exit before it has finished.
+ * Calls a synchronous function, and makes V8 postpone the optimisation of any WebAssembly that the function compiles.
+ * By default, V8 starts to optimise undici's HTTP parser within the first few responses. That takes longer than most
+ * commands, and the process cannot exit before it has finished.
  *
- * This sets `--wasm-tiering-budget`, and restores it as soon as `compile` returns: V8 rejects cached code that was compiled
- * with other flags, including that of Node.js's own modules.
+ * This sets `--wasm-tiering-budget`, and restores it as soon as `compile` returns: V8 rejects cached code that was
+ * compiled with other flags, including that of Node.js's own modules.
  *
  * @see https://v8.dev/blog/wasm-dynamic-tiering
  */

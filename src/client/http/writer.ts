@@ -14,7 +14,7 @@ export interface ChangeOptions {
   /**
    * What to assume if a write was sent but its response was lost. With `undone` (not applied; the default for PUT and
    * DELETE), the write is sent again. With `unknown` (the default for POST), it fails. Pass a function to look up the
-   * real outcome instead.
+   * real outcome instead. With `--retries 0`, this option is ignored and the write fails.
    */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
 }

@@ -90,8 +90,8 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /**
-   * Checks that each queue is running on the cluster to switch to (the old one with --rollback), and would keep the messages
-   * that are moved there.
+   * Checks that each queue is running on the cluster to switch to (the old one with --rollback), and would keep the
+   * messages that are moved there. A queue that is not in `pairs` is skipped.
    *
    * @throws ToolError (2) if a queue is down there, or would lose messages
    */
@@ -114,7 +114,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /**
-   * Selects the migrating queues that the arguments and --match name.
+   * Selects the migrating queues by name or by --match, or all of them with --all.
    *
    * @throws ToolError (65) if `migrate start` has not set up a named queue, or has set up no queue in the virtual host
    */
