@@ -59,8 +59,8 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   }
 
   /**
-   * After the purge of a quorum queue, prints a note that its message count lags by up to five seconds. Otherwise, the next
-   * list_queues would suggest that the purge has failed.
+   * After the purge of a quorum queue, prints a note that its message count lags by up to five seconds. Without the
+   * note, the next list_queues would suggest that the purge has failed.
    */
   async #noteStaleCount() {
     const queue = await queues

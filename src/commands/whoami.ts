@@ -60,8 +60,8 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
   }
 
   /**
-   * Returns a clause such as `has no permissions in 'b'` about the user's access to the virtual hosts in `names`. Returns
-   * `undefined` if the user has permissions in all of them.
+   * Returns a clause such as `has no permissions in 'b'` about the user's access to the virtual hosts in `names`.
+   * Returns `undefined` if the user is known to have permissions in all of them.
    */
   async #findLimitation(names: string[]): Promise<string | undefined> {
     const permitted = await findPermittedVhosts(this.client, names).catch(ignoreError(ToolError))

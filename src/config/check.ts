@@ -140,7 +140,7 @@ function findImplicitTargetWarning(layer: SettingsLayer, profile: string): strin
 
 /**
  * Warns about profiles that set `via` or `node` but no address, if the profile `default` has an address. Such a profile
- * does not inherit that address, and so cannot reach the management API.
+ * does not inherit that address, and so cannot reach the management API. Profiles with `via_always` are exempt.
  */
 function checkInheritedUrl({tables}: Profiles): ConfigFinding[] {
   const defaults = tables.get('default')

@@ -57,7 +57,7 @@ export async function resolveCluster(name: string, flags: ConnectionFlags, conte
   return resolveSettings(clusterFlags, isolated)
 }
 
-/** The options that specify an address or credentials. */
+/** The options that cannot be used with --to, because they are for one cluster, such as --url or --cacert. */
 const clusterSpecificFlags = settingKeys
   .filter((key) => isAddressKey(key) || ['credentials', 'trust'].includes(settingSpecs[key].scope))
   .map((key) => key.replaceAll('_', '-') as keyof ConnectionFlags)

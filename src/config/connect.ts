@@ -15,9 +15,9 @@ export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionL
 }
 
 /**
- * Rejects a request that would lock rmqctl's own user out if it is the last administrator. It inspects writes to
- * `/api/users/{name}` and cluster-wide imports of definitions. Its code is loaded on demand, because it needs
- * `node:crypto`.
+ * Rejects a request that would lock out rmqctl's own user as the last administrator, unless `allow_lockout` is set. It
+ * inspects writes to `/api/users/{name}` and cluster-wide imports of definitions. Its code is loaded on demand, because
+ * it needs `node:crypto`.
  */
 const preventLockout: ChangeCheck = async (client, request) =>
   /^\/(users\/[^/]+|definitions|all-configuration)$/.test(request.path)

@@ -32,8 +32,8 @@ export function assertConsistentProfile(table: TomlTable, profile: string, file:
 }
 
 /**
- * Lists the keys of a profile that exclude each other, such as `password` and `token`: those whose removal resolves the
- * conflict that `assertConsistentProfile` reports. `url` is never listed, because it identifies the broker.
+ * Lists the keys of a profile that take part in the conflict that `assertConsistentProfile` reports, such as `password`
+ * and `token`. `url` is never listed, because it identifies the broker.
  */
 export function listContradictingKeys(table: TomlTable, profile: string, file: string): string[] {
   const findContradiction = (omittedKey?: string) => {

@@ -23,7 +23,7 @@ interface Secret {
 export interface SelectedCredentials {
   /** The username. Defaults to `guest`, which is only a placeholder if `secret` is a token or a Kubernetes Secret. */
   username: Username
-  /** The password or token. If absent, the user is prompted for a password. Only `guest` has a default password. */
+  /** The password or token. If absent, `guest` uses its default password, and any other user is prompted for one. */
   secret?: Secret
 }
 

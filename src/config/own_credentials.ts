@@ -13,7 +13,10 @@ import {extractPassword} from './urls.js'
 export interface OwnCredentials {
   /** Configuration, password, key, token and kubeconfig files, also of other profiles. They need not exist. */
   files: string[]
-  /** Passwords, tokens, passphrases and the values of headers. */
+  /**
+   * Passwords other than `guest`, tokens, passphrases and OAuth client secrets, also of other profiles. The last word
+   * of an `http_header` counts too, if it has at least 8 characters.
+   */
   secrets: string[]
   usernames: string[]
 }

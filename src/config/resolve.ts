@@ -36,7 +36,10 @@ export interface Settings extends ClientOptions {
   traceHttp: boolean
   /** Whether a client with these settings throws DryRunEnd instead of sending a write. */
   isDryRun?: boolean
-  /** Whether every command is delegated to RabbitMQ's CLI tools (--via-always). */
+  /**
+   * Whether the commands of RabbitMQ's CLI tools are delegated to those tools, even if the API could serve them
+   * (--via-always).
+   */
   isViaAlways?: true
   /**
    * Describes the `via` setting, which runs RabbitMQ's CLI tools for what the API does not support. Absent if it is not
@@ -68,8 +71,8 @@ export interface TargetNode {
  * Merges flags, environment variables and profiles into the effective settings.
  *
  * @param isUnattended whether to use only stored secrets, without prompting or running a command
- * @throws UsageError (64) if a flag is invalid
- * @throws ConfigError (78) if any other value, file or profile is invalid
+ * @throws UsageError (64) or ConfigError (78) if a setting, a file or a profile is invalid
+ * @throws ToolError (65) if the node name is invalid
  */
 export async function resolveSettings(
   flags: ConnectionFlags,

@@ -164,11 +164,11 @@ function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
 }
 
 /**
- * Returns the management API URLs. In order of precedence, they come from the `url` setting, the Kubernetes Service,
- * the host in --node, or the default URL.
+ * Returns the management API URLs. In order of precedence, they come from the `url` setting, the Kubernetes Service, a
+ * profile's `ssh` (meaning `localhost` on the SSH host), the host in --node, or the default URL.
  *
- * @throws ConfigError (78) if a profile sets `via` or `node` but no URL, while a source with lower precedence sets an
- *   address. The profile does not inherit that address, which may be another cluster's.
+ * @throws ConfigError (78) if a profile sets `via` or `node` but no URL, a source with lower precedence sets an
+ *   address, and `via_always` is off. The profile does not inherit that address, which may be another cluster's.
  */
 export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
   const urls = findSetting(layers, 'url')

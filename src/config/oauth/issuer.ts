@@ -185,8 +185,8 @@ export class Issuer {
   }
 
   /**
-   * Sends the HTTP requests of openid-client. It uses the proxy and the CAs of the settings, but neither their tunnel,
-   * client certificate, headers nor --insecure.
+   * Sends the HTTP requests of openid-client. It uses the configured CAs and HTTP or SOCKS5 proxy, but not --ssh,
+   * --kubernetes, --insecure, the client certificate or custom headers.
    */
   readonly #fetch: openid.CustomFetch = async (address, {method, headers, body}) => {
     const url = new URL(address)

@@ -23,7 +23,8 @@ const defaultDeviceScope = 'openid offline_access'
 /**
  * Parses the URL of an issuer.
  *
- * @throws ConfigError (78) unless it is an HTTPS URL, or an HTTP URL on this machine
+ * @throws ConfigError (78) if it is neither an HTTPS URL nor a loopback HTTP URL, or has userinfo, a query or a
+ *   fragment
  */
 export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
   const url = URL.canParse(value) ? new URL(value) : undefined

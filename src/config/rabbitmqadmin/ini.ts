@@ -79,7 +79,7 @@ const joinLines = (options: ReadonlyMap<string, string[]>) =>
 /**
  * Returns the options of a section merged with those of `DEFAULT`, with `%(name)s` and `%%` interpolated.
  *
- * @throws IniError for any other use of `%`
+ * @throws IniError if a `%(name)s` cannot be resolved, and for any other use of `%`
  */
 export function readSection(ini: IniDocument, name: string): Map<string, string> {
   const raw = new Map([...(ini.get('DEFAULT') ?? []), ...(ini.get(name) ?? [])])

@@ -17,9 +17,15 @@ export interface TunnelProgram {
    * time for a password prompt.
    */
   timeout: number | undefined
-  /** Matches a stderr line of ssh or kubectl that reports a refused login or a missing permission (exit code 77). */
+  /**
+   * Matches a stderr line of ssh or kubectl that reports a refused login or a missing permission. rmqctl reports such a
+   * failure as LoginRefused (77).
+   */
   denied: RegExp
-  /** Matches a stderr line of ssh or kubectl that reports a configuration error (exit code 78). */
+  /**
+   * Matches a stderr line of ssh or kubectl that reports a configuration error. rmqctl reports such a failure as
+   * ConfigError (78).
+   */
   misconfigured: RegExp
 }
 
