@@ -116,7 +116,11 @@ const loadProgram = async (tool: Tool, config: Config | undefined) => ({
 const asksForOwnVersion = (tool: Tool, argv: readonly string[]) =>
   !tool.isCompatibilityMode && argv.length === 1 && /^(--version|-v)$/.test(`${argv[0]}`)
 
-/** Runs a command line of rabbitmqadmin, between the `init` and `finally` hooks. @returns the exit code */
+/**
+ * Runs a command line of rabbitmqadmin, between the `init` and `finally` hooks.
+ *
+ * @returns the exit code
+ */
 async function emulateRabbitmqadmin(
   context: Context,
   argv: readonly string[],
@@ -224,7 +228,7 @@ async function handleUnknownName(invocation: Invocation, redactedName: string): 
   await printPluginHelp(manifest.config, name)
 }
 
-/** Replaces a leading `--version` or `--auto-complete` with the command that it stands for. */
+/** Replaces a lone `--version` or a leading `--auto-complete` with the command that it stands for. */
 function expandLeadingFlag(argv: readonly string[]): readonly string[] {
   const [first, ...rest] = argv
   if (first === '--version' && rest.length === 0) return ['version']

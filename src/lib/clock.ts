@@ -15,7 +15,10 @@ export interface Clock {
   setTimer(onEnd: () => void, ms: number): () => void
 }
 
-/** The system clock, for polling and delays. Tests replace its methods, since undici needs the real `setTimeout`. */
+/**
+ * The system clock, for polling and delays. Tests replace its methods instead of using fake timers, since undici needs
+ * the real `setTimeout`.
+ */
 export const clock: Clock = {
   // `performance.now` would load another module of Node.js at startup.
   now: () => Number(process.hrtime.bigint()) / 1e6,

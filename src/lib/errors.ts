@@ -44,7 +44,9 @@ interface ToolErrorOptions extends ErrorOptions {
   layout?: ErrorLayout
   /** Overrides the exit code, which is otherwise looked up in `exitCodes` by the constructor's `exit` argument. */
   exitCode?: number
-  /** The lines that follow the message, such as advice. A newline within a line of rmqctl's own prose is escaped. */
+  /**
+   * The lines that follow the message, such as advice. Pass each separately: a newline within a line may be escaped.
+   */
   notes?: readonly string[]
 }
 
@@ -77,8 +79,8 @@ export class ToolError extends Error implements Explanation {
   suggestsGrant: boolean
   /**
    * What the broker has refused, if this is an access error: the login or a permission. Defaults to the `denial` of the
-   * error's `cause`. It is unset if the user only lacks a tag, or if the refusal came from elsewhere, such as ssh or an
-   * OAuth issuer.
+   * error's `cause`. It is unset if the broker reports a missing tag, or if the refusal came from elsewhere, such as
+   * ssh or an OAuth issuer.
    */
   denial: Denial | undefined
 
@@ -134,7 +136,7 @@ export const isAccessDenied = (error: unknown): boolean => isOfKind(error, 'noPe
 /** Whether an error denies access (exit code 77) and is not a `LoginRefused`, as for a missing tag or permission. */
 export const isForbidden = (error: unknown): boolean => isAccessDenied(error) && !(error instanceof LoginRefused)
 
-/** Whether a value was invalid, or an object is missing. */
+/** Whether an error is of the kind `dataError` (exit code 65), as for an invalid value or an HTTP 404. */
 export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataError')
 
 /** Whether an error reports that the command failed after making some of its changes (exit code 3). */
@@ -154,7 +156,7 @@ export class NothingChanged extends ToolError {
   }
 }
 
-/** An invalid command line. It is printed with the arguments and the usage line. */
+/** An invalid command line. In compatibility mode, it is printed with the arguments and the usage line. */
 export class UsageError extends ToolError {
   static notEnoughArguments = () => new UsageError('not enough arguments.')
   static tooManyArguments = () => new UsageError('too many arguments.')
@@ -232,7 +234,7 @@ export class MissingFromApi extends ToolError {
 
 /** Thrown when the broker's version lacks a feature (exit code 69). */
 export class UnsupportedFeature extends ToolError {
-  /** @param reason a clause that names the version that has the feature */
+  /** @param reason a clause that names the feature, and the version that added or removed it */
   constructor(reason: string) {
     super(`${reason}.`, 'unavailable')
   }

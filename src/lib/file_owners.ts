@@ -15,8 +15,9 @@ const maxSymlinks = 40
 /**
  * Checks whether other users could have modified or replaced a file. The file and all its parent directories must be
  * owned by the current user or root, and be writable by nobody else. A world-writable directory is accepted if it has
- * the sticky bit, like `/tmp`, because users can then replace only their own files. Symbolic links are followed. If the
- * file does not exist yet, only its directories are checked.
+ * the sticky bit, like `/tmp`, because users can then replace only their own files. A directory may also be writable by
+ * its owner's private group, and may have any mode on a read-only file system. Symbolic links are followed. If the file
+ * does not exist yet, only its directories are checked.
  *
  * @returns `undefined` if the file is trusted, and on systems without POSIX file ownership, such as Windows
  */

@@ -15,7 +15,7 @@ export interface JsonObjectWith<T> {
 }
 
 /**
- * Matches numbers that JSON.parse would not preserve: those with 16 or more digits, an exponent or an all-zero
+ * Matches numbers that JSON.parse may not preserve: those with 16 or more integer digits, an exponent or an all-zero
  * fraction. A false match inside a string only costs time.
  */
 const lossyNumberPattern = /(?:^|[[:,])\s*-?(?:\d{16,}|\d+(?:\.\d+)?[eE]|\d+\.0+(?!\d))/

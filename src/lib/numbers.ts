@@ -15,7 +15,7 @@ export const formatCount = (value: number | bigint | undefined): string =>
 export const formatQuantity = (value: number | undefined, noun: string, plural?: string): string =>
   `${formatCount(value) || '?'} ${selectPlural(value ?? 0, noun, plural)}`
 
-/** Formats a number with at most three decimals, such as `0.875`. */
+/** Formats a number with thousands separators and at most three decimals, such as `1,200.875`. */
 export const formatNumber = (value: number | bigint | Float): string => formatWithSeparators(Number(value))
 
 /** Formats a per-second rate such as `12.4`. Returns '' for `undefined`. */

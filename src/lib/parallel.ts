@@ -73,7 +73,11 @@ export function prefetch<T>(request: Promise<T>): Promise<T> {
 export class Mutex {
   #lastRelease: Promise<void> = Promise.resolve()
 
-  /** Waits for all earlier callers. @returns a function that releases the lock; it may be called more than once */
+  /**
+   * Takes the lock, once all earlier callers have released it.
+   *
+   * @returns a function that releases the lock; it may be called more than once
+   */
   acquire(): Promise<() => void> {
     const previous = this.#lastRelease
     return new Promise((onAcquired) => {

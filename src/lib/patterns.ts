@@ -6,7 +6,7 @@ import {ToolError} from './errors.js'
 
 /**
  * The processor time that a group of untrusted regular expressions may use together: one second, plus a millisecond for
- * each name that they are matched against.
+ * each distinct name that they are matched against.
  */
 export class MatchBudget {
   readonly #names = new Set<string>()

@@ -57,8 +57,9 @@ function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
 }
 
 /**
- * Returns whether a binding of an exchange of `type` matches `messages`. The result is `possibly` if rmqctl does not know
- * the rules of that type, or if `budget`, the limit on the work of comparing long topic keys, is used up.
+ * Returns whether a binding of an exchange of `type` matches all of `messages`, possibly some, or none. The result is
+ * also `possibly` if rmqctl does not know the rules of that type, or if `budget`, the limit on the work of comparing
+ * long topic keys, is used up.
  *
  * @see https://www.rabbitmq.com/docs/exchanges
  */

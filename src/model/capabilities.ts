@@ -3,7 +3,10 @@ import {MissingFromApi, type ToolError, UnsupportedFeature} from '../lib/errors.
 
 /** The versions of RabbitMQ that have a capability. */
 interface VersionRange {
-  /** The first version that has the capability. A list names the first version of each series that it was backported to. */
+  /**
+   * The first version that has the capability. For a backported capability, a list names the first such version in each
+   * release series, the oldest first.
+   */
   since?: string | readonly string[]
   /** The first version that no longer has the capability. */
   before?: string
@@ -295,7 +298,10 @@ const capabilities = {
   unicodeVhostTags: {since: '3.11.5', source: 'rabbit_vhost.erl'},
   /** The header `X-Reason` is decoded as Latin-1 instead of UTF-8. */
   latin1CloseReason: {since: '3.12', source: 'seen on 3.10.8 and 4.0.5'},
-  /** MQTT and stream clients count as connections, and MQTT queues are durable or exclusive. */
+  /**
+   * A node's connection count includes MQTT and stream clients, `list_mqtt_connections` has the columns of native MQTT,
+   * and MQTT queues are durable or exclusive.
+   */
   nativeMqtt: {since: '3.12', source: 'release notes of 3.12.0'},
   /** Queues store AMQP 1.0 messages as such, and convert them for an AMQP 0-9-1 consumer. */
   nativeAmqp10: {since: '4.0', source: 'release notes of 4.0.1'},
@@ -318,7 +324,7 @@ const capabilities = {
    * The broker adds `x-queue-type` to a queue declaration that omits it, even if the virtual host has no default type.
    */
   implicitQueueType: {since: '4.0', source: 'rabbit_amqqueue.erl'},
-  /** Quorum queues deliver messages with a priority above 4 first. */
+  /** Quorum queues support message priorities, so a message may overtake others. */
   quorumPriorities: {since: '4.0', source: 'rabbit_fifo.erl'},
   /** A quorum queue takes the lower of `x-expires` and the `expires` of its policy, instead of the policy's. */
   lowerQuorumExpiry: {since: '4.0', source: 'rabbit_quorum_queue.erl'},
@@ -371,7 +377,10 @@ const capabilities = {
   trackedConnections: {before: '4.3', source: 'rabbit_mgmt_wm_connections.erl'},
   /** A request for a channel fails with 400 whenever statistics are disabled. */
   channelsNeedStatistics: {before: '4.3', source: 'seen on 4.3.6'},
-  /** Requeueing a message does not count toward its delivery limit. */
+  /**
+   * Requeueing a message does not count toward its delivery limit. Over the management API, this holds only for a
+   * request that fetches at most `smallPeekCount` messages.
+   */
   uncountedRequeues: {since: '4.3', source: 'release notes of 4.3.0'},
   /**
    * The CLI's messages about adding or removing a replica refer to all Raft-based queue types, not only quorum queues.

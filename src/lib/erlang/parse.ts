@@ -2,7 +2,7 @@ import {parseNumber} from '../json.js'
 import {Atom, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
 import {escapes, isPrintable} from './text.js'
 
-/** Matches one string literal. Adjacent literals, such as `"a" "b"`, form one token. */
+/** Matches one string literal. `tokenPattern` joins adjacent literals, such as `"a" "b"`, into one token. */
 const quotedString = String.raw`"(?:[^"\\]|\\[^])*"`
 const tokenPattern = new RegExp(
   [
@@ -119,7 +119,10 @@ export function termToString(term: Term | undefined): string | undefined {
   return isText ? (term as number[]).map((code) => String.fromCodePoint(code)).join('') : undefined
 }
 
-/** Recursively converts non-empty printable charlists to binaries, so that they appear as strings in JSON. */
+/**
+ * Recursively converts non-empty printable charlists to binaries, so that they appear as strings in JSON. Map keys are
+ * unchanged, and a tuple that starts with a list becomes a list.
+ */
 export function charlistsToBinaries(term: Term): Term {
   const text = termToString(term)
   if (text !== undefined) return text

@@ -52,7 +52,9 @@ export const atom = (name: string) => new Atom(name)
 
 export const atoms = (names: readonly string[]): Term => names.map(atom)
 
-/** Converts the arguments of a queue, exchange, binding or consumer to `{Name, Type, Value}`, sorted by name. */
+/**
+ * Converts the arguments of a queue, exchange, binding or consumer to a list of `{Name, Type, Value}`, sorted by name.
+ */
 export const amqpTable = (table: JsonObject): Term =>
   sortEntries(table).map(([name, value]) => new Tuple([name, ...toAmqpValue(value)]))
 

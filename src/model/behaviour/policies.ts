@@ -45,9 +45,9 @@ export interface TargetVhost {
  * another RabbitMQ version. They are needed because a queue ignores a whole policy if its type does not support one of
  * the keys, and gets the next matching policy instead.
  *
- * It first makes adapted copies of the old policies, with the same patterns, unless they would affect an existing
- * queue. Queues whose settings would still change then get a policy that matches their exact names. `compareSettings`
- * reports the settings that no policy can preserve.
+ * It first makes adapted copies of the old policies, with the same patterns. Queues whose settings would still change
+ * then get a policy that matches their exact names. Neither kind is added if it would apply to one of
+ * `target.existingQueues`. `compareSettings` reports the settings that no policy can preserve.
  */
 export function derivePreservingPolicies(transitions: readonly QueueTransition[], target: TargetVhost): NamedPolicy[] {
   let {rules} = target

@@ -19,8 +19,9 @@ export interface QueueState {
 
 /**
  * The settings in effect for a queue, whether from an argument, a policy, an operator policy or a default. The keys are
- * those of policies, such as `max-length`, plus `replication` for a replicated queue. `invisibleSettings` are absent,
- * as are settings that depend on a missing one, such as `overflow` without a length limit.
+ * policy keys and argument names without `x-`, such as `max-length`, plus `replication` for a replicated queue.
+ * `invisibleSettings` are absent, as are settings that depend on a missing one, such as `overflow` without a length
+ * limit.
  */
 export type EffectiveSettings = JsonObject
 
@@ -69,7 +70,11 @@ export function resolveQueueSettings(
   })
 }
 
-/** Lists the policies that may be in effect for a queue. There are several if policies of equal priority match it. */
+/**
+ * Lists the policies that may be in effect for a queue. There can be several if policies of equal priority match it, or
+ * if a pattern cannot be evaluated. If `rules` has the policy that the broker reports, only the operator policy can
+ * vary.
+ */
 export function listPossiblePolicies({queue, rules}: QueueState): EffectivePolicy[] {
   const candidates = resolvePossiblePolicies({queue: queue.name, type: queue.type}, rules)
   const policy = rules.policies.find(({name}) => name === queue.policy)
