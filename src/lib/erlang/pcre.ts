@@ -39,7 +39,7 @@ function translate(match: string, ...replaceArgs: unknown[]): string {
   const {quoted, escaped, start, bracket, members, group, comment, unclosed} = groups
   if (quoted !== undefined) return quoted.replaceAll(/\W/g, String.raw`\$&`)
   if (escaped !== undefined)
-    return anchors[escaped] ?? (escaped in characterClasses ? `[${characterClasses[escaped]}]` : validateEscape(match))
+    return escapes[escaped] ?? (escaped in characterClasses ? `[${characterClasses[escaped]}]` : validateEscape(match))
   if (members !== undefined) {
     const classContent = members.replaceAll(
       /\[:(\^?\w+):\]|\\(.)/gs,
@@ -53,7 +53,22 @@ function translate(match: string, ...replaceArgs: unknown[]): string {
   throw new UnsupportedPattern(match)
 }
 
-const anchors: Partial<Record<string, string>> = {A: '^', Z: '$', z: '$', S: String.raw`[^\t-\r ]`}
+// Erlang classifies bytes as Latin-1 characters (seen on OTP 26 and 27), whereas JavaScript knows only ASCII letters.
+const lowerCase = String.raw`\xaa\xb5\xba\xdf-\xf6\xf8-\xffa-z`
+const upperCase = String.raw`A-Z\xc0-\xd6\xd8-\xde`
+const word = `${upperCase}_${lowerCase}0-9`
+const wordBoundary = `(?<=[${word}])(?![${word}])|(?<![${word}])(?=[${word}])`
+
+/** The translations of escape sequences outside a character class, by escape letter. */
+const escapes: Partial<Record<string, string>> = {
+  A: '^',
+  Z: '$',
+  z: '$',
+  S: String.raw`[^\t-\r ]`,
+  W: `[^${word}]`,
+  b: `(?:${wordBoundary})`,
+  B: `(?!${wordBoundary})`,
+}
 
 const spaces = String.raw`\t-\r `
 
@@ -63,12 +78,14 @@ const characterClasses: Partial<Record<string, string>> = {
   h: String.raw`\t \xa0`,
   space: spaces,
   blank: String.raw`\t `,
-  alpha: 'A-Za-z',
-  alnum: 'A-Za-z0-9',
+  alpha: `${upperCase}${lowerCase}`,
+  alnum: `${upperCase}${lowerCase}0-9`,
   digit: '0-9',
-  lower: 'a-z',
-  upper: 'A-Z',
-  word: String.raw`\w`,
+  lower: lowerCase,
+  upper: upperCase,
+  word,
+  // With an escape at each end, an adjacent hyphen stays a literal.
+  w: String.raw`\d${word}\d`,
   xdigit: 'A-Fa-f0-9',
 }
 
@@ -77,6 +94,6 @@ const characterClasses: Partial<Record<string, string>> = {
  * for any other, such as `\K` or `\1`.
  */
 function validateEscape(text: string): string {
-  if (/^\\(?:[\W_bBdDfnrtwW]|x.+)$/s.test(text)) return text
+  if (/^\\(?:[\W_bBdDfnrt]|x.+)$/s.test(text)) return text
   throw new UnsupportedPattern(text)
 }

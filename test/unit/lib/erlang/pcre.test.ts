@@ -13,6 +13,10 @@ describe('an Erlang regular expression', () => {
     ['(?P<x>a)(?<y>b)', 'ab', 'a'],
     ['a(?#not a group)b', 'ab', 'a'],
     ['a{', 'a{', 'a'],
+    ['^\\w', '\xc3', '\xa9'],
+    ['^\\W', '\xa9', '\xc3'],
+    ['a\\b', 'a\xa9', 'a\xc3'],
+    ['^[\\w-.]+$', 'a-b.c', 'a/b'],
     ['^a\\Wb', 'a.b', 'a_b'],
   ] as const) {
     it(`is read as Erlang reads it: ${pattern}`, () => {
