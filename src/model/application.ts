@@ -17,7 +17,7 @@ export function formatApplication({name, product, user, host, connections}: Clie
   const [firstConnection = ''] = connections
   // A connection inside the broker has no address.
   const address = host === '' ? '' : (firstConnection.split(' -> ')[0] ?? host)
-  const location = connections.length === 1 ? address : `${host}, ${connections.length} connections`
-  const [title, ...details] = [name, product, user && `user ${user}`, location].filter((text) => text !== '')
+  const location = connections.length === 1 ? [address] : [host, `${connections.length} connections`]
+  const [title, ...details] = [name, product, user && `user ${user}`, ...location].filter((text) => text !== '')
   return details.length > 0 ? `${title} (${details.join(', ')})` : (title ?? firstConnection)
 }
