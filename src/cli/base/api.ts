@@ -23,7 +23,8 @@ export type ApiFlags<T extends typeof Command> = CommandFlags<T> & {vhost: strin
 
 /**
  * A command that uses the management API. If the API is unreachable or lacks a feature, and --via is set, the command
- * runs RabbitMQ's own CLI tool, such as rabbitmqctl, on a broker node instead.
+ * can fall back to RabbitMQ's own CLI tool, such as rabbitmqctl, on a broker node. Commands that exist only in rmqctl
+ * have no such fallback.
  */
 export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T> {
   static override singleClusterReason: string | undefined = undefined
@@ -36,7 +37,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static actsOnNode = false
   /** Whether the command always acts on all virtual hosts. If so, --vhost is rejected with a usage error. */
   static isForAllVhosts = false
-  /** The default of --timeout in seconds, for commands that time out by default in rabbitmqctl. */
+  /** The default of --timeout in seconds. The environment and the profile take precedence over it. */
   static defaultTimeout?: number
   /** The connection limits of a command that needs longer timeouts or more sockets than the defaults. */
   static limits: Partial<ConnectionLimits> = {}

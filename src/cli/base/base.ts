@@ -46,9 +46,15 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static section = 'Other'
   /** The pages of RabbitMQ's documentation that the help links to, as paths below rabbitmq.com/docs. */
   static guides: string[] = []
-  /** How the command falls short of rabbitmqctl's. The help prints it after "HTTP API limitations:", and adds a full stop. */
+  /**
+   * How the management API limits the command. The help prints this text after "HTTP API limitations:", and adds a full
+   * stop.
+   */
   static limitation?: string
-  /** The user tag or permission that the command needs, such as `the administrator tag`. The help prints it after "Requires". */
+  /**
+   * The user tag or permission that the command needs, such as `the administrator tag`. The help prints it after
+   * "Requires". The special value `no broker` marks a command that does not contact a broker.
+   */
   static access?: string
   /** The meanings of exit codes that are particular to this command, for its help. */
   static exits: Partial<Record<ExitName, string>> = {}
@@ -153,7 +159,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     for (const source of argValues.filter(isJsonFile)) source.text = await readJsonFile(this.io, source.path)
   }
 
-  /** The steps of every command: validate, prepare, banner, preflight, and then work or, with --dry-run, preview. */
+  /** Runs the command's steps: validate, prepare, banner, preflight, and then work or, with --dry-run, preview. */
   async run(): Promise<void> {
     const {printer} = this
     for (const name of Object.keys(ignoredFlags))
@@ -186,7 +192,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /**
-   * Prints the line that announces the operation, such as `Adding vhost "orders" ...`. `ApiCommand` adds the broker's name.
+   * Prints the line that announces the operation, such as `Adding vhost "orders" ...`. On a terminal, `ApiCommand` may
+   * add the broker's name.
    */
   protected announce(banner: string): void {
     this.printer.printBanner(banner)

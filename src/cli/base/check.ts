@@ -26,6 +26,10 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
     await this.printer.printCheck(await this.probe())
   }
 
-  /** Runs the health check, and returns whether it has passed. @throws ToolError if the broker does not respond */
+  /**
+   * Runs the health check, and returns its result.
+   *
+   * @throws ToolError if the broker does not respond
+   */
   protected abstract probe(): Promise<CheckResult>
 }

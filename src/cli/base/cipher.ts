@@ -103,7 +103,7 @@ export abstract class CipherCommand extends BaseCommand<typeof CipherCommand> {
   /**
    * Checks the arguments and flags.
    *
-   * @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations
+   * @throws UsageError if the value to decrypt is missing, or the cipher, hash or number of iterations is unsupported
    */
   protected override validate() {
     const {messages} = this.operation

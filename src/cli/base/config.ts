@@ -40,7 +40,10 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     return readProfiles(this.flags, this.context, mayBeMissing)
   }
 
-  /** Prints objects as rows. Without rows, prints an empty list in machine-readable formats, and no output as a table. */
+  /**
+   * Prints objects as rows. If there are none, the `table` and `aligned` formatters print nothing, and the others print
+   * an empty list.
+   */
   protected async printTable<R extends object>(rows: readonly R[]): Promise<void> {
     if (rows.length > 0) await this.printer.printRows(rows.map((row) => Object.entries(row)))
     else if (this.printer.formatterName !== 'table' && this.printer.formatterName !== 'aligned')

@@ -90,7 +90,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
    */
   static growsWithTopology = false
 
-  /** The default columns on a terminal, if `defaultColumns` include some that the API lacks or that never vary. */
+  /**
+   * The default columns for the `aligned` formatter, which a terminal uses. Set them if `defaultColumns` include some
+   * that the API lacks or that never vary.
+   */
   static interactiveColumns?: string[]
 
   /**
@@ -275,7 +278,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return this.printer.printGroups(groups.map((group) => group.map(toItemRow).map(rowToTerm)))
   }
 
-  /** Prints the objects fetched from several clusters as one list, to the streams of `context`. Each has a `profile` field. */
+  /**
+   * Prints the objects fetched from several clusters as one list, to the streams of `context`. Each object must have a
+   * `profile` field.
+   */
   async printMerged(context: Context, items: readonly R[]): Promise<void> {
     this.context = context
     const names = [...new Set(['profile', ...this.#printedColumns])]

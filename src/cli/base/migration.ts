@@ -138,10 +138,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   /**
-   * Plans the copying of the old cluster's definitions to the new cluster, for the virtual host of --vhost or else for all.
-   * Objects that the new cluster already has are left unchanged, since other applications may use them. There are two
-   * exceptions: a user whose copying was interrupted gets the missing limits, and --queue-type updates existing virtual
-   * hosts.
+   * Plans the copying of the old cluster's definitions to the new cluster, for the virtual host of --vhost or else for
+   * all. Objects that the new cluster already has are left unchanged, since other applications may use them. There are
+   * two exceptions: a user that only lacks settings, such as limits after an interrupted copy, gets those settings, and
+   * --queue-type updates existing virtual hosts.
    *
    * @returns the `Comparison`, and `closingNotes`, which name what is not copied or differs between the clusters
    */

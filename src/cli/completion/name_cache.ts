@@ -126,8 +126,8 @@ async function writeEntry(file: string, entry: CacheEntry): Promise<void> {
 }
 
 /**
- * Whether a timestamp is within a duration of now, in either direction, so that setting the clock back does not extend the
- * life of an entry.
+ * Whether a timestamp is within a duration of now, in either direction. A cache entry dated far in the future, because
+ * the clock was set back, therefore counts as expired.
  */
 const isWithin = (durationMs: number, timestampMs: number) => Math.abs(Date.now() - timestampMs) < durationMs
 

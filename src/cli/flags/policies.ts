@@ -78,8 +78,8 @@ const policyFields = ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'pri
 export const policyColumns = displayAs('exact', fields<ListedPolicy>()(...policyFields))
 
 /**
- * The columns of `list_policies_with_classic_queue_mirroring` and its counterpart for operator policies. Unlike in
- * `list_policies`, `definition` is an Erlang term, not a JSON string.
+ * The columns of a policy in `list_policies_that_match` and in the diagnostics commands for classic queue mirroring.
+ * Unlike in `list_policies`, `definition` is an Erlang term, not a JSON string.
  */
 export const mirroringPolicyColumns = {
   ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),

@@ -70,8 +70,9 @@ export function parseSettings(
 }
 
 /**
- * Returns the final changes to a profile: `parsed`, the settings from `pinKubernetesCluster`, and the secrets that --prompt
- * asks the user for. It validates the resulting profile and prints warnings, for example about a file that does not exist.
+ * Returns the final changes to a profile: `parsed`, the settings from `pinKubernetesCluster`, and the secrets that
+ * --prompt asks the user for. It validates the resulting profile and prints warnings, for example about a file that
+ * does not exist. A dry run prints no warnings, and uses placeholders instead of asking for the secrets.
  *
  * @throws UsageError for a changed value that is malformed, or a profile that would contradict itself
  */
@@ -104,10 +105,11 @@ async function promptForSettings(context: Context, keys: readonly string[], prof
 }
 
 /**
- * Returns the `kube_context` and `kube_cluster` settings that tie a profile to the current Kubernetes cluster, so that
- * a later `kubectl config use-context` or `KUBECONFIG` cannot redirect the profile. A saved `kube_cluster` is replaced
- * only if `kube_context` changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`. If `changes`
- * unsets `kubernetes` or `kube_context`, the result is that of `unpinKubernetesCluster`.
+ * Returns the `kube_context` and `kube_cluster` settings that tie a profile to one Kubernetes cluster, so that a later
+ * `kubectl config use-context` or `KUBECONFIG` cannot redirect the profile. A saved `kube_cluster` is replaced only if
+ * `kube_context` changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`. If `changes` unsets
+ * `kubernetes` or `kube_context`, the result is that of `unpinKubernetesCluster`. If `changes` has neither key, the
+ * result is empty.
  */
 async function pinKubernetesCluster(
   context: Context,

@@ -57,8 +57,8 @@ type PublishFlags = InferredFlags<typeof publishFlags>
 export type InputMessage = Message & {queue?: string | undefined; line?: number; total?: number | undefined}
 
 /**
- * Yields the messages that the command line describes, one at a time, so that an endless pipe is published as it
- * arrives.
+ * Yields the messages that the command line describes, one at a time. With --each-line or --from, a pipe is read line
+ * by line, so it need not end before publishing starts.
  */
 export async function* readInputMessages(
   io: Io,
@@ -120,7 +120,10 @@ async function* readBackup(io: Io, file: string, flags: PublishFlags): AsyncGene
   }
 }
 
-/** A message from a backup file. `omittedHeaders` names the headers that lose values because the API cannot publish those. */
+/**
+ * A message from a backup file. `omittedHeaders` names the headers that were removed, wholly or in part, because they
+ * contain values that the API cannot publish.
+ */
 type BackupRecord = InputMessage & {omittedHeaders: readonly string[]}
 
 async function summarizeRecords(records: AsyncIterable<BackupRecord>) {

@@ -3,7 +3,7 @@ import {UsageError} from '../../lib/errors.js'
 const units = ['', 'k', 'kB', 'kiB', 'M', 'MB', 'MiB', 'G', 'GB', 'GiB']
 const createBadArgumentError = () => new UsageError('Bad argument.', 'dataError')
 
-/** Whether Erlang would parse the text as a number, such as `1`, `0.5` or `1.0e-3`. */
+/** Whether the text is a decimal number with an optional sign and exponent, such as `1`, `0.5` or `1.0e-3`. */
 const isErlangNumber = (text: string) => /^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text)
 
 /** Checks the arguments of `set_disk_free_limit`: `1000`, `2GB` or `mem_relative` with a fraction. @throws UsageError */

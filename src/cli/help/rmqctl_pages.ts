@@ -133,7 +133,8 @@ export async function formatPage(invocation: HelpTopic, name: string, stream: Ou
 }
 
 /**
- * Formats `rmqctl help commands` (the default), `rmqctl help options`, or the page of a command group such as `topology`.
+ * Formats `rmqctl help commands` (the default), `rmqctl help options`, or the page of a command group such as
+ * `topology`. If `invocation` has a topic, such as `queues`, the default page lists that topic's commands.
  */
 function formatNamedPage(invocation: HelpTopic, stream: Output, name = 'commands'): string {
   if (name === 'options') return formatGlobalFlagsPage(stream)

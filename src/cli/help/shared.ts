@@ -14,9 +14,12 @@ export type HelpTopic = Pick<Invocation, 'manifest' | 'tool' | 'topic'>
 
 /** A layout of the help: rmqctl's own, or that of RabbitMQ's CLI tools. */
 export interface HelpPages {
-  /** The page for an invocation without a command, formatted for stderr. */
+  /** The page for an invocation with a missing or unknown command, formatted for stderr. */
   formatOverview(context: Context, invocation: Invocation): Promise<string> | string
-  /** The usage line, the commands of the invoked tool or topic, and where to find more help. */
+  /**
+   * The usage line, the commands of the invoked tool or topic, and where to find more help. rmqctl's main page shows
+   * only a selection of the commands.
+   */
   formatIndex(invocation: HelpTopic, stream: Output): string
   /** Formats the list of commands, without the usage line and the closing advice. */
   formatCommandList(invocation: HelpTopic, stream: Output): string

@@ -101,7 +101,7 @@ export class ListQuery {
     return this.describeUnavailable(names) ?? (hasPids ? 'has no process IDs' : undefined)
   }
 
-  /** Applies --vhost, --match and --where. */
+  /** Returns the items that satisfy `vhostFilter`, --match and --where. */
   filter<R>(items: R[]): R[] {
     const {columns, vhostFilter: vhost, selection} = this
     const inVhost = vhost === undefined ? items : items.filter((item) => readCell(columns.vhost, item) === vhost)
