@@ -6,7 +6,7 @@ import type {Io} from '../../output/io.js'
  * would not help: between them, cmd.exe has already dropped `^` and `"`, and split at spaces. RabbitMQ's CLI tools accept
  * such arguments, so compatibility mode only warns.
  *
- * @throws ToolError (64) that does not quote the argument, which may be a secret
+ * @throws ToolError (64) with the argument's position but not its text, which may be a secret
  */
 export function checkCmdQuotes(io: Io, argv: readonly string[]): void {
   const args = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv

@@ -16,6 +16,8 @@ import {isDryRunByVariable} from './variables.js'
  * checked. The values stay text, which oclif converts later (see `toParserInput`). It also adds --dry-run for
  * RMQCTL_DRY_RUN, because every command line passes through here, including the lines of a batch.
  *
+ * For `await COMMAND`, `options` is left empty, because the flags are parsed later with COMMAND.
+ *
  * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
  */
 export async function parseCommandFlags(

@@ -50,7 +50,10 @@ export const generalFlags = {
   'aliases-file': Flags.string({helpValue: '<file>', summary: 'File with aliases, one `name = command` per line'}),
 }
 
-/** Flags of rabbitmqctl that have no effect over HTTP. Each is accepted with a warning. */
+/**
+ * Flags of rabbitmqctl that have no effect over HTTP. Each is ignored with a warning, unless the command defines its
+ * own flag of that name.
+ */
 export const ignoredFlags = {
   longnames: Flags.boolean({char: 'l', hidden: true}),
   printer: Flags.string({hidden: true}),
@@ -168,7 +171,7 @@ export const integer = Flags.custom<number | bigint>({
   },
 })
 
-/** The --vhost flag. A command that lists it in its `flags` acts on one virtual host. */
+/** The --vhost flag, for the `flags` of a command that can act on one virtual host. */
 export const vhost = {vhost: generalFlags.vhost}
 
 /** The --timeout flag, for the commands whose usage line shows it. Every command accepts it. */
@@ -272,7 +275,7 @@ export function getCompatibleFlagDefinitions(Class: Omit<CommandDefinition, 'arg
 export const getArgDefinitions = (Class: CommandDefinition, options: GivenFlags): ArgInput =>
   selectsObjects(Class, options) ? Object.fromEntries(Object.entries(Class.args).slice(1)) : Class.args
 
-/** Whether a command line names its objects by --match or --where. */
+/** Whether --match or --where replaces the name argument, as in `delete_queue --match ^tmp`. False for a list. */
 export const selectsObjects = ({flags = {}}: CommandDefinition, options: GivenFlags): boolean =>
   Object.keys(selectionFlags).some((name) => isExtensionFlag(flags[name]) && options.has(name))
 

@@ -33,7 +33,7 @@ export interface Invocation {
   readonly command?: LoadedCommand
   /** The positions in `argv` of the arguments that name the command: two for `diagnostics ping`. */
   readonly nameIndexes: readonly number[]
-  /** How many arguments come from an alias and were not typed. */
+  /** How many of the command's positional arguments come from an alias and were not typed. */
   readonly aliasArgCount: number
   /** The arguments of the command, as text. */
   readonly args: readonly string[]
@@ -53,7 +53,7 @@ export const hasCommand = (invocation: Invocation): invocation is CommandInvocat
 export const getCommandArgv = ({argv, nameIndexes}: Invocation): string[] =>
   argv.filter((_, index) => !nameIndexes.includes(index))
 
-/** Which tool was called, and the commands that it has. */
+/** Which tool was called, and the manifest in which to look up its commands. */
 export type Program = Pick<Invocation, 'manifest' | 'tool'>
 
 /** The last value that was given for a flag. */

@@ -4,7 +4,7 @@ import type {CommandClass} from './command_class.js'
 import {describeCommand, type ManifestEntry} from './manifest_entry.js'
 import type {Tool} from './tools.js'
 
-/** The built-in commands of one tool, from `oclif.manifest.json`. */
+/** The built-in commands of every topic, from `oclif.manifest.json`. */
 export interface Manifest {
   readonly config: Config
   /** The commands by id and by alias, such as `diagnostics:list_queues`. */
@@ -63,7 +63,7 @@ function toCommand(loadable: OclifCommand.Loadable, topic: string, name: string)
 export interface Lookup {
   /** The command's topic: `diagnostics` for both `rmqctl diagnostics status` and `rabbitmq-diagnostics status`. */
   topic: string
-  /** The name of the command, also if there is no such command; '' if there are no more arguments. */
+  /** The command name as it was typed, even if no such command exists; '' if the command line has none. */
   name: string
   command?: Command
   /** The positional arguments that follow the command's name. */

@@ -3,7 +3,7 @@ import {isFlag, isSecretName, redactArgv, redactSecrets} from '../../lib/redact.
 import {getFlagDefinitions, globalFlags} from './flags.js'
 import type {Invocation} from './invocation.js'
 
-/** Redacts the name of an unknown command: it may be the password that follows a misspelt flag. */
+/** Redacts the name of an unknown command if it may be a secret, such as the password after a misspelt flag. */
 export const redactCommandName = (name: string, argv: readonly string[]): string =>
   redactArgv(argv)[argv.indexOf(name)] ?? name
 

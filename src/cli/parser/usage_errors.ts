@@ -160,8 +160,11 @@ const isUnreachable = (error: ToolError) =>
   /^(connect|getaddrinfo)$/.test((error.cause as NodeJS.ErrnoException | undefined)?.syscall ?? '')
 
 /**
- * Returns the advice to try a saved profile after a failed connection; `undefined` if a flag such as --url or --profile has
- * chosen the broker. The advice names the profiles only if stderr is a terminal.
+ * Returns the advice to try a saved profile after a failed connection. It names the profiles only if stderr is a
+ * terminal.
+ *
+ * @returns `undefined` if a flag such as --url or --profile has chosen the broker, or if there is no profile other than
+ *   the default one
  */
 async function describeProfiles(context: Context, options: Options): Promise<string | undefined> {
   const isChosen = [...options.keys()].some((name) => name === 'profile' || isAddressKey(name))

@@ -25,8 +25,8 @@ export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
 }
 
 /**
- * Whether RMQCTL_DRY_RUN adds --dry-run to a command. Read-only commands still run, except those with `writesFile`: a
- * skipped health check would look like success, and a skipped list like an empty one.
+ * Whether RMQCTL_DRY_RUN adds --dry-run to a command. Read-only commands still run, because a skipped health check
+ * would look like success, and a skipped list like an empty one. A command with `writesFile` counts as a write.
  *
  * @throws ConfigError (78) if RMQCTL_DRY_RUN has an invalid value
  */

@@ -143,7 +143,7 @@ export class PlanRunner {
   /**
    * Prints the plan for --dry-run, and changes nothing.
    *
-   * @throws the errors that `apply` would throw before making its first change
+   * @throws ToolError if `apply` would refuse the plan, for example because a flag or a permission is missing
    */
   async preview(): Promise<void> {
     const reviewed = await this.#readReviewedPlan()
@@ -287,8 +287,8 @@ export class PlanRunner {
    * Finishes the replacements of queues and exchanges that an interrupted command has left half done (`plan.recoveries`). It
    * then computes a new plan, because `initial` was computed while messages and bindings were still in temporary queues.
    *
-   * @throws ToolError (3) if a replacement cannot be finished, or if the new plan needs a missing flag such as
-   *   --allow-data-loss
+   * @throws ToolError if a replacement cannot be finished, or if the new plan needs a missing flag such as
+   *   --allow-data-loss. The command exits with 3 if it has already made changes.
    */
   async #recover({plan: initial}: Comparison): Promise<Comparison> {
     const {client, io} = this.#command
@@ -350,7 +350,7 @@ export class PlanRunner {
    * Prints and refuses a plan if it has a change that rmqctl cannot make, needs a missing flag such as --allow-data-loss, or
    * would resume an interrupted replacement whose record on the broker must first be confirmed with --trust-journal.
    *
-   * @throws ToolError (2)
+   * @throws ToolError (2), or the error of `preflightPlan` (69, 77) if the refused plan also fails that check
    */
   async #assertAllowed(comparison: Comparison): Promise<void> {
     const refusal = this.#findRefusal(comparison)

@@ -83,7 +83,7 @@ function stripUriPath(io: Io, uri: string): string {
 
 /**
  * Resolves the connection from rmqctl's variables and profiles, overridden by the credentials and TLS flags given to
- * rabbitmqadmin. Returns `undefined` if neither RMQCTL_URL nor a profile supplies a URL.
+ * rabbitmqadmin. Returns `undefined` if no variable or profile sets `url`, `kubernetes` or `ssh`.
  */
 async function resolveRmqctlSettings(
   {url: _, username: __, password: ___, ...tls}: ConnectionFlags,

@@ -11,8 +11,8 @@ export interface CommandSettings {
   /** The virtual host that a flag or a setting specifies. If it is `undefined`, lists cover all virtual hosts. */
   vhost: string | undefined
   /**
-   * The virtual host in which commands such as `declare` and `delete` act without --vhost: the setting `declare_vhost`, or
-   * `/`.
+   * The virtual host in which commands such as `declare` and `delete` act if `vhost` is `undefined`: the setting
+   * `declare_vhost`, or `/`.
    */
   declareVhost: string
   sort: string | undefined
