@@ -21,8 +21,8 @@ export function isRepeatable({id, Class}: LoadedCommand): boolean {
 }
 
 /**
- * Repeats a command until it succeeds, for `rmqctl await`. All attempts share `scope.parent`, the connection of `await`
- * itself.
+ * Repeats a command until it succeeds, for `rmqctl await`. A health check must keep passing for its `stableSeconds`.
+ * All attempts share `scope.parent`, the connection of `await` itself.
  *
  * @param seconds the timeout
  * @param onRetry receives the reason for each retry

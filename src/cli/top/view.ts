@@ -118,8 +118,8 @@ function formatMetrics(title: string, {columns}: Viewport, metrics: readonly [nu
 }
 
 /**
- * Returns the increases of a counter between consecutive samples. An increase from 0 is ignored, because the broker also
- * reports 0 for samples that it no longer retains.
+ * Returns the increases of a counter between consecutive samples. An increase from 0 is returned as 0, because the
+ * broker also reports 0 for samples that it no longer retains.
  */
 const toDeltas = (samples: readonly number[]): number[] =>
   samples.slice(1).map((sample, index) => Math.max(0, sample - (samples[index] || sample)))

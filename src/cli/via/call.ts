@@ -78,6 +78,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
 
 /**
  * For `--via local` without --node: checks that the CLI tool's default node is the broker at rmqctl's management URL.
+ * The check is skipped with --dry-run, or if no URL is configured and the command has not tried the API.
  *
  * @throws NodeNameRequired if the default node may belong to another broker on this machine
  */
@@ -175,6 +176,7 @@ interface CommandLineOptions {
   /**
    * Whether rmqctl was called through a symlink such as `rabbitmqctl`, and forwards the call to the real tool on this
    * machine. Secrets may then be passed as arguments, since the original call already shows them in the process list.
+   * False if an argument was read from `@FILE`.
    */
   isScriptsOwnCall: boolean
 }

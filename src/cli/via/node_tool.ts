@@ -43,7 +43,8 @@ export class NodeTool {
 
   /**
    * Whether the user has configured how to reach the node's CLI tool, with --via, RMQCTL_VIA or a profile's `via`. If
-   * not, `prefer` does nothing. --kubernetes alone does not count, since many users may not run `kubectl exec`.
+   * not, `prefer` does nothing. --kubernetes alone does not count, since many users lack the permission to run
+   * `kubectl exec`.
    */
   get #hasVia(): boolean {
     return this.fallbackFor?.settings.via !== undefined
@@ -92,8 +93,8 @@ export class NodeTool {
   }
 
   /**
-   * Hands the command to the node's CLI tool, if `via` is set and the tool can run it. Otherwise does nothing, and the
-   * command continues over HTTP.
+   * Hands the command to the node's CLI tool if `via` is set, the tool can run the command, and rmqctl has not yet sent
+   * a write. Otherwise the command continues over HTTP.
    *
    * @param limitation what the management API lacks, such as `cannot force a deletion`
    * @throws MissingFromApi to hand the command over. The error is passed to `takeOverAfter`, which runs the tool.
@@ -105,7 +106,8 @@ export class NodeTool {
   }
 
   /**
-   * Hands the command to the node's CLI tool if `via` is set and the tool can run it. Otherwise it prints a warning.
+   * Hands the command to the node's CLI tool as `prefer` does. Prints a warning if the command continues over HTTP
+   * instead.
    *
    * @param limitation completes "the management API …", such as `has no process IDs`
    * @param outcome the end of the warning, such as `; printed empty`

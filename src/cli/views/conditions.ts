@@ -22,7 +22,7 @@ export interface Condition {
   findViolation(value: Term): string | undefined
 }
 
-/** Matches a column, an operator and a value, with spaces on both sides of the operator or on neither. */
+/** Matches a column, an operator and a value. It also captures any whitespace before and after the operator. */
 const conditionPattern = /^([\w.-]+)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
 
 const emptyValuePattern = '^$'
@@ -84,7 +84,11 @@ function createPatternCondition(column: string, pattern: string): Condition {
   }
 }
 
-/** Compiles a pattern of the command line. Without one, every text matches. @throws UsageError if it is invalid */
+/**
+ * Compiles a regular expression from a flag such as --match. The default pattern matches every text.
+ *
+ * @throws UsageError if the pattern is invalid
+ */
 export function compilePattern(pattern = '.*'): (text: string) => boolean {
   try {
     return compileBytePattern(pattern)

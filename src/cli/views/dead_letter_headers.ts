@@ -1,7 +1,8 @@
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 
 /**
- * An entry of the `x-death` header, a list of the times that a message was dead-lettered, newest first.
+ * An entry of the `x-death` header. It records how often a message was dead-lettered from one queue for one reason. The
+ * header lists the newest entry first.
  *
  * @see https://www.rabbitmq.com/docs/dlx#effects
  */

@@ -10,7 +10,7 @@ export const pluginDelayLimitation = 'takes a few seconds to show that a plugin 
 
 export type PluginDetailLevel = 'minimal' | 'normal' | 'verbose'
 
-/** Formats plugins as human-readable lines, with a legend unless the output is quiet. */
+/** Formats plugins as human-readable lines, with a legend unless the output is quiet or `detail` is `minimal`. */
 export function formatPlugins(plugins: Plugin[], detail: PluginDetailLevel, node: string, isQuiet: boolean): string[] {
   if (detail === 'minimal') return plugins.map(({name}) => name)
   const legend = [

@@ -27,8 +27,8 @@ export function convertBytes(bytes: number, unit: string): number | Float {
 }
 
 /**
- * Formats a size in the unit of --unit, spelt as the user wrote it. The API returns a string instead of a number when the
- * size is unknown.
+ * Formats a size in the unit of --unit, spelt as the user wrote it. Returns `(not available)` if the size is absent or
+ * a string, which is how the API reports an unknown size.
  */
 export const formatBytes = (bytes: number | string | undefined, unit: string) =>
   typeof bytes === 'number' ? `${formatNumberTerm(convertBytes(bytes, unit))} ${unit}` : '(not available)'

@@ -26,7 +26,10 @@ export interface Channel {
   connection_details?: {name: string}
   /** The client-provided name of the connection. Added by `connections.withClientNames`. */
   user_provided_name?: string
-  /** Whether another node has a connection of the same name. Added by `connections.listWithSharedNames`. */
+  /**
+   * Whether another node has a connection with the same name as this channel's connection. Added by
+   * `connections.listWithSharedNames`.
+   */
   isShared?: boolean
 }
 

@@ -114,7 +114,11 @@ export async function readBatch(io: Io, file: string): Promise<string> {
   }
 }
 
-/** Checks all commands of a batch. @throws ToolError (64) that names each invalid line */
+/**
+ * Parses and validates the text of a batch, and returns one job for each command.
+ *
+ * @throws ToolError (64) if any line is invalid. The message lists up to 20 invalid lines.
+ */
 export async function prepareJobs(text: string, batch: BatchContext): Promise<BatchJob[]> {
   const {lines, invalid} = splitBatch(text)
   const jobs: BatchJob[] = []

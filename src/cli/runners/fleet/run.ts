@@ -110,8 +110,9 @@ class ClusterRun {
 /**
  * Runs a command line on several clusters, each with its own URL and credentials.
  *
- * @throws UsageError for a command or flag that needs a single cluster; ToolError (2) for a change without --yes, (3)
- *   if only some have failed
+ * @throws UsageError for a command or flag that needs a single cluster
+ * @throws ToolError (2) for a change without --yes
+ * @throws the error from `summarize` unless the command succeeds on every cluster
  */
 export async function runFleet({invocation, context}: Scope): Promise<void> {
   const {io, env} = context
@@ -207,10 +208,10 @@ function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
 }
 
 /**
- * Finds the profiles that patterns match, in the order of the config file. A leading `!` excludes profiles; alone, it
- * selects all others.
+ * Finds the profiles that patterns match, in the order of the config file. A pattern that starts with `!` excludes
+ * profiles. If every pattern is an exclusion, all other profiles are selected.
  *
- * @throws ConfigError (78) if there is none, or if one of the patterns matches none
+ * @throws ConfigError (78) if no profile is selected, or if any pattern matches no profile
  */
 async function matchProfiles(requested: readonly string[], context: Context, config?: string): Promise<string[]> {
   const profiles = await readProfiles({config}, context)

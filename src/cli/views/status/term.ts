@@ -7,7 +7,10 @@ import {toMemoryMap, toMemoryProplist} from '../memory.js'
 import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from '../report_terms.js'
 import type {StatusValues} from './values.js'
 
-/** Converts the status of a node for JSON and YAML, with the keys that rabbitmqctl prints in 3.10.8 and later versions. */
+/**
+ * Converts the status of a node for JSON and YAML, with rabbitmqctl's key names. Except for `tags`, the top-level keys
+ * are the same for every broker version.
+ */
 export function toStatusObject(values: StatusValues): Term {
   const {os_pid, config_files = null, log_files = null, db_dir, run_queue, net_ticktime, proc_total} = values.node
   const {proc_used, mem_limit, mem_calculation_strategy, disk_free, disk_free_limit, memory} = values.node

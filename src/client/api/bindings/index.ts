@@ -105,8 +105,6 @@ const toBindingPath = ({vhost, source, destination_type: type, destination}: Sou
 /**
  * Lists the explicit bindings of a queue (`GET /api/queues/{vhost}/{name}/bindings`), or of an exchange in both
  * directions (`GET /api/exchanges/{vhost}/{name}/bindings/source` and `…/destination`).
- *
- * @throws HttpError (404) if the queue or exchange does not exist
  */
 export async function listAttached(
   client: HttpClient,
@@ -123,7 +121,7 @@ export async function listAttached(
 }
 
 /**
- * Lists the bindings between a source and a destination, which must both exist:
+ * Lists the bindings between a source and a destination:
  * `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`.
  */
 export const listBetween = (client: HttpClient, binding: SourceAndDestination) =>

@@ -8,7 +8,8 @@ import {listWithUnknownBindings} from '../queues/unavailable.js'
 import * as bindings from './index.js'
 
 /**
- * Fetches the exchanges and bindings of a virtual host: `GET /api/exchanges/{vhost}` and `GET /api/bindings/{vhost}`.
+ * Fetches the exchanges and explicit bindings of a virtual host: `GET /api/exchanges/{vhost}` and
+ * `GET /api/bindings/{vhost}`.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */

@@ -133,8 +133,8 @@ const hasStatisticsFields = (fields: string[]) => selectFields('connections', fi
 
 /**
  * Lists the open connections. The API omits details of a new connection, such as its protocol, until its first
- * statistics arrive, so this waits about five seconds for them. It does not wait if only the protocol is needed and the
- * port implies it, as 1883 implies MQTT. It then sets `inferredProtocol` instead.
+ * statistics arrive, so this waits up to about five seconds for them. It does not wait if only the protocol is needed
+ * and the port implies it, as 1883 implies MQTT. It then sets `inferredProtocol` instead.
  */
 async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
   const {fields, vhost, protocol, needsStatistics, needsState} = request
@@ -198,7 +198,7 @@ const fetchConnections = (client: HttpClient, request: ConnectionRequest) =>
  * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`, and the requests of `listTracked`.
  * Stream, MQTT and direct connections are omitted.
  *
- * @param fields the response fields to request, including `vhost` if one is given
+ * @param fields the response fields to request. They must include `vhost` if the list is limited to one virtual host.
  * @param vhost defaults to all virtual hosts
  * @throws StatisticsDisabled (69) if one of the fields needs statistics, and they are disabled
  */
@@ -271,8 +271,8 @@ export async function withClientNames<T extends {user_provided_name?: string}>(
 }
 
 /**
- * Returns the names of the connections with a client address, such as `10.0.0.5:50123`, or a client-provided name:
- * `GET /api/connections`.
+ * Returns the names of the connections whose client address (such as `10.0.0.5:50123`) or client-provided name equals
+ * `addressOrName`: `GET /api/connections`.
  */
 export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
   const fields = ['name', 'user_provided_name']
