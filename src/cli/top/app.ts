@@ -19,6 +19,7 @@ export class TopApp implements ScreenListener {
   #refreshStatus: Omit<RefreshStatus, 'seconds'> = {}
   #timer: NodeJS.Timeout | undefined
   #isFetching = false
+  #isClosed = false
   /** Whether the user has changed the view, such as its sort order, during the current refresh, so that another is needed. */
   #isStale = false
   #quit = () => {}
@@ -46,6 +47,7 @@ export class TopApp implements ScreenListener {
       this.#scheduleRefresh()
       await finished
     } finally {
+      this.#isClosed = true
       clearTimeout(this.#timer)
       this.#session.close()
     }
@@ -103,6 +105,7 @@ export class TopApp implements ScreenListener {
       this.#refreshStatus = {outage: {reason: (error as Error).message, since}}
     }
     this.#isFetching = false
+    if (this.#isClosed) return
     this.redraw()
     if (this.#isStale) await this.#refresh()
     else this.#scheduleRefresh()

@@ -21,7 +21,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const [nodes, {items, total}, connections, vhostList] = await Promise.all([
     listUsage(client).then((usage) => withAlarms(client, usage)),
     listFirstPage(client, selection, !totals.disable_stats),
-    view === 'connections' ? listBusiest(client, rows, vhost) : undefined,
+    view === 'connections' ? listBusiest(client, selection.count, vhost) : undefined,
     view === 'vhosts' ? vhosts.listNames(client) : [],
   ])
   const downQueues = nodes.every(({running}) => running) ? [] : await listDownQueues(client, selection)

@@ -1,4 +1,6 @@
-import {describe, expect, it} from 'vitest'
+import {PassThrough} from 'node:stream'
+import {describe, expect, it, vi} from 'vitest'
+import {TopApp} from '../../../src/cli/top/app.js'
 import {getRefreshInterval, subtractLatency} from '../../../src/cli/top/monitor.js'
 import {
   applyKey,
@@ -12,6 +14,8 @@ import {formatCount, formatPerSecond, formatSize} from '../../../src/lib/numbers
 import {Frame} from '../../../src/output/screen/frame.js'
 import {renderLine} from '../../../src/output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../../src/output/screen/sparkline.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {createTestContext} from '../../helpers/context.js'
 
 const esc = '\u001b'
 
@@ -261,4 +265,17 @@ describe('the screen of top', () => {
     const outage = {reason: 'http://mq refused the connection', since: new Date(2026, 0, 1, 18, 4, 5)}
     expect(text(pressAll(), 120, false, {outage}).join('\n')).toContain('no response since 18:04:05: http://mq refused')
   })
+})
+
+it('top stops polling if the user quits during a refresh', async () => {
+  useFakeClock()
+  const input = new PassThrough() as unknown as typeof process.stdin
+  const output = new PassThrough() as unknown as typeof process.stdout
+  const fetchSnapshot = vi.fn(async (): Promise<TopSnapshot> => running.then(() => snapshot))
+  const app = new TopApp(snapshot, createViewState(), {context: createTestContext(), input, output, fetchSnapshot})
+  const running = app.run()
+  app.onKey('r')
+  app.onKey('q')
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(fetchSnapshot).toHaveBeenCalledTimes(1)
 })
