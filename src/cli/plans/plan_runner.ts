@@ -125,6 +125,7 @@ function assertNewUndoFile(file: string): void {
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
+  readonly #printedNotes = new Set<string>()
   readonly #outcomes = new Outcomes()
   readonly #progress = new PlanProgress()
   readonly #command: ConnectedCommand
@@ -172,17 +173,19 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan without applying it, and prints its notes to stderr. Notes from the previous call are not
+   * Computes the plan without applying it, and prints its notes to stderr. Notes from earlier calls are not
    * repeated.
    */
   async plan(options: AnalysisOptions = {}): Promise<Comparison> {
-    const printedNotes = new Set(this.#comparison?.notes)
     this.#comparison = await this.#steps.compare(options)
-    for (const note of this.#comparison.notes) if (!printedNotes.has(note)) this.#command.io.warn(`Note: ${note}.`)
-    const {risks} = this.#comparison.plan
-    for (const name of this.#steps.getFlags()['allow-data-loss-for'] ?? [])
-      if (!risks.some((risk) => hasName(risk, name)))
-        this.#command.io.warn(`Note: --allow-data-loss-for '${name}' matches no name under "Risk of message loss".`)
+    const {notes, plan} = this.#comparison
+    const unmatchedNotes = (this.#steps.getFlags()['allow-data-loss-for'] ?? [])
+      .filter((name) => !plan.risks.some((risk) => hasName(risk, name)))
+      .map((name) => `--allow-data-loss-for '${name}' matches no name under "Risk of message loss"`)
+    for (const note of [...notes, ...unmatchedNotes]) {
+      if (!this.#printedNotes.has(note)) this.#command.io.warn(`Note: ${note}.`)
+      this.#printedNotes.add(note)
+    }
     return this.#comparison
   }
 

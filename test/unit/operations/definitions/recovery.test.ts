@@ -153,6 +153,11 @@ describe('a recovery', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it('does not make apply repeat a note when it plans again', async () => {
+    const {stderr} = await run('apply', toFile(conversion), '--replace', '--allow-data-loss-for', 'typo')
+    expect(stderr.match(/matches no name/g)).toHaveLength(1)
+  })
+
   it('is not rolled back by a user who cannot update the journal', async () => {
     broker.responses.set('/whoami', {name: 'guest', tags: ['management']})
     expect((await run('apply', '--abort')).stderr).toContain('needs the policymaker tag to abort')
