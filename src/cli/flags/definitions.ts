@@ -1,5 +1,3 @@
-import {ItemFilter} from '../../operations/definitions/plan/item_filter.js'
-
 /** Arguments and flags that the commands for definitions files share. */
 
 import * as Args from '@oclif/core/args'
@@ -9,6 +7,7 @@ import type {ConnectionFlags} from '../../config/layers.js'
 import {listOwnCredentials} from '../../config/own_credentials.js'
 import type {Settings} from '../../config/resolve.js'
 import type {AccessOptions} from '../../operations/definitions/load/access.js'
+import {ItemFilter} from '../../operations/definitions/plan/item_filter.js'
 import type {Context} from '../../output/context.js'
 import {repeatable} from '../parser/flags.js'
 
