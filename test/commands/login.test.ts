@@ -1,8 +1,8 @@
-import {chmodSync, statSync, writeFileSync} from 'node:fs'
+import {chmodSync, rmSync, statSync, writeFileSync} from 'node:fs'
 
 import nock from 'nock'
-import {describe, expect, it} from 'vitest'
-
+import {describe, expect, it, onTestFinished} from 'vitest'
+import {CertificateAuthority} from '../helpers/certificates.js'
 import {
   acceptToken,
   issuer,
@@ -110,6 +110,15 @@ describe('login', () => {
       .get('/js/oidc-oauth/bootstrap.js')
       .reply(200, `set_oauth_settings(${JSON.stringify(settings)})`)
     expect(await run('login')).toMatchObject({exitCode: 78, stderr: expect.stringContaining(suggestion)})
+  })
+
+  it('suggests a profile with the client certificate of the command line', async () => {
+    const {directory, cert, key} = new CertificateAuthority()
+    onTestFinished(() => rmSync(directory, {recursive: true}))
+    const settings = {oauth_enabled: true, oauth_provider_url: 'https://idp.example'}
+    nock('https://mq').get('/api/auth').reply(200, settings, {vary: 'origin'})
+    const {stderr} = await runAs('rmqctl', {}, 'login', '--url', 'https://mq', '--cert', cert, '--key', key)
+    expect(stderr).toMatch(/config add NAME url=\S+ '?cert=.*ca\.pem'? '?key=.*ca\.key/)
   })
 
   it.each([{username: 'alice', password: 's3cret'}, {token: 's3cret'}, {url: 'http://alice:s3cret@localhost:15672'}])(

@@ -65,12 +65,12 @@ export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise
  * same broker.
  */
 const listRouteSettings = (layers: readonly SettingsLayer[]): string[] =>
-  (['kubernetes', 'kube_context', 'kube_service', 'ssh', 'proxy', 'cacert', 'tls_server_name'] as const).flatMap(
-    (key) => {
-      const value = findSetting(layers, key)?.value
-      return value === undefined ? [] : `${key}=${key === 'proxy' ? stripUserinfo(value) : value}`
-    },
-  )
+  (
+    ['kubernetes', 'kube_context', 'kube_service', 'ssh', 'proxy', 'cacert', 'cert', 'key', 'tls_server_name'] as const
+  ).flatMap((key) => {
+    const value = findSetting(layers, key)?.value
+    return value === undefined ? [] : `${key}=${key === 'proxy' ? stripUserinfo(value) : value}`
+  })
 
 /**
  * Returns the arguments for a suggested `config edit` that switches a profile to single sign-on, such as `--unset username`.
