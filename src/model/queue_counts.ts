@@ -19,8 +19,8 @@ type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number] | ty
 const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority', 'nodedown', 'unresponsive']
 
 /**
- * Whether a queue is running. A quorum queue that has lost quorum may still report `running` and its last count
- * (3.10.8, 4.0.5).
+ * Whether a queue is running. False for a quorum queue whose `members` and `online` show that it has lost quorum, even
+ * though the API may still report the state `running` and its last message count (3.10.8, 4.0.5).
  */
 export const isAvailable = (queue: Availability): boolean =>
   !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)

@@ -122,10 +122,10 @@ export class QueueGroup {
 
   /**
    * Runs a step for each of the given queues that has not failed, with limited concurrency. If the step throws a
-   * ToolError for a queue, the error is recorded in `failures`.
+   * ToolError other than `LeaseLostError`, the error is recorded for that queue in `failures`.
    *
+   * @throws LeaseLostError (3) if another rmqctl command has taken over
    * @throws ToolError if the broker is unreachable after a failed step, so that the remaining steps need not time out
-   *   too
    */
   async forEach(replacements: readonly QueueReplacement[], step: Step): Promise<void> {
     const members = replacements.filter((replacement) => !this.failures.has(replacement))
