@@ -13,8 +13,7 @@ import type {Exchange} from '../../model/topology.js'
 import type {ResourceRef} from '../state/counts.js'
 import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './errors.js'
-import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
-import type {AbortOutcome} from './queues/rollback.js'
+import {type AbortOutcome, type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
 
 type ItemCheck = (item: ReplacementItem) => Promise<void>
 

@@ -54,3 +54,9 @@ export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
  */
 export const temporaryObjectName = ({kind, name}: Pick<ReplacementItem, 'kind' | 'name'>): string =>
   `rmqctl-${kind}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`
+
+/**
+ * The result of aborting one replacement. It is `changed` if a queue had vanished (see `wasDeletedByOthers`), or
+ * the queue or exchange matches neither its old nor its new definition.
+ */
+export type AbortOutcome = 'rolled back' | 'replaced' | 'changed'

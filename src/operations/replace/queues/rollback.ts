@@ -2,7 +2,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {assertRequirements} from '../../preflight.js'
 import {fetchFreshDepth} from '../../state/counts.js'
 import {moveBindings} from '../bindings.js'
-import type {ReplacementItem} from '../item.js'
+import type {AbortOutcome, ReplacementItem} from '../item.js'
 import type {ReplacementRun} from '../run.js'
 import {finishPendingMoves} from '../shovels.js'
 import {isReplaced, matchesDefinition} from './definition.js'
@@ -64,12 +64,6 @@ export async function rollBackQueues(
     await group.runPhase(phase)
   return group.failures
 }
-
-/**
- * The result of aborting one replacement. It is `changed` if the queue had vanished (see `wasDeletedByOthers`), or
- * matches neither its old nor its new definition.
- */
-export type AbortOutcome = 'rolled back' | 'replaced' | 'changed'
 
 /**
  * Rolls back the queues of an interrupted replacement; see `rollBackQueues`.
