@@ -16,7 +16,7 @@ import {
   toDeliveryLimitPlan,
   toRiskyPlan,
 } from './move/delivery_limit.js'
-import {withRouteCleanup} from './move/route.js'
+import {withRouteCleanup} from './move/errors.js'
 
 // A peek fetches messages and requeues them. A quorum queue drops those that are at its delivery limit. RabbitMQ 4.3
 // does not count requeues, but still drops them if the request is aborted, or fetches more than about 30 messages.

@@ -87,7 +87,7 @@ describe('the rabbitmqctl clone', () => {
     // check_port_connectivity and resolve_hostname
     /^operations\/diagnostics\/connectivity\/(check_results|network)\.ts/,
     // rabbitmqadmin get
-    /^operations\/messages\/(peek|lasting_exchange|backup\/recovery_buffer|move\/(delivery_limit|route))\.ts/,
+    /^operations\/messages\/(peek|lasting_exchange|backup\/recovery_buffer|move\/(delivery_limit|errors))\.ts/,
   ]
   const belongsToExtensions = (file: string) =>
     extensionDirectories.test(file) && !sharedOperations.some((pattern) => pattern.test(file))

@@ -20,3 +20,21 @@ export class StagedMessagesError extends ToolError {}
 /** Creates the error (2) for a move that may lose messages, and so needs --allow-data-loss. */
 export const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move the messages anyway, add --allow-data-loss.`, 'differs')
+
+/**
+ * Runs a move and then closes its route. Leaves the route open after a `MoveInProgressError`, because the shovel still
+ * needs it.
+ */
+export async function withRouteCleanup<T>(route: {close: () => Promise<void>}, run: () => Promise<T>): Promise<T> {
+  const result = await run().catch(async (error) => {
+    if (error instanceof MoveInProgressError) throw error
+    // The error of the move is more useful than a cleanup error, unless that says where messages are.
+    await route.close().catch((cleanupError) => {
+      if (cleanupError instanceof StagedMessagesError && error instanceof ToolError)
+        throw new ToolError(`${error.message} Some ${cleanupError.message}`, 'partial', {cause: error})
+    })
+    throw error
+  })
+  await route.close()
+  return result
+}

@@ -14,8 +14,8 @@ import {fetchDepth, fetchRejectedCount, type InitialDepths} from '../../state/co
 import {generateMoveName} from '../../temporary.js'
 import type {Backlog} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
-import {dataLossError} from './errors.js'
-import {type MoveResult, type ShovelOutcome, withRouteCleanup} from './route.js'
+import {dataLossError, withRouteCleanup} from './errors.js'
+import type {MoveResult, ShovelOutcome} from './route.js'
 import {IdleShovelError, moveChunk} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
 

@@ -10,13 +10,13 @@ import type {Context} from '../../../output/context.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
-import {dataLossError} from './errors.js'
+import {dataLossError, withRouteCleanup} from './errors.js'
 import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
 import {createResult, type MoveOptions, moveMessages} from './move.js'
 import {Origins} from './origins.js'
 import {maxPeekedMessages, peekAll, peekAtQuorumQueue} from './peek_all.js'
 import {RequeueRoute} from './requeue_route.js'
-import {type MoveResult, withRouteCleanup} from './route.js'
+import type {MoveResult} from './route.js'
 
 interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal'> {
   filter: HeaderFilter | undefined

@@ -17,7 +17,7 @@ import {
   toMoveNamePattern,
 } from '../../temporary.js'
 import {declareLastingExchange} from '../lasting_exchange.js'
-import {CompetingMoveError, MoveInProgressError, StagedMessagesError} from './errors.js'
+import {CompetingMoveError} from './errors.js'
 import {defineRejectingQueue, fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
 
 export interface ShovelOutcome {
@@ -343,22 +343,4 @@ export class TemporaryRoute {
   }
 
   #deleteExchange = ({vhost, name}: ResourceRef) => ignoreNotFound(exchanges.remove(this.#client, vhost, name))
-}
-
-/**
- * Runs a move and then closes its route. Leaves the route open after a `MoveInProgressError`, because the shovel still
- * needs it.
- */
-export async function withRouteCleanup<T>(route: {close: () => Promise<void>}, run: () => Promise<T>): Promise<T> {
-  const result = await run().catch(async (error) => {
-    if (error instanceof MoveInProgressError) throw error
-    // The error of the move is more useful than a cleanup error, unless that says where messages are.
-    await route.close().catch((cleanupError) => {
-      if (cleanupError instanceof StagedMessagesError && error instanceof ToolError)
-        throw new ToolError(`${error.message} Some ${cleanupError.message}`, 'partial', {cause: error})
-    })
-    throw error
-  })
-  await route.close()
-  return result
 }

@@ -14,8 +14,8 @@ import {findRefusal} from '../../../model/risks/exemptions.js'
 import {countReady, fetchDepth, fetchQuorumRefreshMs, type ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
-import {StagedMessagesError} from './errors.js'
-import {TemporaryRoute, withRouteCleanup} from './route.js'
+import {StagedMessagesError, withRouteCleanup} from './errors.js'
+import {TemporaryRoute} from './route.js'
 import {moveChunk} from './shovel.js'
 
 /**
