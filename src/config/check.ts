@@ -31,7 +31,7 @@ import {findKubernetesTarget, findUrls, hasAddress, isAddressKey, restrictToTarg
 import {loadTls} from './tls.js'
 import {isTable, type TomlTable} from './toml.js'
 import {parseDestination} from './tunnels/ssh.js'
-import {extractPassword, parseUrl} from './urls.js'
+import {extractUserinfo, parseUrl} from './urls.js'
 import {parseTemplate} from './via_template.js'
 
 /** The result of validating one setting, one profile or, if `profile` is absent, the config file as a whole. */
@@ -271,7 +271,7 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
 
 function hasSecret(profile: TomlTable): boolean {
   const urls = [profile.url, profile.proxy].flat().filter((url) => typeof url === 'string')
-  return secretKeys.some((key) => key in profile) || urls.some((url) => extractPassword(url) !== '')
+  return secretKeys.some((key) => key in profile) || urls.some((url) => extractUserinfo(url).password !== '')
 }
 
 /** Calls `check`, and returns the message of the ToolError that it throws, or '' if it throws nothing. */

@@ -217,7 +217,7 @@ function parseSettingText(key: SettingKey, source: string, text: string): unknow
  * Splits a comma-separated list of URLs. A comma is a separator only if another URL follows it. Otherwise it may be
  * part of a password.
  */
-function splitUrls(text: string): string[] | undefined {
+export function splitUrls(text: string): string[] | undefined {
   const urls = text.split(/,(?=\s*(?:[a-z]+:\/\/|,|$))/i).flatMap((part) => part.trim() || [])
   return urls.length > 0 ? urls : undefined
 }

@@ -2,12 +2,12 @@ import {homedir} from 'node:os'
 import {delimiter, dirname, join, resolve} from 'node:path'
 import {ConfigError, ignoreError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {type ConnectionFlags, createFlagLayer, type SettingKey} from './layers.js'
+import {type ConnectionFlags, createFlagLayer, type SettingKey, splitUrls} from './layers.js'
 import {listTokenFiles} from './oauth/token_file.js'
 import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
 import type {Settings} from './resolve.js'
 import {isTable} from './toml.js'
-import {extractPassword} from './urls.js'
+import {extractUserinfo} from './urls.js'
 
 /** The credentials that rmqctl itself uses, and the files that hold them. */
 export interface OwnCredentials {
@@ -52,6 +52,7 @@ export async function listOwnCredentials(
     ]
     return values.flat().filter(isText)
   }
+  const urls = findValues('url').flatMap((text) => splitUrls(text) ?? [])
   const logins = []
   for (const target of settings?.targets ?? []) logins.push(await target.login.getCredentials())
   const files = [
@@ -70,13 +71,14 @@ export async function listOwnCredentials(
     ...(['password', 'token', 'key_passphrase', 'oauth_client_secret'] as const).flatMap(findValues),
     // In `X-Key: Bearer TOKEN`, the secret is the last word. A short one is more likely a name.
     ...findValues('http_header').flatMap((lines) => lines.match(/[^\s:]{8,}(?=\s*$)/gm) ?? []),
-    ...(['url', 'proxy'] as const).flatMap(findValues).map(extractPassword),
+    ...[...urls, ...findValues('proxy')].map((url) => extractUserinfo(url).password),
     ...logins.map((login) => ('token' in login ? login.token : login.password)),
   ]
   const usernames = [
     flags.username,
     env.RMQCTL_USERNAME,
     ...tables.map((table) => table.username),
+    ...urls.map((url) => extractUserinfo(url).username),
     ...logins.map((login) => 'username' in login && login.username),
   ]
   return {

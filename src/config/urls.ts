@@ -44,9 +44,11 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
   return {url, ...userinfo}
 }
 
-/** Returns the decoded password in the URL of a broker or a proxy, even a malformed one; '' if there is none. */
-export const extractPassword = (url: string): string =>
-  unescapeUri(/^[^:]*:(.*)@/.exec(url.replace(/^\s*\w+:\/\//, ''))?.[1] ?? '')
+/** Returns the decoded credentials in the URL of a broker or a proxy, even a malformed one. An absent part is ''. */
+export function extractUserinfo(url: string): {username: string; password: string} {
+  const [, username = '', password = ''] = /^([^:]*)(?::(.*))?@/.exec(url.replace(/^\s*\w+:\/\//, '')) ?? []
+  return {username: unescapeUri(username), password: unescapeUri(password)}
+}
 
 /**
  * Creates the error for an AMQP URI given as the management URL. It suggests a `config add` command for the same host:

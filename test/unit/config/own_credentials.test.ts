@@ -33,3 +33,11 @@ it.each([
   const config = writeTemporaryFile('config.toml', `[eu]\nurl = ["${url}"]\n`)
   expect((await listOwnCredentials({config}, createTestContext())).secrets).toEqual(expected)
 })
+
+it('lists the credentials of every URL in RMQCTL_URL', async () => {
+  const context = createTestContext({RMQCTL_URL: 'https://alice:hunter2@a,https://bob:s3cret@b'})
+  expect(await listOwnCredentials({}, context)).toMatchObject({
+    usernames: ['alice', 'bob'],
+    secrets: ['hunter2', 's3cret'],
+  })
+})
