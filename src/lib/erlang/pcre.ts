@@ -57,7 +57,8 @@ function translate(match: string, ...replaceArgs: unknown[]): string {
 const lowerCase = String.raw`\xaa\xb5\xba\xdf-\xf6\xf8-\xffa-z`
 const upperCase = String.raw`A-Z\xc0-\xd6\xd8-\xde`
 const word = `${upperCase}_${lowerCase}0-9`
-const wordBoundary = `(?<=[${word}])(?![${word}])|(?<![${word}])(?=[${word}])`
+// An alternation would double the estimated cost of the pattern; see `countPaths`.
+const wordBoundary = `(?!(?<=[${word}])[${word}])(?!(?<![${word}])(?![${word}]))`
 
 /** The translations of escape sequences outside a character class, by escape letter. */
 const escapes: Partial<Record<string, string>> = {

@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {compilePcre} from '../../../../src/lib/erlang/pcre.js'
+import {compileBytePattern} from '../../../../src/model/byte_pattern.js'
 
 describe('an Erlang regular expression', () => {
   for (const [pattern, matching, other] of [
@@ -30,4 +31,8 @@ describe('an Erlang regular expression', () => {
       expect(() => compilePcre(pattern)).toThrow(SyntaxError)
     })
   }
+})
+
+it('word boundaries do not make a pattern too complex to evaluate', () => {
+  expect(compileBytePattern(String.raw`^(\b\w+\b\.){2,5}`)('orders.eu.paid')).toBe(true)
 })
