@@ -23,16 +23,24 @@ export function compileBytePattern(pattern: string, budget?: MatchBudget): (name
  *
  * @returns a function `match`, where `match('orders')(0)` tells whether `patterns[0]` matches `orders`. The answer is
  *   `undefined` if the pattern is invalid, has no JavaScript equivalent or is too slow, or if the time limit shared by
- *   all patterns is exceeded.
+ *   all patterns is exceeded. It is also `undefined` if it depends on the broker's Erlang version, as for `^\w` and `ä`.
  */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
-  const compiled = new PatternSet(patterns.map(tryCompile))
-  return (name) => compiled.match(toByteString(name))
+  const withAscii = new PatternSet(patterns.map((pattern) => tryCompile(pattern, 'ascii')))
+  let withLatin1: PatternSet | undefined
+  return (name) => {
+    const bytes = toByteString(name)
+    const matchesAscii = withAscii.match(bytes)
+    if (bytes === name) return matchesAscii
+    withLatin1 ??= new PatternSet(patterns.map((pattern) => tryCompile(pattern, 'latin1')))
+    const matchesLatin1 = withLatin1.match(bytes)
+    return (index) => (matchesAscii(index) === matchesLatin1(index) ? matchesAscii(index) : undefined)
+  }
 }
 
-function tryCompile(pattern: string): RegExp | undefined {
+function tryCompile(pattern: string, letters: 'ascii' | 'latin1'): RegExp | undefined {
   try {
-    return compilePcre(toByteString(pattern))
+    return compilePcre(toByteString(pattern), letters)
   } catch {
     return undefined
   }

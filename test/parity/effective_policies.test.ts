@@ -157,8 +157,10 @@ it("patterns match the same names as in the broker's Erlang runtime", async () =
   ])
   const rows = (stdout.match(/[\d,\s<>"\\]+(?=\])/g) ?? []).map((row) => row.replaceAll(/\D/g, ''))
   const bytes = (text: string) => Buffer.from(text).toString('latin1')
+  const release = await runRabbitmqctl(broker, ['eval', 'list_to_integer(erlang:system_info(otp_release)).'])
+  const letters = Number(release.stdout) <= 27 ? 'latin1' : 'ascii'
   const computed = patterns.map((pattern) =>
-    names.map((name) => Number(compilePcre(bytes(pattern)).test(bytes(name)))).join(''),
+    names.map((name) => Number(compilePcre(bytes(pattern), letters).test(bytes(name)))).join(''),
   )
   expect(computed).toEqual(rows)
 })

@@ -8,12 +8,14 @@ export class UnsupportedPattern extends SyntaxError {
 /**
  * Compiles a PCRE pattern, as used by Erlang, to a RegExp that matches strings with one character per byte.
  *
+ * @param letters which bytes `\w`, `\b` and classes such as `[:alpha:]` take for letters
  * @throws UnsupportedPattern if the pattern cannot be translated
  * @throws SyntaxError if the pattern is malformed
  */
-export function compilePcre(pattern: string): RegExp {
+export function compilePcre(pattern: string, letters: keyof typeof translations = 'ascii'): RegExp {
   const [prefix, anchor, flags] = /^(\^?)\(\?([is]+)\)/.exec(pattern) ?? ['', '', '']
-  return new RegExp(anchor + pattern.slice(prefix.length).replace(dialectPattern, translate), flags)
+  const replacer = (match: string, ...args: unknown[]) => translate(match, args.at(-1) as Groups, translations[letters])
+  return new RegExp(anchor + pattern.slice(prefix.length).replace(dialectPattern, replacer), flags)
 }
 
 /** Matches the constructs that PCRE and JavaScript may interpret differently. */
@@ -34,8 +36,9 @@ const dialectPattern = new RegExp(
   'gis',
 )
 
-function translate(match: string, ...replaceArgs: unknown[]): string {
-  const groups = replaceArgs.at(-1) as Record<string, string | undefined>
+type Groups = Record<string, string | undefined>
+
+function translate(match: string, groups: Groups, {escapes, characterClasses}: Translations): string {
   const {quoted, escaped, start, bracket, members, group, comment, unclosed} = groups
   if (quoted !== undefined) return quoted.replaceAll(/\W/g, String.raw`\$&`)
   if (escaped !== undefined)
@@ -53,48 +56,61 @@ function translate(match: string, ...replaceArgs: unknown[]): string {
   throw new UnsupportedPattern(match)
 }
 
-// Erlang classifies bytes as Latin-1 characters (seen on OTP 26 and 27), whereas JavaScript knows only ASCII letters.
-const lowerCase = String.raw`\xaa\xb5\xba\xdf-\xf6\xf8-\xffa-z`
-const upperCase = String.raw`A-Z\xc0-\xd6\xd8-\xde`
-const word = `${upperCase}_${lowerCase}0-9`
-// An alternation would double the estimated cost of the pattern; see `countPaths`.
-const wordBoundary = `(?!(?<=[${word}])[${word}])(?!(?<![${word}])(?![${word}]))`
-
-/** The translations of escape sequences outside a character class, by escape letter. */
-const escapes: Partial<Record<string, string>> = {
-  A: '^',
-  Z: '$',
-  z: '$',
-  S: String.raw`[^\t-\r ]`,
-  W: `[^${word}]`,
-  b: `(?:${wordBoundary})`,
-  B: `(?!${wordBoundary})`,
+interface Translations {
+  /** The replacements for escape sequences outside a character class, by escape letter. */
+  escapes: Partial<Record<string, string>>
+  /** The contents of character classes, by POSIX name or escape letter. */
+  characterClasses: Partial<Record<string, string>>
 }
 
 const spaces = String.raw`\t-\r `
 
-/** The contents of character classes, by POSIX name or escape letter. */
-const characterClasses: Partial<Record<string, string>> = {
-  s: spaces,
-  h: String.raw`\t \xa0`,
-  space: spaces,
-  blank: String.raw`\t `,
-  alpha: `${upperCase}${lowerCase}`,
-  alnum: `${upperCase}${lowerCase}0-9`,
-  digit: '0-9',
-  lower: lowerCase,
-  upper: upperCase,
-  word,
-  // With an escape at each end, an adjacent hyphen stays a literal.
-  w: String.raw`\d${word}\d`,
-  xdigit: 'A-Fa-f0-9',
+const ascii: Translations = {
+  escapes: {A: '^', Z: '$', z: '$', S: String.raw`[^\t-\r ]`},
+  characterClasses: {
+    s: spaces,
+    h: String.raw`\t \xa0`,
+    space: spaces,
+    blank: String.raw`\t `,
+    alpha: 'A-Za-z',
+    alnum: 'A-Za-z0-9',
+    digit: '0-9',
+    lower: 'a-z',
+    upper: 'A-Z',
+    word: String.raw`\w`,
+    xdigit: 'A-Fa-f0-9',
+  },
 }
+
+const lower = String.raw`\xaa\xb5\xba\xdf-\xf6\xf8-\xffa-z`
+const upper = String.raw`A-Z\xc0-\xd6\xd8-\xde`
+// With an escape at each end, an adjacent hyphen stays a literal.
+const word = String.raw`\w${upper}${lower}\d`
+// An alternation would double the estimated cost of the pattern; see `countPaths`.
+const wordBoundary = `(?!(?<=[${word}])[${word}])(?!(?<![${word}])(?![${word}]))`
+
+const latin1: Translations = {
+  escapes: {...ascii.escapes, b: `(?:${wordBoundary})`, B: `(?!${wordBoundary})`},
+  characterClasses: {
+    ...ascii.characterClasses,
+    alpha: `${upper}${lower}`,
+    alnum: `${upper}${lower}0-9`,
+    lower,
+    upper,
+    word,
+    w: word,
+    W: String.raw`\0-/:-@[-^\x60{-\xa9\xab-\xb4\xb6-\xb9\xd7\xf7\xbb-\xbf`,
+  },
+}
+
+/** Erlang/OTP 25 to 27 take the bytes of Latin-1 letters for letters. OTP 29, like JavaScript, takes only ASCII letters. */
+const translations = {ascii, latin1}
 
 /**
  * Returns an escape sequence, such as `\d`, unchanged if it means the same in PCRE and JavaScript. Throws UnsupportedPattern
  * for any other, such as `\K` or `\1`.
  */
 function validateEscape(text: string): string {
-  if (/^\\(?:[\W_bBdDfnrt]|x.+)$/s.test(text)) return text
+  if (/^\\(?:[\W_bBdDfnrtwW]|x.+)$/s.test(text)) return text
   throw new UnsupportedPattern(text)
 }

@@ -6,7 +6,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
 import {InvalidName, ignoreError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {compileBytePattern} from '../../../model/byte_pattern.js'
+import {compileBytePatterns} from '../../../model/byte_pattern.js'
 import type {Queue} from '../../../model/queue.js'
 import {isAvailable} from '../../../model/queue_counts.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -49,17 +49,13 @@ export async function loadAffectedState(
 }
 
 /**
- * Returns the names of the objects that match any policy's pattern, regardless of `apply-to`. Returns all names if a
- * pattern cannot be evaluated.
+ * Returns the names of the objects that match any policy's pattern, regardless of `apply-to`. A match that cannot be
+ * evaluated counts too.
  */
 export function selectMatching(policies: readonly JsonObject[], objects: readonly {name: string}[]): string[] {
-  const names = objects.map(({name}) => name)
-  try {
-    const tests = [...new Set(policies.map(({pattern}) => String(pattern)))].map((each) => compileBytePattern(each))
-    return names.filter((name) => tests.some((matches) => matches(name)))
-  } catch {
-    return names
-  }
+  const patterns = [...new Set(policies.map(({pattern}) => String(pattern)))]
+  const match = compileBytePatterns(patterns)
+  return objects.map(({name}) => name).filter((name) => patterns.some((_, index) => match(name)(index) !== false))
 }
 
 /**

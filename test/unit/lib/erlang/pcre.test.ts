@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {compilePcre} from '../../../../src/lib/erlang/pcre.js'
-import {compileBytePattern} from '../../../../src/model/byte_pattern.js'
+import {compileBytePatterns} from '../../../../src/model/byte_pattern.js'
 
 describe('an Erlang regular expression', () => {
   for (const [pattern, matching, other] of [
@@ -14,9 +14,6 @@ describe('an Erlang regular expression', () => {
     ['(?P<x>a)(?<y>b)', 'ab', 'a'],
     ['a(?#not a group)b', 'ab', 'a'],
     ['a{', 'a{', 'a'],
-    ['^\\w', '\xc3', '\xa9'],
-    ['^\\W', '\xa9', '\xc3'],
-    ['a\\b', 'a\xa9', 'a\xc3'],
     ['^[\\w-.]+$', 'a-b.c', 'a/b'],
     ['^a\\Wb', 'a.b', 'a_b'],
   ] as const) {
@@ -33,6 +30,18 @@ describe('an Erlang regular expression', () => {
   }
 })
 
-it('word boundaries do not make a pattern too complex to evaluate', () => {
-  expect(compileBytePattern(String.raw`^(\b\w+\b\.){2,5}`)('orders.eu.paid')).toBe(true)
-})
+it.each([
+  ['^\\w', 'ä', undefined],
+  ['^\\W', 'ä', undefined],
+  ['^a\\b', 'aä', undefined],
+  ['^[[:alpha:]]', 'ä', undefined],
+  ['^\\w+\\.', 'orders.ä', true],
+  ['^[\\w-.]+$', 'ä', false],
+  ['^ä$', 'ä', true],
+  ['^(\\b\\w+\\b\\.){2,5}', 'orders.eu.ä', true],
+])(
+  'matching %s against %s yields %s, which is undefined only if Erlang versions disagree',
+  (pattern, name, expected) => {
+    expect(compileBytePatterns([pattern])(name)(0)).toBe(expected)
+  },
+)
