@@ -1,17 +1,42 @@
-import {compilePcre, UnsupportedPattern} from '../lib/erlang/pcre.js'
+import {compilePcre, type Letters, UnsupportedPattern} from '../lib/erlang/pcre.js'
 import {ToolError} from '../lib/errors.js'
-import {createMatcher, type MatchBudget, PatternSet} from '../lib/patterns.js'
+import {createMatcher, MatchBudget, PatternSet} from '../lib/patterns.js'
 
 /**
  * Compiles a PCRE pattern with the broker's semantics: it is unanchored and matches the UTF-8 bytes of a name. Patterns
  * that have no JavaScript equivalent are rejected rather than misinterpreted.
  *
+ * @throws ToolError (65) if the pattern is invalid or unsupported. The predicate throws it if matching takes too long, or
+ *   if the result depends on the broker's Erlang version, as for `^\w` and `ä`.
+ */
+export function compileBytePattern(pattern: string, budget = new MatchBudget()): (name: string) => boolean {
+  const matchesAscii = createByteMatcher(pattern, 'ascii', budget)
+  let matchesLatin1: typeof matchesAscii | undefined
+  return (name) => {
+    const isMatch = matchesAscii(name)
+    if (isAscii(name)) return isMatch
+    matchesLatin1 ??= createByteMatcher(pattern, 'latin1', budget)
+    if (matchesLatin1(name) === isMatch) return isMatch
+    throw new ToolError(
+      `Erlang versions disagree on whether the pattern ${JSON.stringify(pattern)} matches '${name}': list the letters explicitly, as in [A-Za-z].`,
+      'dataError',
+    )
+  }
+}
+
+/**
+ * Compiles a PCRE pattern that only rmqctl evaluates, such as that of --match. The syntax is that of `compileBytePattern`,
+ * but `\w`, `\b` and classes such as `[:alpha:]` always refer to ASCII letters.
+ *
  * @throws ToolError (65) if the pattern is invalid or unsupported. The predicate throws it if matching takes too long.
  */
-export function compileBytePattern(pattern: string, budget?: MatchBudget): (name: string) => boolean {
+export const compileFilterPattern = (pattern: string): ((name: string) => boolean) =>
+  createByteMatcher(pattern, 'ascii')
+
+function createByteMatcher(pattern: string, letters: Letters, budget?: MatchBudget): (name: string) => boolean {
   const subject = `the pattern ${JSON.stringify(pattern)}`
   try {
-    const isMatch = createMatcher(compilePcre(toByteString(pattern)), subject, budget)
+    const isMatch = createMatcher(compilePcre(toByteString(pattern), letters), subject, budget)
     return (name) => isMatch(toByteString(name))
   } catch (cause) {
     throw new ToolError(`${subject} cannot be used: ${getReason(cause)}.`, 'dataError', {cause})
@@ -31,14 +56,14 @@ export function compileBytePatterns(patterns: readonly string[]): PatternSet['ma
   return (name) => {
     const bytes = toByteString(name)
     const matchesAscii = withAscii.match(bytes)
-    if (bytes === name) return matchesAscii
+    if (isAscii(name)) return matchesAscii
     withLatin1 ??= new PatternSet(patterns.map((pattern) => tryCompile(pattern, 'latin1')))
     const matchesLatin1 = withLatin1.match(bytes)
     return (index) => (matchesAscii(index) === matchesLatin1(index) ? matchesAscii(index) : undefined)
   }
 }
 
-function tryCompile(pattern: string, letters: 'ascii' | 'latin1'): RegExp | undefined {
+function tryCompile(pattern: string, letters: Letters): RegExp | undefined {
   try {
     return compilePcre(toByteString(pattern), letters)
   } catch {
@@ -63,8 +88,9 @@ export const toExactPattern = (name: string) => `${toPrefixPattern(name)}$`
 export const toPrefixPattern = (prefix: string) => `^${prefix.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`
 
 /** Returns one character per UTF-8 byte. ASCII, the common case, needs no conversion. */
-const toByteString = (text: string) =>
-  /[\x80-\uffff]/.test(text) ? Buffer.from(text, 'utf8').toString('latin1') : text
+const toByteString = (text: string) => (isAscii(text) ? text : Buffer.from(text, 'utf8').toString('latin1'))
+
+const isAscii = (text: string) => !/[\x80-\uffff]/.test(text)
 
 /** Extracts the reason from the error of a regular expression, whose message begins by repeating the pattern. */
 const getReason = (error: unknown) => (error as Error).message.split(': ').at(-1)

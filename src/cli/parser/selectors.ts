@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/errors.js'
 import {compileUnicodePattern, findCatchAllProblem} from '../../lib/patterns.js'
-import {compileBytePattern} from '../../model/byte_pattern.js'
+import {compileFilterPattern} from '../../model/byte_pattern.js'
 import type {Options} from './tokenize.js'
 
 interface SelectorSyntax {
@@ -12,14 +12,14 @@ interface SelectorSyntax {
   compile: (pattern: string) => (name: string) => boolean
 }
 
-const wholeValue: SelectorSyntax = {prefix: /^/, compile: compileBytePattern}
+const wholeValue: SelectorSyntax = {prefix: /^/, compile: compileFilterPattern}
 
 /** The options that select objects by a regular expression. */
 export const selectorFlags: Readonly<Record<string, SelectorSyntax>> = {
   match: wholeValue,
   'queue-pattern': wholeValue,
   'vhost-pattern': wholeValue,
-  where: {prefix: /^[\w.-]+(?:~|\s+~\s*)(?=.)/s, compile: compileBytePattern},
+  where: {prefix: /^[\w.-]+(?:~|\s+~\s*)(?=.)/s, compile: compileFilterPattern},
   only: {prefix: /^[^/]*\//, compile: compileUnicodePattern},
 }
 

@@ -2,7 +2,7 @@ import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {toClause} from '../../lib/text.js'
-import {compileBytePattern} from '../../model/byte_pattern.js'
+import {compileFilterPattern} from '../../model/byte_pattern.js'
 import {formatCell} from '../../output/cell.js'
 import {type Columns, parseColumnNames, readCell} from '../../output/columns.js'
 import {getUnitBytes} from './units.js'
@@ -91,7 +91,7 @@ function createPatternCondition(column: string, pattern: string): Condition {
  */
 export function compilePattern(pattern = '.*'): (text: string) => boolean {
   try {
-    return compileBytePattern(pattern)
+    return compileFilterPattern(pattern)
   } catch (error) {
     throw error instanceof ToolError ? new UsageError(toClause(error.message)) : error
   }

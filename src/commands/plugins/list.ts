@@ -4,7 +4,7 @@ import {StatusCommand} from '../../cli/base/status.js'
 import {formatPlugins, pluginDelayLimitation, toPluginsTerm} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/nodes/plugins.js'
 import {UsageError} from '../../lib/errors.js'
-import {compileBytePattern} from '../../model/byte_pattern.js'
+import {compileFilterPattern} from '../../model/byte_pattern.js'
 
 export default class List extends StatusCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'
@@ -42,7 +42,7 @@ export default class List extends StatusCommand<typeof List> {
   protected override async work() {
     const {enabled, 'implicitly-enabled': includesImplicit, formatter, node, verbose, minimal} = this.flags
     await this.via.prefer(pluginDelayLimitation)
-    const isMatch = compileBytePattern(this.args.pattern)
+    const isMatch = compileFilterPattern(this.args.pattern)
     if (!enabled && !includesImplicit)
       await this.via.preferOrWarn('does not list disabled plugins', '; only enabled ones are shown')
     if (verbose) await this.via.preferOrWarn('does not list the dependencies of plugins', '; they are left empty')

@@ -5,14 +5,16 @@ export class UnsupportedPattern extends SyntaxError {
   }
 }
 
+/** Which bytes `\w`, `\b` and classes such as `[:alpha:]` take for letters. This differs between Erlang versions. */
+export type Letters = 'ascii' | 'latin1'
+
 /**
  * Compiles a PCRE pattern, as used by Erlang, to a RegExp that matches strings with one character per byte.
  *
- * @param letters which bytes `\w`, `\b` and classes such as `[:alpha:]` take for letters
  * @throws UnsupportedPattern if the pattern cannot be translated
  * @throws SyntaxError if the pattern is malformed
  */
-export function compilePcre(pattern: string, letters: keyof typeof translations = 'ascii'): RegExp {
+export function compilePcre(pattern: string, letters: Letters = 'ascii'): RegExp {
   const [prefix, anchor, flags] = /^(\^?)\(\?([is]+)\)/.exec(pattern) ?? ['', '', '']
   const replacer = (match: string, ...args: unknown[]) => translate(match, args.at(-1) as Groups, translations[letters])
   return new RegExp(anchor + pattern.slice(prefix.length).replace(dialectPattern, replacer), flags)

@@ -95,6 +95,26 @@ describe('queues grow', () => {
     expect(await run(...argv, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t2\tok\n', stderr: ''})
   })
 
+  it('changes nothing if Erlang versions disagree on whether the pattern matches a queue', async () => {
+    expectNode()
+    mockQueues([quorum('a', 'rabbit@one'), quorum('ärzte', 'rabbit@one')])
+    expect(await run(...argv, '--queue-pattern', '^\\w')).toMatchObject({
+      exitCode: 65,
+      stderr: expect.stringContaining("matches 'ärzte'"),
+    })
+  })
+
+  it('grows a queue with a non-ASCII name that the pattern matches on every Erlang version', async () => {
+    expectNode()
+    mockQueues([quorum('büro', 'rabbit@one')])
+    post(encodeURIComponent('büro')).reply(204)
+    expect(await run(...argv, '-s', '--queue-pattern', '^\\w')).toEqual({
+      exitCode: 0,
+      stdout: '/\tbüro\t2\tok\n',
+      stderr: '',
+    })
+  })
+
   it('prints no rows if the response is interrupted', async () => {
     expectNode('4.3.0')
     mockQueues([quorum('a', 'rabbit@one')])

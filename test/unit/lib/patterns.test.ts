@@ -1,6 +1,11 @@
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
 import {matchBinding} from '../../../src/model/binding_match.js'
-import {compileBytePattern, compileBytePatterns, isValidBytePattern} from '../../../src/model/byte_pattern.js'
+import {
+  compileBytePattern,
+  compileBytePatterns,
+  compileFilterPattern,
+  isValidBytePattern,
+} from '../../../src/model/byte_pattern.js'
 import {resolveEffectivePolicy} from '../../../src/model/effective_policy.js'
 import type {NamedPolicy} from '../../../src/model/policy.js'
 import type {Queue} from '../../../src/model/queue.js'
@@ -40,6 +45,10 @@ describe('a pattern', {timeout: 60_000}, () => {
     const patterns = ['^(?!amq\\.).*', '^((?!dlq).)*$', '^\\w+(\\.\\w+)*$', times(500, (i) => `^t${i}\\..*`).join('|')]
     const match = compileBytePatterns(patterns)
     expect(times(10_000, (index) => [0, 1, 2, 3].every(match(`t7.orders.${index}`)))).not.toContain(false)
+  })
+
+  it('takes only ASCII letters for letters in a filter such as --match', () => {
+    expect(['ärzte', 'büro'].filter(compileFilterPattern('^\\w'))).toEqual(['büro'])
   })
 
   it('is invalid with a million open brackets', () => {

@@ -3,7 +3,7 @@ import {getPairs, isList, type Term} from '../../../lib/erlang/term.js'
 import {HttpError, ignoreError, MissingFromApi, ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
-import {compileBytePattern} from '../../../model/byte_pattern.js'
+import {compileBytePatterns} from '../../../model/byte_pattern.js'
 import type {HttpClient} from '../../http/client.js'
 import {AlreadyApplied} from '../../http/guards.js'
 import {path} from '../../http/path.js'
@@ -138,7 +138,7 @@ export const isFullAccess = ({configure, write, read}: UserPermissions) =>
 
 /**
  * A function that returns the permissions that `default_users` in rabbitmq.conf grants one user in a new virtual host, or
- * `undefined` if it grants none.
+ * `undefined` if it grants none. If that cannot be determined, the function warns and returns `undefined`.
  */
 type DefaultPermissions = (vhost: string) => Record<'configure' | 'write' | 'read', string> | undefined
 
@@ -154,13 +154,20 @@ async function getDefaultPermissions(client: HttpClient, username: string): Prom
   if (!text?.includes('default_users')) return () => undefined
   const settings = findValue(getProplistValue(parseTerm(text), 'rabbit', 'default_users'), username)
   if (settings === undefined) return () => undefined
-  const matches = compileBytePattern(readPattern(settings, 'vhost_pattern'))
+  const match = compileBytePatterns([readPattern(settings, 'vhost_pattern')])
   const permissions = {
     configure: readPattern(settings, 'configure'),
     write: readPattern(settings, 'write'),
     read: readPattern(settings, 'read'),
   }
-  return (vhost) => (matches(vhost) ? permissions : undefined)
+  return (vhost) => {
+    const isMatch = match(vhost)(0)
+    if (isMatch === undefined)
+      client.warn(
+        `the vhost_pattern of default_users cannot be evaluated for '${vhost}', so user '${username}' gets no permissions there: grant them with set_permissions if needed.`,
+      )
+    return isMatch ? permissions : undefined
+  }
 }
 
 const findValue = (proplist: Term | undefined, key: string): Term | undefined =>

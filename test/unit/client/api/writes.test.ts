@@ -284,10 +284,24 @@ describe("the permissions of a virtual host's creator", () => {
   })
 
   it('become those of default_users', async () => {
-    vi.spyOn(client, 'getText').mockResolvedValue('[{rabbit,[{default_users,[{<<"guest">>,[{read,"^a"}]}]}]}]')
+    vi.spyOn(client, 'getText').mockResolvedValue('[{rabbit,[{default_users,[{<<"guest">>,[{<<"read">>,"^a"}]}]}]}]')
     broker.accept(/^(PUT|DELETE)/)
     await create()
     expect(broker.writes).toEqual(['PUT /permissions/guest'])
+  })
+
+  it('are removed with a warning only where the match of default_users depends on the Erlang version', async () => {
+    const settings = '[{<<"vhost_pattern">>,"^[[:alpha:]]"}]'
+    vi.spyOn(client, 'getText').mockResolvedValue(`[{rabbit,[{default_users,[{<<"guest">>,${settings}}]}]}]`)
+    const warn = vi.spyOn(client, 'warn')
+    broker.on(/^GET \/permissions/, () => [200, fullAccess])
+    broker.accept(/^(PUT|DELETE)/)
+    await withoutCreatorPermissions(client, ['ärzte', 'büro'], async () => {})
+    expect(broker.writes.toSorted()).toEqual([
+      'DELETE /permissions/%C3%A4rzte/guest',
+      'PUT /permissions/b%C3%BCro/guest',
+    ])
+    expect(warn.mock.calls).toEqual([[expect.stringContaining("cannot be evaluated for 'ärzte'")]])
   })
 })
 

@@ -801,6 +801,14 @@ describe('the upgrade rules', () => {
     expect(rules.includes('possible-passive-declares')).toBe(mayFail)
   })
 
+  it.each([
+    ['^\\w', 'possible-passive-declares'],
+    ['^[b-z]', 'passive-declares'],
+  ])('report the permission %s on a non-ASCII name under %s', (prefix, rule) => {
+    const now = {queues: [queue('ärzte')], connections: [client('one')], channels: [channelOf('web')]}
+    expect(listRules('4.2.5', '4.3', now, {grants: [grant('web', {read: `${prefix}.*rzte`})]})).toContain(rule)
+  })
+
   it('do not block for a restricted client that has no channel or may declare its own queues', () => {
     const now = {queues: [queue('q')], connections: [client('one')]}
     expect(listRules('4.2.5', '4.3', now, {grants: [grant('web')]})).not.toContain('passive-declares')
