@@ -51,13 +51,15 @@ function createByteMatcher(pattern: string, letters: Letters, budget?: MatchBudg
  *   all patterns is exceeded. It is also `undefined` if it depends on the broker's Erlang version, as for `^\w` and `ä`.
  */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
-  const withAscii = new PatternSet(patterns.map((pattern) => tryCompile(pattern, 'ascii')))
+  const budget = new MatchBudget()
+  const compileAll = (letters: Letters) => patterns.map((pattern) => tryCompile(pattern, letters))
+  const withAscii = new PatternSet(compileAll('ascii'), budget)
   let withLatin1: PatternSet | undefined
   return (name) => {
     const bytes = toByteString(name)
     const matchesAscii = withAscii.match(bytes)
     if (isAscii(name)) return matchesAscii
-    withLatin1 ??= new PatternSet(patterns.map((pattern) => tryCompile(pattern, 'latin1')))
+    withLatin1 ??= new PatternSet(compileAll('latin1'), budget)
     const matchesLatin1 = withLatin1.match(bytes)
     return (index) => (matchesAscii(index) === matchesLatin1(index) ? matchesAscii(index) : undefined)
   }

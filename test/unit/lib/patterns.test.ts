@@ -41,6 +41,13 @@ describe('a pattern', {timeout: 60_000}, () => {
     expect(times(10_000, (index) => match(`${'a'.repeat(length)}-${index}`)(999)).at(-1)).toBeUndefined()
   })
 
+  it('has one time limit for the ASCII and the Latin-1 match of a name', () => {
+    const cpuUsage = vi.spyOn(process, 'cpuUsage').mockReturnValue({user: 600_000, system: 0})
+    onTestFinished(() => cpuUsage.mockRestore())
+    const match = compileBytePatterns(['^b'])
+    expect([match('büro')(0), match('bär')(0)]).toEqual([true, undefined])
+  })
+
   it('is evaluated for 10,000 names if it is harmless', () => {
     const patterns = ['^(?!amq\\.).*', '^((?!dlq).)*$', '^\\w+(\\.\\w+)*$', times(500, (i) => `^t${i}\\..*`).join('|')]
     const match = compileBytePatterns(patterns)
