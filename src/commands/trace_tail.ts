@@ -13,6 +13,7 @@ import {
   disableTracingIfUnused,
   ensureTracing,
   TapQueue,
+  TracingMonitor,
   tapPrefix,
 } from '../operations/messages/trace/tap.js'
 import {
@@ -112,7 +113,8 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const stopWatching = this.context.shutdown.addHook(close)
     try {
       await tap.open(source.exchange, source.keys)
-      await this.#follow(tap, controller.signal, timeout)
+      const monitor = exchange === undefined ? new TracingMonitor(client, vhost) : undefined
+      await this.#follow(tap, monitor, controller.signal, timeout)
     } catch (error) {
       // The queue is gone because the command was interrupted.
       if (!closing) throw error
@@ -125,7 +127,12 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     }
   }
 
-  async #follow(tap: TapQueue, signal: AbortSignal, timeout = Number.POSITIVE_INFINITY) {
+  async #follow(
+    tap: TapQueue,
+    monitor: TracingMonitor | undefined,
+    signal: AbortSignal,
+    timeout = Number.POSITIVE_INFINITY,
+  ) {
     const {count = Number.POSITIVE_INFINITY, exchange} = this.flags
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
     const deadline = clock.now() + timeout * 1000
@@ -140,7 +147,9 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       remaining -= events.length
       if (isOverdue) backlog = Math.min(backlog - messages.length, messages.at(-1)?.message_count ?? 0)
       if (backlog <= 0) return this.#assertCountReached(remaining, timeout)
-      if (messages.length === 0) await clock.sleep(pollMs)
+      if (messages.length > 0) continue
+      await monitor?.warnIfOff()
+      await clock.sleep(pollMs)
     }
   }
 

@@ -107,6 +107,29 @@ describe('trace_tail on a broker', () => {
     expect(broker.writes).not.toContain('PUT /vhosts')
   })
 
+  it.each([
+    ['warns once if tracing is turned off', [], false, 1],
+    ['does not warn while tracing stays on', [], true, 0],
+    ['does not warn with --exchange, which needs no tracing', ['--exchange', 'events'], false, 0],
+  ])('%s', async (_, flags, staysOn, warningCount) => {
+    let tracing = true
+    broker.on(/^GET \/vhosts$/, () => [200, {name: '/', tracing}])
+    broker.on(/^POST \/queues/, () => {
+      tracing = staysOn
+    })
+    const {exitCode, stderr} = await run('trace_tail', '--timeout', '12', ...flags)
+    expect(exitCode).toBe(0)
+    expect([...stderr.matchAll(/tracing is now off/g)]).toHaveLength(warningCount)
+  })
+
+  it('lists no queues without --enable', async () => {
+    const onListing = vi.fn()
+    broker.on(/^GET \/vhosts$/, () => [200, {name: '/', tracing: true}])
+    broker.on(/^GET \/queues$/, onListing)
+    expect(await run('trace_tail', '--timeout', '1')).toMatchObject({exitCode: 0})
+    expect(onListing).not.toHaveBeenCalled()
+  })
+
   it('turns tracing off before its token expires', async () => {
     const states: unknown[] = []
     broker.on(/^PUT \/vhosts/, ({tracing}) => {

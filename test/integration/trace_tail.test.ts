@@ -118,15 +118,22 @@ describe('trace_tail', {timeout: 120_000}, () => {
     await rmqctl('trace_off')
   })
 
-  it('warns without --enable only if another run will turn tracing off', async () => {
+  it('warns if tracing is turned off while it runs', async () => {
     await rmqctl('trace_on')
-    const alone = await rmqctl('trace_tail', '--dry-run')
-    await rmqctl('declare_queue', 'rmqctl-trace-off-other')
-    const concurrent = await rmqctl('trace_tail', '--dry-run')
-    await rmqctl('delete_queue', 'rmqctl-trace-off-other')
-    await rmqctl('trace_off')
-    expect(alone.stderr).not.toContain('another trace_tail')
-    expect(concurrent.stderr).toContain('another trace_tail will turn tracing off')
+    const child = spawnRmqctl(broker, ['trace_tail', '-p', vhost], asRmqctl)
+    const closed = once(child, 'close')
+    let stderr = ''
+    child.stderr.on('data', (chunk) => {
+      stderr += chunk
+    })
+    try {
+      await expect.poll(queueNames, {timeout: 30_000}).toHaveLength(2)
+      await rmqctl('trace_off')
+      await expect.poll(() => stderr, {timeout: 30_000}).toContain('tracing is now off')
+    } finally {
+      child.kill('SIGINT')
+      await closed
+    }
   })
 
   it('names the queue for which it leaves tracing on', async () => {

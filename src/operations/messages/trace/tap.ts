@@ -5,6 +5,7 @@ import * as messages from '../../../client/api/messages/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.js'
@@ -72,13 +73,10 @@ export const tapPrefix = 'rmqctl-trace-'
  * @throws ToolError (69) if tracing is off and `mayEnable` is not set
  */
 export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
-  const isEnabled = (await listNamedVhosts(client, [vhost], ['tracing']))[0]?.tracing
-  if (isEnabled) {
-    if ((await listAutoDisableTaps(client, vhost)).length === 0) return tapPrefix
+  if (await isTracing(client, vhost)) {
     // Any client can declare a queue with the name of a tap, so only `mayEnable` permits disabling tracing.
-    if (mayEnable) return autoDisableTapPrefix
-    client.warn('another trace_tail will turn tracing off when it ends: add --enable to keep it on for this command.')
-    return tapPrefix
+    const isTemporary = mayEnable && (await listAutoDisableTaps(client, vhost)).length > 0
+    return isTemporary ? autoDisableTapPrefix : tapPrefix
   }
   if (!mayEnable)
     throw new ToolError(
@@ -102,3 +100,30 @@ export async function disableTracingIfUnused(client: HttpClient, vhost: string):
 
 const listAutoDisableTaps = (client: HttpClient, vhost: string) =>
   queues.list(client, vhost, ['name'], {prefix: autoDisableTapPrefix, source: 'metadata'})
+
+const isTracing = async (client: HttpClient, vhost: string) =>
+  (await listNamedVhosts(client, [vhost], ['tracing']))[0]?.tracing === true
+
+const tracingCheckIntervalMs = 5000
+
+/** Notices that tracing was turned off while `trace_tail` runs, for example by `trace_off` or by another `trace_tail`. */
+export class TracingMonitor {
+  readonly #client: HttpClient
+  readonly #vhost: string
+  #checkedAt = clock.now()
+  #hasWarned = false
+
+  constructor(client: HttpClient, vhost: string) {
+    this.#client = client
+    this.#vhost = vhost
+  }
+
+  /** Warns, only once, if tracing is off: `GET /api/vhosts/{name}`, at most every 5 seconds. */
+  async warnIfOff(): Promise<void> {
+    if (this.#hasWarned || clock.now() - this.#checkedAt < tracingCheckIntervalMs) return
+    this.#checkedAt = clock.now()
+    if (await isTracing(this.#client, this.#vhost)) return
+    this.#hasWarned = true
+    this.#client.warn(`tracing is now off in vhost '${this.#vhost}' on the serving node: run trace_on to resume it.`)
+  }
+}
