@@ -35,19 +35,22 @@ describe('await_startup', () => {
     expect(await run('await_startup')).toEqual(silent)
   })
 
-  it('waits for a client listener if the version has no readiness check', async () => {
-    getOverview().times(2).reply(200, {node: 'rabbit@one'})
-    check().times(2).reply(404, notFound)
-    mockOverview('4.0.5')
-    for (const protocols of [
-      ['http', 'clustering'],
-      ['http', 'amqp/ssl'],
-    ])
-      management()
-        .get('/api/health/checks/protocol-listener/amqp')
-        .reply(503, {status: 'failed', reason: 'No active listener', protocols})
-    expect(await run('await_startup')).toEqual(silent)
-  })
+  it.each(['amqp/ssl', 'http/web-mqtt', 'https/web-stomp'])(
+    'waits for %s without a readiness check',
+    async (protocol) => {
+      getOverview().times(2).reply(200, {node: 'rabbit@one'})
+      check().times(2).reply(404, notFound)
+      mockOverview('4.0.5')
+      for (const protocols of [
+        ['http', 'http/prometheus', 'clustering'],
+        ['http', protocol],
+      ])
+        management()
+          .get('/api/health/checks/protocol-listener/amqp')
+          .reply(503, {status: 'failed', reason: 'No active listener', protocols})
+      expect(await run('await_startup')).toEqual(silent)
+    },
+  )
 
   it('checks once with -t 0, and fails if the node has not started', async () => {
     getOverview().reply(200, overview)

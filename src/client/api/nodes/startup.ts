@@ -52,10 +52,11 @@ async function isReady(client: HttpClient, node: string | undefined): Promise<bo
 }
 
 /**
- * Whether a listener's protocol, as `GET /api/overview` names it, is a messaging protocol such as `amqp` or `mqtt`.
- * False for `clustering` and all HTTP listeners, including `http/web-mqtt`.
+ * Whether a listener's protocol, as `GET /api/overview` names it, is a messaging protocol such as `amqp`, or `http/web-mqtt`
+ * over WebSockets. False for `clustering` and the other HTTP listeners, such as `http/prometheus`.
  */
-export const isClientProtocol = (protocol: string) => !/^(clustering|https?)\b/.test(protocol)
+export const isClientProtocol = (protocol: string) =>
+  /^https?\/web-/.test(protocol) || !/^(clustering|https?)\b/.test(protocol)
 
 /** Whether an error may be transient while the broker starts. */
 function isExpectedDuringBoot(error: ToolError): boolean {
