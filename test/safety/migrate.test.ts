@@ -252,7 +252,7 @@ describe('migrate', {timeout: 600_000}, () => {
   it('completes the limits of a user that an interrupted run has copied, and changes no others', async () => {
     await createVhost(blue, 'limited')
     const permissions = {configure: '', write: '', read: ''}
-    for (const name of ['copied', 'adjusted']) {
+    for (const name of ['copied', 'adjusted', 'active']) {
       await sendRequest(blue, 'PUT', `/users/${name}`, {password: 's3cret', tags: ''})
       await sendRequest(blue, 'PUT', `/permissions/limited/${name}`, permissions)
       await sendRequest(blue, 'PUT', `/user-limits/${name}/max-channels`, {value: 200})
@@ -260,7 +260,9 @@ describe('migrate', {timeout: 600_000}, () => {
       await sendRequest(green, 'PUT', `/users/${name}`, {password_hash, hashing_algorithm, tags: ''})
     }
     await sendRequest(green, 'PUT', '/user-limits/adjusted/max-channels', {value: 5})
+    await sendRequest(green, 'PUT', '/permissions/%2F/active', permissions)
     expect(await runMigrate('start', '-p', 'limited')).toMatchObject({exitCode: 0})
+    expect(JSON.stringify(await sendRequest(green, 'GET', '/user-limits/active'))).not.toContain('max-channels')
     expect(await sendRequest(green, 'GET', '/user-limits/copied')).toMatchObject([{value: {'max-channels': 200}}])
     expect(await sendRequest(green, 'GET', '/user-limits/adjusted')).toMatchObject([{value: {'max-channels': 5}}])
   })

@@ -140,17 +140,21 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   /**
    * Plans the copying of the old cluster's definitions to the new cluster, for the virtual host of --vhost or else for
    * all. Objects that the new cluster already has are left unchanged, since other applications may use them. There are
-   * two exceptions: a user that only lacks settings, such as limits after an interrupted copy, gets those settings, and
+   * two exceptions: a user without permissions, as after an interrupted copy, gets the limits that it lacks, and
    * --queue-type updates existing virtual hosts.
    *
    * @returns the `Comparison`, and `closingNotes`, which name what is not copied or differs between the clusters
    */
   protected async compare(options: AnalysisOptions = {}) {
     const {'queue-type': type} = this.flags
-    const {definitions, notes, leftBehind, queues} = await translateDefinitions(this.clients, this.explicitVhost, type)
+    const translated = await translateDefinitions(this.clients, this.explicitVhost, type)
+    const {definitions, notes, leftBehind, queues, usersWithOwnLimits} = translated
     const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
-    const isExcluded = ({action, kind, differences}: Change) =>
-      action !== 'create' && (kind === user ? differences.some((each) => 'from' in each) : kind !== vhosts || !type)
+    const isExcluded = ({action, kind, item, differences}: Change) => {
+      if (action === 'create') return false
+      if (kind === user) return usersWithOwnLimits.has(String(item.name)) || differences.some((each) => 'from' in each)
+      return kind !== vhosts || !type
+    }
     const findMigratedQueue = (ref: ResourceRef) => queues.get(keyOf(ref))
     const comparison = await compareWithBroker(
       this.client,

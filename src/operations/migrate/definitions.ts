@@ -2,11 +2,12 @@ import * as exchanges from '../../client/api/exchanges/index.js'
 import * as features from '../../client/api/features.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as overview from '../../client/api/overview.js'
-import type {Grant} from '../../client/api/permissions/index.js'
+import {type Grant, listForUser as listPermissions} from '../../client/api/permissions/index.js'
 import {assertAllBindingsListed} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
-import {type JsonObject, omitFields} from '../../lib/json.js'
+import {isSameJson, type JsonObject, omitFields} from '../../lib/json.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {formatList} from '../../lib/text.js'
 import {resolveDefaultType} from '../../model/behaviour/clients.js'
 import {describePreservingPolicies} from '../../model/behaviour/policies.js'
@@ -40,8 +41,8 @@ import type {ClusterClients} from './sides.js'
 /** The properties of the new cluster that determine which definitions it accepts. */
 interface MigrationTarget {
   version: string
-  /** The password hashes of the users that already exist on the new cluster, by username. */
-  users: ReadonlyMap<string, string>
+  /** The definitions of the users that already exist on the new cluster, by username. */
+  users: ReadonlyMap<string, JsonObject>
   /** The migrating virtual hosts that already exist on the new cluster, each with its default queue type. */
   vhosts: ReadonlyMap<string, string | undefined>
   /** The default queue type that a new virtual host inherits from the node's configuration. */
@@ -78,6 +79,8 @@ export interface TranslatedDefinitions {
    * (`keyOf`).
    */
   queues: PreservedBehaviour['queues']
+  /** The names of the users whose limits on the new cluster must not change; see `listUsersWithOwnLimits`. */
+  usersWithOwnLimits: ReadonlySet<string>
 }
 
 async function fetchOldItems(client: HttpClient, selectedVhost?: string): Promise<DefinitionItem[]> {
@@ -112,7 +115,7 @@ async function fetchTarget(
   ])
   return {
     version,
-    users: new Map(users.map(({name, password_hash: hash}) => [String(name), String(hash)])),
+    users: new Map(users.map((item) => [String(item.name), item])),
     vhosts: new Map(vhosts.map(({name, default_queue_type: type}) => [name, type])),
     inheritedType,
     exchangeTypes: new Set(types),
@@ -169,7 +172,25 @@ export async function translateDefinitions(
     ],
     leftBehind: [...leftBehind, ...limitations.leftBehind],
     queues: new Map(preserved.flatMap(({queues}) => [...queues])),
+    usersWithOwnLimits: new Set(await listUsersWithOwnLimits(clusters.new, items, target)),
   }
+}
+
+/**
+ * Lists the users who have different limits on the new cluster, and also permissions there. The old limits could lock out
+ * their clients. A user whose copying was interrupted has no permissions yet, because those are copied after the limits.
+ */
+async function listUsersWithOwnLimits(
+  client: HttpClient,
+  items: readonly DefinitionItem[],
+  {users}: MigrationTarget,
+): Promise<string[]> {
+  const names = items.flatMap(({kind, item}) => {
+    const existing = kind === user && users.get(String(item.name))
+    return existing && !isSameJson(existing.limits, item.limits) ? String(item.name) : []
+  })
+  const grants = await mapConcurrently(names, (name) => listPermissions(client, name))
+  return grants.flat().map((grant) => grant.user)
 }
 
 function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget): TranslatedVhost[] {
@@ -261,12 +282,12 @@ function translateParameter(item: JsonObject): ItemTranslation {
 
 /**
  * Adapts a user's definition to the new cluster. A user that exists there keeps its password, which clients or this command
- * may be using. If both clusters have the same password hash, the user was copied earlier, and only its limits are set.
+ * may be using. If both clusters have the same password hash, only the limits remain to be compared.
  */
 function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslation {
   const name = String(item.name)
   if (!users.has(name)) return {item}
-  return users.get(name) === item.password_hash
+  return String(users.get(name)?.password_hash) === item.password_hash
     ? {item: {name, limits: item.limits ?? {}}}
     : {note: 'already exists on the new cluster: it keeps its password there, and gets the permissions of the old one'}
 }

@@ -211,23 +211,38 @@ describe('migrate start', () => {
     expect(start.stderr.includes('--no-create-user')).toBe(exitCode !== 0)
   })
 
-  it('keeps the connection limit of a user on the new cluster', async () => {
-    const withLimit = (limit: number) => ({
+  it.each([
+    ['keeps the connection limit of a user on the new cluster', {'max-connections': 5}, [], false],
+    ['sets no limit for a user who has permissions on the new cluster', {}, [{user: 'app', vhost: 'other'}], false],
+    ['sets the limit of a user whose copying was interrupted', {}, [], true],
+  ])('%s', async (_, newLimits, grants, isSet) => {
+    const withLimits = (limits: object) => ({
       '/api/users': [
         {
           name: 'app',
           password_hash: btoa('same'.repeat(9)),
           hashing_algorithm: 'rabbit_password_hashing_sha256',
           tags: [],
-          limits: {'max-connections': limit},
+          limits,
         },
       ],
-      '/api/user-limits/app': [{user: 'app', value: {'max-connections': limit}}],
-      '/api/user-limits': [{user: 'app', value: {'max-connections': limit}}],
+      '/api/user-limits/app': [{user: 'app', value: limits}],
+      '/api/user-limits': [{user: 'app', value: limits}],
     })
-    mockClusters({blue: withLimit(0), green: withLimit(5)})
-    const writes = recordWrites()
-    expect([(await runMigrate('start')).exitCode, writes.size]).toEqual([0, 0])
+    const oldLimits = {'max-connections': 0}
+    const liveLimits = {...newLimits}
+    mockClusters({
+      blue: withLimits(oldLimits),
+      green: {...withLimits(liveLimits), '/api/users/app/permissions': grants},
+    })
+    const put = 'green PUT /user-limits/app/max-connections'
+    const writes = recordWrites((request) => {
+      if (request === put) Object.assign(liveLimits, oldLimits)
+      return undefined
+    })
+    const {exitCode, stderr} = await runMigrate('start')
+    expect([exitCode, [...writes.keys()]]).toEqual([0, isSet ? [put] : []])
+    expect(stderr.includes('is left unchanged')).toBe(!isSet)
   })
 
   it('does not switch a queue back that is switched while the definitions are copied', async () => {
