@@ -73,9 +73,14 @@ export default class Batch extends ApiCommand<typeof Batch> {
     const isBrief = isText && this.io.stdout.isInteractive
     const printer = new BatchPrinter(jobs, this.io, isBrief)
     const {shutdown, signal} = this.context
-    const stopDeferring = shutdown.defer(() =>
-      this.io.warn('Waiting for the running commands. Interrupt again to exit immediately.'),
-    )
+    let reporting: Promise<void> | undefined
+    const reportOnce = () => (reporting ??= this.#report(printer))
+    let removeHook = () => {}
+    const stopDeferring = shutdown.defer(() => {
+      this.io.warn('Waiting for the running commands. Interrupt again to exit immediately.')
+      // The wait is cut short by a second signal, or by a line with its own shutdown hook, such as `publish_message`.
+      removeHook = shutdown.addHook(reportOnce, 'last')
+    })
     let hasFailed = false
     const mayStart = () => !signal.aborted && !this.client.login.isRefused && (flags['keep-going'] || !hasFailed)
     await runAll(jobs, {parallel: flags.parallel, mayStart}, async (job) => {
@@ -83,13 +88,21 @@ export default class Batch extends ApiCommand<typeof Batch> {
       hasFailed ||= job.exitCode !== exitCodes.success
       if (isText) printer.flushSoon()
     })
-    if (isText) printer.flush()
-    else await this.printer.printRedactedRows(jobs.map(toJobRow))
-    if (isBrief && !this.printer.isQuiet) this.io.log(this.progress())
+    await reportOnce()
     stopDeferring()
-    const failure = summarizeFailures(jobs, signal.aborted ? `stopped by ${signal.reason}` : undefined)
-    if (failure && signal.aborted) this.io.alert(failure.report)
+    removeHook()
     shutdown.reraise()
+    const failure = summarizeFailures(jobs)
     if (failure) throw this.client.login.isRefused ? new LoginRefused(failure.message) : failure
+  }
+
+  /** Prints the remaining output of the commands and, after a signal, how far the batch has got. */
+  async #report(printer: BatchPrinter): Promise<void> {
+    if (this.flags.formatter === undefined) printer.flushAll()
+    else await this.printer.printRedactedRows(this.#jobs.map(toJobRow))
+    if (printer.isBrief && !this.printer.isQuiet) this.io.log(this.progress())
+    const {signal} = this.context
+    const interruption = signal.aborted && summarizeFailures(this.#jobs, `stopped by ${signal.reason}`)
+    if (interruption) this.io.alert(interruption.report)
   }
 }

@@ -1,12 +1,13 @@
 import {type EventEmitter, errorMonitor} from 'node:events'
 import {fstatSync, writeFileSync} from 'node:fs'
 import {constants} from 'node:os'
-import {exitCodes} from '../lib/errors.js'
+import {AlreadyReported, exitCodes} from '../lib/errors.js'
 
 export const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 const deferrableSignals = ['SIGINT', 'SIGTERM'] as const
 
 type ShutdownHook = () => void | Promise<void>
+type HookOrder = 'first' | 'last'
 
 const outputErrorReasons: Record<string, string> = {
   ENOSPC: 'no space is left on the device',
@@ -20,7 +21,7 @@ const outputErrorReasons: Record<string, string> = {
  * is registered or `defer` is in effect, because a listener prevents Ctrl-C from interrupting a busy event loop.
  */
 export class Shutdown {
-  readonly #hooks = new Set<ShutdownHook>()
+  readonly #hooks = new Map<ShutdownHook, HookOrder>()
   readonly #cleanups = new Set<ShutdownHook>()
   readonly #controller = new AbortController()
   readonly signal = this.#controller.signal
@@ -42,12 +43,14 @@ export class Shutdown {
    * Registers a shutdown hook, which runs before the process terminates early. If it returns a promise, the process
    * waits for it.
    *
+   * @param order `last` runs the hook after the others have finished. A command such as `batch` needs that to print what
+   *   the hooks of its nested commands have written to their `Capture`.
    * @returns a function that removes the hook
    */
-  addHook(hook: ShutdownHook): () => void {
-    if (this.#parent) return this.#parent.addHook(hook)
+  addHook(hook: ShutdownHook, order: HookOrder = 'first'): () => void {
+    if (this.#parent) return this.#parent.addHook(hook, order)
     if (this.#hooks.size === 0) for (const name of terminationSignals) process.on(name, this.#onSignal)
-    this.#hooks.add(hook)
+    this.#hooks.set(hook, order)
     return () => {
       this.#hooks.delete(hook)
       if (this.#hooks.size === 0) this.#stopListening()
@@ -98,9 +101,14 @@ export class Shutdown {
   /**
    * If `defer` has intercepted a SIGINT or SIGTERM, raises it again, so that the shell sees that this signal has ended
    * rmqctl.
+   *
+   * @throws AlreadyReported (128 plus the signal's number) instead, if the enclosing command, such as `batch`, has deferred
+   *   the signal too. That command still has to print this command's output.
    */
   reraise(): void {
-    if (this.signal.aborted) raiseSignal(this.signal.reason)
+    if (!this.signal.aborted) return
+    if (this.#parent?.signal.aborted) throw new AlreadyReported(toSignalExitCode(this.signal.reason))
+    raiseSignal(this.signal.reason)
   }
 
   /** Makes the process exit when a write to stdout fails, as with a closed pipe or a full disk. Call it once. */
@@ -135,10 +143,10 @@ export class Shutdown {
   }
 
   #runHooks(exit: () => void): void {
-    const pending = [...this.#hooks].map((hook) => hook()).filter((result) => result instanceof Promise)
+    const hooks = [...this.#hooks]
     this.#hooks.clear()
-    if (pending.length === 0) exit()
-    else void Promise.allSettled(pending).then(exit)
+    const select = (selected: HookOrder) => hooks.filter(([, order]) => order === selected).map(([hook]) => hook)
+    runHooks(select('first'), () => runHooks(select('last'), exit))
   }
 
   /**
@@ -153,6 +161,13 @@ export class Shutdown {
     }
     done()
   }
+}
+
+/** Runs shutdown hooks, and then `next`. Unless a hook returns a promise, no other code can run in between. */
+function runHooks(hooks: readonly ShutdownHook[], next: () => void): void {
+  const pending = hooks.map((hook) => hook()).filter((result) => result instanceof Promise)
+  if (pending.length === 0) next()
+  else void Promise.allSettled(pending).then(next)
 }
 
 /** Whether stdout is a pipe or a socket, whose reader may exit before it has read all output. */
@@ -170,5 +185,7 @@ export function isStdoutPiped(): boolean {
  */
 export function raiseSignal(name: NodeJS.Signals): void {
   if (process.platform !== 'win32') process.kill(process.pid, name)
-  else if (!process.emit(name, name)) process.exit(128 + constants.signals[name])
+  else if (!process.emit(name, name)) process.exit(toSignalExitCode(name))
 }
+
+const toSignalExitCode = (name: NodeJS.Signals) => 128 + constants.signals[name]

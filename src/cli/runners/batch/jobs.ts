@@ -1,4 +1,4 @@
-import {ToolError} from '../../../lib/errors.js'
+import {exitCodes, ToolError} from '../../../lib/errors.js'
 import {pluralize, toClause} from '../../../lib/text.js'
 import {Capture} from '../../../output/capture.js'
 import {readStdinText, readTextFileSync} from '../../../output/input.js'
@@ -22,11 +22,16 @@ import {type BatchLine, type InvalidLine, splitBatch} from './lines.js'
 /** What the commands of a batch inherit from the `batch` command. */
 type BatchContext = Scope & Required<Pick<Scope, 'inherited'>> & {parent: Connection}
 
+/** How a line of a batch can end, in the order of the batch's summary. */
+export const jobOutcomes = ['done', 'failed', 'interrupted', 'not run'] as const
+type JobOutcome = (typeof jobOutcomes)[number]
+
 /** One command of a batch. */
 export class BatchJob {
   readonly capture: Capture
   /** The exit code; `undefined` until the command has ended. */
   exitCode: number | undefined
+  #hasStarted = false
   readonly #scope: Scope
 
   constructor(
@@ -46,7 +51,15 @@ export class BatchJob {
     return redactCommandLine(this.#scope.invocation, 'argv')
   }
 
+  /** How the command has ended, or would end if the batch ended now. */
+  get outcome(): JobOutcome {
+    if (!this.#hasStarted) return 'not run'
+    if (this.exitCode === exitCodes.success) return 'done'
+    return this.exitCode === undefined || this.capture.context.signal.aborted ? 'interrupted' : 'failed'
+  }
+
   async run(): Promise<void> {
+    this.#hasStarted = true
     const scope = {...this.#scope, context: this.capture.context}
     this.exitCode = await runNested(scope, async () =>
       scope.invocation.options.has('help')

@@ -1,10 +1,11 @@
+import {groupBy} from '../../../lib/collections.js'
 import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
 import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
 import {posixJoin} from '../../../lib/shell_quote.js'
 import {foldFor, type Io} from '../../../output/io.js'
-import type {BatchJob} from './jobs.js'
+import {type BatchJob, jobOutcomes} from './jobs.js'
 
-/** The result of a command as a row. A command that did not run has no exit code. */
+/** The result of a command as a row. A command that did not run to its end has no exit code. */
 export const toJobRow = ({line, redactedArgv: labels, exitCode, capture}: BatchJob): Row => [
   ['line', line],
   ['command', posixJoin(labels)],
@@ -33,20 +34,29 @@ export class BatchPrinter {
   flushSoon(): void {
     if (this.#isDue) return
     this.#isDue = true
-    setImmediate(() => this.flush())
+    setImmediate(() => this.#flushFinished())
   }
 
   /** Prints the pending output of finished batch lines in order, stopping at the first line that has not finished. */
-  flush(): void {
+  #flushFinished(): void {
     this.#isDue = false
-    for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) {
-      const {line, capture, exitCode, isChange} = job
-      if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
-      if (capture.stderr) this.#writeError(foldFor(this.io.stderr, capture.stderr))
-      if (exitCode !== exitCodes.success)
-        this.#writeError(`Line ${line} failed with code ${exitCode}: ${posixJoin(job.redactedArgv)}\n`)
-    }
+    for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) this.#print(job)
     this.#writeOut()
+  }
+
+  /** Prints all pending output, including that of interrupted lines. Call it when the batch ends. */
+  flushAll(): void {
+    for (const job of this.jobs.slice(this.#next)) this.#print(job)
+    this.#next = this.jobs.length
+    this.#writeOut()
+  }
+
+  #print(job: BatchJob): void {
+    const {line, capture, exitCode, isChange, outcome} = job
+    if (!this.isBrief || !isChange || outcome !== 'done') this.#out.push(capture.bytes)
+    if (capture.stderr) this.#writeError(foldFor(this.io.stderr, capture.stderr))
+    if (outcome === 'failed')
+      this.#writeError(`Line ${line} failed with code ${exitCode}: ${posixJoin(job.redactedArgv)}\n`)
   }
 
   /** Writes to stderr after flushing stdout, in case both streams go to the same terminal. */
@@ -62,19 +72,19 @@ export class BatchPrinter {
 }
 
 /**
- * Creates the error that lists which lines of a batch succeeded, failed and did not run; `undefined` if all succeeded.
+ * Creates the error that lists the lines of a batch by their outcome; `undefined` if all succeeded.
  *
  * @param cause why the batch ended early, if not because a line failed
  */
 export function summarizeFailures(jobs: readonly BatchJob[], cause?: string): ToolError | undefined {
-  const done = jobs.filter(({exitCode}) => exitCode === exitCodes.success)
-  const failed = jobs.filter(({exitCode}) => exitCode !== undefined && exitCode !== exitCodes.success)
-  const notRun = jobs.filter(({exitCode}) => exitCode === undefined)
-  if (failed.length === 0 && notRun.length === 0) return undefined
-  const groups = Object.entries({done, failed, 'not run': notRun}).filter(([, group]) => group.length > 0)
-  const parts = groups.map(([label, group]) => `${label}: ${formatLineRanges(group)}`)
-  const [first] = failed
-  const exit = done.length > 0 || !first ? 'partial' : toExitName(first.exitCode ?? exitCodes.software)
+  if (jobs.every(({outcome}) => outcome === 'done')) return undefined
+  const groups = groupBy(jobs, ({outcome}) => outcome)
+  const parts = jobOutcomes.flatMap((outcome) => {
+    const group = groups.get(outcome)
+    return group ? `${outcome}: ${formatLineRanges(group)}` : []
+  })
+  const first = groups.get('failed')?.[0]
+  const exit = groups.has('done') || !first ? 'partial' : toExitName(first.exitCode ?? exitCodes.software)
   return new ToolError(`${cause ?? 'not all commands succeeded'}; ${parts.join('; ')}.`, exit)
 }
 

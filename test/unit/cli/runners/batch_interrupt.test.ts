@@ -2,37 +2,76 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import type {ServerResponse} from 'node:http'
 
-import {afterEach, describe, expect, it} from 'vitest'
+import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {program} from '../../../helpers/paths.js'
 import {Servers} from '../../../helpers/servers.js'
+import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 const servers = new Servers()
 afterEach(() => servers.close())
 
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'}
+const headers = {vary: 'origin', 'content-type': 'application/json'}
+const grant = (user: string) => `set_permissions ${user} '' '' ''`
+const waiting = 'Waiting for the running commands. Interrupt again to exit immediately.\n'
+
+/** Runs `line` as the second of three lines, and sends `signal` while the broker holds the response to its write. */
+async function interruptLine(line: string, signal: NodeJS.Signals, ...flags: string[]) {
+  const broker = await startStubBroker({'GET /policies/%2F': [], 'GET /operator-policies/%2F': []})
+  const held: ServerResponse[] = []
+  const port = await servers.http(async (request, response) => {
+    if (request.method !== 'GET') return void held.push(response)
+    const answer = await fetch(broker.url + request.url)
+    response.writeHead(answer.status, headers).end(await answer.text())
+  })
+  const args = ['batch', '-', '-q', '--parallel', '1', '--url', `http://127.0.0.1:${port}`, ...flags]
+  const child = spawn(process.execPath, [program, ...args], {env, stdio: 'pipe'})
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const closed = once(child, 'close')
+  child.stdin.end([grant('a'), line, grant('c')].join('\n'))
+  const output = {stdout: '', stderr: ''}
+  for (const name of ['stdout', 'stderr'] as const) child[name].on('data', (chunk) => (output[name] += chunk))
+  await expect.poll(() => held).toHaveLength(1)
+  held[0]?.writeHead(204, headers).end()
+  await expect.poll(() => held).toHaveLength(2)
+  child.kill(signal)
+  await expect.poll(() => output.stderr).toContain(waiting)
+  return {child, closed, output, response: held[1] as ServerResponse}
+}
 
 describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {timeout: 60_000}, () => {
+  const summary = 'Error: stopped by SIGINT; done: line 1; interrupted: line 2; not run: line 3.\n'
+
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     it(`by ${signal} waits for the running commands, and reports what was done`, async () => {
-      const held: ServerResponse[] = []
-      const url = `http://127.0.0.1:${await servers.http((_, response) => void held.push(response))}`
-      const args = ['batch', '-', '-q', '--parallel', '1', '--url', url]
-      const child = spawn(process.execPath, [program, ...args], {env, stdio: 'pipe'})
-      child.stdin.end(['a', 'b', 'c'].map((user) => `set_permissions ${user} '' '' ''`).join('\n'))
-      let stderr = ''
-      child.stderr.setEncoding('utf8').on('data', (text) => {
-        stderr += text
-        if (text.startsWith('Waiting')) held[1]?.writeHead(204).end()
-      })
-      await expect.poll(() => held).toHaveLength(1)
-      held[0]?.writeHead(204).end()
-      await expect.poll(() => held).toHaveLength(2)
-      child.kill(signal)
-      expect(await once(child, 'close')).toEqual([null, signal])
-      expect(stderr).toBe(
-        `Waiting for the running commands. Interrupt again to exit immediately.\nError: stopped by ${signal}; done: lines 1 to 2; not run: line 3.\n`,
-      )
+      const {closed, output, response} = await interruptLine(grant('b'), signal)
+      response.writeHead(204).end()
+      expect(await closed).toEqual([null, signal])
+      expect(output.stderr).toBe(`${waiting}Error: stopped by ${signal}; done: lines 1 to 2; not run: line 3.\n`)
     })
   }
+
+  it('twice prints its results without waiting', async () => {
+    const {child, closed, output} = await interruptLine(grant('b'), 'SIGINT', '--formatter', 'json')
+    child.kill('SIGINT')
+    expect(await closed).toEqual([null, 'SIGINT'])
+    expect(output.stderr).toBe(waiting + summary)
+    expect(JSON.parse(output.stdout)).toMatchObject([{exit_code: 0}, {exit_code: null}, {exit_code: null}])
+  })
+
+  it('during publish_message reports both the lines and the messages', async () => {
+    const {closed, output, response} = await interruptLine('publish_message --routing-key orders hello', 'SIGINT')
+    response.writeHead(200, headers).end('{"routed":true}')
+    expect(await closed).toEqual([null, 'SIGINT'])
+    expect(output.stderr).toBe(`${waiting}Interrupted: 1 message was published.\n${summary}`)
+  })
+
+  it('during apply reports both the lines and the changes', async () => {
+    const file = writeTemporaryFile('region.json', '{"global_parameters": [{"name": "region", "value": "eu"}]}')
+    const {closed, output, response} = await interruptLine(`apply ${file}`, 'SIGINT')
+    response.writeHead(204, headers).end()
+    expect(await closed).toEqual([null, 'SIGINT'])
+    expect(output).toEqual({stdout: expect.stringContaining('region'), stderr: expect.stringContaining(summary)})
+  })
 })
