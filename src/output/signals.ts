@@ -28,12 +28,13 @@ export class Shutdown {
   /** Prints why stdout cannot be written. `createContext` sets it to a function that writes to stderr. */
   reportError = (_message: string) => {}
   readonly #parent: Shutdown | undefined
+  #isDeferring = false
 
   /**
    * Creates the shutdown handling of one command.
    *
    * @param parent the `Shutdown` of the enclosing command, such as `batch`. Hooks are registered there. The abort
-   *   `signal` is not shared, so that interrupting a batch lets its current line finish.
+   *   `signal` is not shared, so that a line of an interrupted batch finishes, unless it calls `defer` itself.
    */
   constructor(parent?: Shutdown) {
     this.#parent = parent
@@ -92,10 +93,19 @@ export class Shutdown {
       onAbort()
     }
     const cancel = () => {
+      this.#isDeferring = false
       for (const name of deferrableSignals) process.off(name, abort)
     }
     for (const name of deferrableSignals) process.on(name, abort)
+    this.#isDeferring = true
+    // The enclosing command may have received the signal while this command was still preparing its work.
+    if (this.#parent?.signal.aborted) abort(this.#parent.signal.reason)
     return cancel
+  }
+
+  /** Whether `defer` is in effect, and has not intercepted a signal yet. */
+  get isDeferring(): boolean {
+    return this.#isDeferring
   }
 
   /**
@@ -133,6 +143,8 @@ export class Shutdown {
   }
 
   readonly #onSignal = (name: NodeJS.Signals): void => {
+    // A callback of `defer` may have removed the last hook in response to this signal.
+    if (this.#hooks.size === 0 && this.signal.aborted) return
     // A second signal terminates the process immediately.
     this.#stopListening()
     this.#runHooks(() => raiseSignal(name))

@@ -14,12 +14,14 @@ describe('a nested command', () => {
     expect(getWrapWidth(context.io.stdout)).toBe(width)
   })
 
-  it('is not aborted by a signal that its parent command has deferred', () => {
+  it('is aborted by a signal that its parent command has deferred only once it defers signals itself', () => {
     const parent = createTestContext()
     const {context} = new Capture(parent)
     const listeners = process.listeners('SIGTERM')
     parent.shutdown.defer(() => {})
     process.listeners('SIGTERM').find((listener) => !listeners.includes(listener))?.('SIGTERM')
     expect([parent.signal.reason, context.signal.aborted]).toEqual(['SIGTERM', false])
+    context.shutdown.defer(() => {})
+    expect(context.signal.reason).toBe('SIGTERM')
   })
 })

@@ -145,16 +145,42 @@ export async function runFleet({invocation, context}: Scope): Promise<void> {
     return new ClusterRun(profile, new Capture(isolated, {target: io.stdout, openStdin}), clusterInvocation)
   })
   await runAll(context, runs)
-  await printAll(context, runs, lastValue(options, 'formatter')?.toLowerCase())
+  await printAll(context, runs.filter(hasEnded), lastValue(options, 'formatter')?.toLowerCase())
+  if (context.signal.aborted) io.alert(describeInterruption(runs))
+  context.shutdown.reraise()
   const failure = summarize(runs)
   if (failure) throw failure
 }
 
-async function runAll({io, shutdown}: Context, runs: readonly ClusterRun[]): Promise<void> {
-  const listFinished = () => runs.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
-  const removeHook = shutdown.addHook(() => io.alert(`Interrupted. Done: ${listFinished().join(', ') || 'none'}.`))
-  const describe = () => `${listFinished().length} of ${pluralize(runs.length, 'cluster')} responded`
-  await io.withProgress({kind: 'work', describe}, () => consumeConcurrently([...runs], (run) => run.run()))
+const hasEnded = ({exitCode}: ClusterRun) => exitCode !== undefined
+
+function describeInterruption(runs: readonly ClusterRun[]): string {
+  const profiles = runs.filter(({exitCode}) => exitCode === exitCodes.success).map(({profile}) => profile)
+  return `Interrupted. Done: ${profiles.join(', ') || 'none'}.`
+}
+
+/**
+ * Runs the command on all clusters. A signal terminates the process, unless the command defers it, as `apply` does. This
+ * function then starts no further cluster, and returns when the running ones have stopped.
+ */
+async function runAll({io, shutdown, signal}: Context, runs: readonly ClusterRun[]): Promise<void> {
+  // This must precede `addHook`, because signal listeners run in the order of their registration.
+  const stopDeferring = shutdown.defer(() => {
+    if (!runs.some(({capture}) => capture.context.shutdown.isDeferring)) return
+    removeHook()
+    io.warn('Waiting for the running commands. Interrupt again to exit immediately.')
+  })
+  const removeHook = shutdown.addHook(() => {
+    printErrors(io, runs)
+    io.alert(describeInterruption(runs))
+  }, 'last')
+  const describe = () => `${runs.filter(hasEnded).length} of ${pluralize(runs.length, 'cluster')} responded`
+  await io.withProgress({kind: 'work', describe}, () =>
+    consumeConcurrently([...runs], async (run) => {
+      if (!signal.aborted) await run.run()
+    }),
+  )
+  stopDeferring()
   removeHook()
 }
 
@@ -170,6 +196,11 @@ async function printAll(context: Context, runs: readonly ClusterRun[], format?: 
       const {bytes} = capture
       if (bytes.length > 0) io.printBytes(Buffer.concat([Buffer.from(`${profile}:\n`), bytes]))
     }
+  printErrors(io, runs)
+}
+
+/** Prints what each cluster's command has written to stderr, with the name of its profile before each line. */
+function printErrors(io: Io, runs: readonly ClusterRun[]): void {
   for (const {profile, capture} of runs)
     for (const line of capture.stderr.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
       if (line !== '') io.errorVerbatim(`${profile}: ${line}`)

@@ -11,13 +11,15 @@ import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.
 const servers = new Servers()
 afterEach(() => servers.close())
 
-const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'}
 const headers = {vary: 'origin', 'content-type': 'application/json'}
 const grant = (user: string) => `set_permissions ${user} '' '' ''`
 const waiting = 'Waiting for the running commands. Interrupt again to exit immediately.\n'
 
-/** Runs `line` as the second of three lines, and sends `signal` while the broker holds the response to its write. */
-async function interruptLine(line: string, signal: NodeJS.Signals, ...flags: string[]) {
+const writeDefinitions = () =>
+  writeTemporaryFile('region.json', '{"global_parameters": [{"name": "region", "value": "eu"}]}')
+
+/** Starts rmqctl with the profiles `default`, `eu` and `us`. Their broker leaves the responses to writes in `held`. */
+async function start(...args: string[]) {
   const broker = await startStubBroker({'GET /policies/%2F': [], 'GET /operator-policies/%2F': []})
   const held: ServerResponse[] = []
   const port = await servers.http(async (request, response) => {
@@ -25,13 +27,19 @@ async function interruptLine(line: string, signal: NodeJS.Signals, ...flags: str
     const answer = await fetch(broker.url + request.url)
     response.writeHead(answer.status, headers).end(await answer.text())
   })
-  const args = ['batch', '-', '-q', '--parallel', '1', '--url', `http://127.0.0.1:${port}`, ...flags]
+  const profiles = ['default', 'eu', 'us'].map((name) => `[${name}]\nurl = "http://127.0.0.1:${port}"\n`)
+  const env = {PATH: process.env.PATH, RMQCTL_CONFIG: writeTemporaryFile('config.toml', profiles.join(''))}
   const child = spawn(process.execPath, [program, ...args], {env, stdio: 'pipe'})
   onTestFinished(() => void child.kill('SIGKILL'))
-  const closed = once(child, 'close')
-  child.stdin.end([grant('a'), line, grant('c')].join('\n'))
   const output = {stdout: '', stderr: ''}
   for (const name of ['stdout', 'stderr'] as const) child[name].on('data', (chunk) => (output[name] += chunk))
+  return {child, closed: once(child, 'close'), output, held}
+}
+
+/** Runs `line` as the second of three lines, and sends `signal` while the broker holds the response to its write. */
+async function interruptLine(line: string, signal: NodeJS.Signals, ...flags: string[]) {
+  const {child, closed, output, held} = await start('batch', '-', '-q', '--parallel', '1', ...flags)
+  child.stdin.end([grant('a'), line, grant('c')].join('\n'))
   await expect.poll(() => held).toHaveLength(1)
   held[0]?.writeHead(204, headers).end()
   await expect.poll(() => held).toHaveLength(2)
@@ -68,10 +76,37 @@ describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {ti
   })
 
   it('during apply reports both the lines and the changes', async () => {
-    const file = writeTemporaryFile('region.json', '{"global_parameters": [{"name": "region", "value": "eu"}]}')
-    const {closed, output, response} = await interruptLine(`apply ${file}`, 'SIGINT')
+    const {closed, output, response} = await interruptLine(`apply ${writeDefinitions()}`, 'SIGINT')
     response.writeHead(204, headers).end()
     expect(await closed).toEqual([null, 'SIGINT'])
     expect(output).toEqual({stdout: expect.stringContaining('region'), stderr: expect.stringContaining(summary)})
   })
 })
+
+describe.skipIf(process.platform === 'win32')(
+  'a command on several clusters that is interrupted',
+  {timeout: 60_000},
+  () => {
+    async function interrupt(...args: string[]) {
+      const running = await start(...args, '--profile', 'eu', '--profile', 'us', '--yes')
+      await expect.poll(() => running.held).toHaveLength(2)
+      running.child.kill('SIGINT')
+      return running
+    }
+
+    it('ends at once, and names the changes whose outcome is unknown', async () => {
+      const {closed, output} = await interrupt('set_permissions', 'a', '', '', '')
+      expect(await closed).toEqual([null, 'SIGINT'])
+      expect(output.stderr).toMatch(/^eu: .*may have taken effect.*\nus: .*\nInterrupted\. Done: none\.\n$/)
+    })
+
+    it('lets apply finish its changes in flight, and prints its reports', async () => {
+      const {closed, output, held} = await interrupt('apply', writeDefinitions())
+      await expect.poll(() => output.stderr).toContain(waiting)
+      for (const response of held) response.writeHead(204, headers).end()
+      expect(await closed).toEqual([null, 'SIGINT'])
+      expect(output.stdout).toMatch(/^eu:.*region.*\nus:.*region/s)
+      expect(output.stderr).toContain('Interrupted. Done: none.')
+    })
+  },
+)
