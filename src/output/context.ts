@@ -11,8 +11,8 @@ export interface Context {
   readonly io: Io
   readonly env: NodeJS.ProcessEnv
   /**
-   * Aborted by SIGINT or SIGTERM if the command has called `shutdown.defer` to finish its work before exiting.
-   * `signal.reason` is then `SIGINT` or `SIGTERM`.
+   * Aborted by a termination signal if the command has called `shutdown.defer` to finish its work before exiting.
+   * `signal.reason` is then `SIGINT`, `SIGTERM` or `SIGHUP`.
    */
   readonly signal: AbortSignal
   readonly shutdown: Shutdown

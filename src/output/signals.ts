@@ -4,7 +4,6 @@ import {constants} from 'node:os'
 import {AlreadyReported, exitCodes} from '../lib/errors.js'
 
 export const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-const deferrableSignals = ['SIGINT', 'SIGTERM'] as const
 
 type ShutdownHook = () => void | Promise<void>
 type HookOrder = 'first' | 'last'
@@ -79,7 +78,7 @@ export class Shutdown {
   }
 
   /**
-   * Makes the first SIGINT or SIGTERM abort `signal` instead of terminating the process, so that the work in flight can
+   * Makes the first termination signal abort `signal` instead of terminating the process, so that the work in flight can
    * finish. A second signal terminates the process. Call `reraise` after the work.
    *
    * `addHook` takes precedence: while a hook is registered, as during a prompt, the first signal runs it and terminates.
@@ -94,9 +93,9 @@ export class Shutdown {
     }
     const cancel = () => {
       this.#isDeferring = false
-      for (const name of deferrableSignals) process.off(name, abort)
+      for (const name of terminationSignals) process.off(name, abort)
     }
-    for (const name of deferrableSignals) process.on(name, abort)
+    for (const name of terminationSignals) process.on(name, abort)
     this.#isDeferring = true
     // The enclosing command may have received the signal while this command was still preparing its work.
     if (this.#parent?.signal.aborted) abort(this.#parent.signal.reason)
@@ -109,7 +108,7 @@ export class Shutdown {
   }
 
   /**
-   * If `defer` has intercepted a SIGINT or SIGTERM, raises it again, so that the shell sees that this signal has ended
+   * If `defer` has intercepted a signal, raises it again, so that the shell sees that this signal has ended
    * rmqctl.
    *
    * @throws AlreadyReported (128 plus the signal's number) instead, if the enclosing command, such as `batch`, has deferred

@@ -121,7 +121,7 @@ export class Waiter {
   /**
    * Checks that the restart has not been interrupted.
    *
-   * @throws StepFailed after SIGINT or SIGTERM
+   * @throws StepFailed after a termination signal
    */
   assertNotInterrupted(): void {
     if (this.#signal.aborted) throw new StepFailed(`it was interrupted by ${this.#signal.reason}`)

@@ -7,10 +7,10 @@ import {ToolError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 
 export interface Cancellation {
-  /** Aborted by Ctrl-C, SIGTERM or --timeout, and shortly before an OAuth 2 token that cannot be renewed expires. */
+  /** Aborted by a termination signal or --timeout, and shortly before an OAuth 2 token that cannot be renewed expires. */
   signal: AbortSignal
   /**
-   * If Ctrl-C or SIGTERM has interrupted the move, prints `summary` and exits.
+   * If a signal such as Ctrl-C has interrupted the move, prints `summary` and exits.
    *
    * @returns whether the move was interrupted
    * @throws ToolError (75) if --timeout has ended the move before it was complete, (3) if an expiring token has ended it
@@ -19,7 +19,7 @@ export interface Cancellation {
 }
 
 /**
- * Runs a move of messages so that Ctrl-C, SIGTERM or --timeout can cancel it safely: the running shovel normally
+ * Runs a move of messages so that a termination signal or --timeout can cancel it safely: the running shovel normally
  * finishes its chunk, and no further one starts. `move` gets a client without a deadline, so that it can still monitor
  * that shovel after --timeout.
  */

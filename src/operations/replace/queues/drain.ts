@@ -14,11 +14,11 @@ import {moveMemberMessages} from './moves.js'
 /** How long to wait for clients to return their unacknowledged messages. */
 const drainTimeoutMs = 10_000
 
-/** Thrown to skip the replacement of a queue if SIGINT or SIGTERM arrives before anything was moved out of that queue. */
+/** Thrown to skip the replacement of a queue if a termination signal arrives before anything was moved out of that queue. */
 export class CancelledError extends ToolError {}
 
 /**
- * Moves the messages and then the bindings of the queues being replaced to their temporary queues. After SIGINT or SIGTERM,
+ * Moves the messages and then the bindings of the queues being replaced to their temporary queues. After a termination signal,
  * the replacement of each queue that is still untouched fails with CancelledError.
  */
 export async function drainOldQueues(group: QueueGroup): Promise<void> {

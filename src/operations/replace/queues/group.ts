@@ -69,7 +69,7 @@ export interface GroupContext {
   run: ReplacementRun
   shovels: ShovelScheduler
   /**
-   * Aborted on SIGINT or SIGTERM. Untouched queues are then skipped, and message moves stop waiting for an unresponsive
+   * Aborted on a termination signal. Untouched queues are then skipped, and message moves stop waiting for an unresponsive
    * broker.
    */
   signal: AbortSignal | undefined

@@ -51,7 +51,7 @@ async function interruptLine(line: string, signal: NodeJS.Signals, ...flags: str
 describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {timeout: 60_000}, () => {
   const summary = 'Error: stopped by SIGINT; done: line 1; interrupted: line 2; not run: line 3.\n'
 
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     it(`by ${signal} waits for the running commands, and reports what was done`, async () => {
       const {closed, output, response} = await interruptLine(grant('b'), signal)
       response.writeHead(204).end()
