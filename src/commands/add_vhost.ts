@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.js'
 import {parseTags} from '../client/api/session/index.js'
-import * as vhosts from '../client/api/vhosts.js'
+import * as vhosts from '../client/api/vhosts/index.js'
 
 export default class AddVhost extends ActionCommand<typeof AddVhost> {
   static override summary = 'Create a virtual host'

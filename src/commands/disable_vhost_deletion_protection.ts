@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import * as vhosts from '../client/api/vhosts.js'
+import * as vhosts from '../client/api/vhosts/index.js'
 
 export default class DisableVhostDeletionProtection extends ActionCommand<typeof DisableVhostDeletionProtection> {
   static override summary = 'Allow the deletion of a protected virtual host (from RabbitMQ 4.0.6 on)'

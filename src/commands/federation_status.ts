@@ -5,7 +5,7 @@ import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/v
 import * as federation from '../client/api/federation.js'
 import {listInVhostOrAll} from '../client/api/lookup.js'
 import * as session from '../client/api/session/index.js'
-import {assertNotHidden} from '../client/api/vhosts.js'
+import {assertNotHidden} from '../client/api/vhosts/access.js'
 import {compareBytes} from '../lib/byte_order.js'
 
 export default class FederationStatus extends StatusCommand<typeof FederationStatus> {

@@ -1,6 +1,6 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import * as vhosts from '../client/api/vhosts.js'
+import * as vhosts from '../client/api/vhosts/index.js'
 import {VhostNotFound} from '../client/broker_errors.js'
 import {HttpError, ToolError} from '../lib/errors.js'
 

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {nodeSupports} from '../client/api/versions.js'
-import * as vhosts from '../client/api/vhosts.js'
+import * as vhosts from '../client/api/vhosts/index.js'
 import {compareBytes} from '../lib/byte_order.js'
 
 export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {

@@ -5,7 +5,7 @@ import {listInVhostOrAll} from '../client/api/lookup.js'
 import * as session from '../client/api/session/index.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
-import {assertNotHidden, noAccessError} from '../client/api/vhosts.js'
+import {assertNotHidden, noAccessError} from '../client/api/vhosts/access.js'
 import {compareBytes} from '../lib/byte_order.js'
 
 export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {

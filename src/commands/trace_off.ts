@@ -1,6 +1,6 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
-import * as vhosts from '../client/api/vhosts.js'
+import * as vhosts from '../client/api/vhosts/index.js'
 
 export default class TraceOff extends ApiCommand<typeof TraceOff> {
   static override summary = 'Disable firehose tracing in a virtual host'

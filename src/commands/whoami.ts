@@ -1,7 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {findPermittedVhosts} from '../client/api/session/access.js'
 import * as session from '../client/api/session/index.js'
-import * as vhosts from '../client/api/vhosts.js'
+import * as vhosts from '../client/api/vhosts/index.js'
 import {readExpiry} from '../client/http/auth.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {ignoreError, ToolError} from '../lib/errors.js'

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import * as users from '../../src/client/api/users/index.js'
-import * as vhosts from '../../src/client/api/vhosts.js'
+import * as vhosts from '../../src/client/api/vhosts/index.js'
 import {HttpClient} from '../../src/client/http/client.js'
 import {path} from '../../src/client/http/path.js'
 import {ToolError} from '../../src/lib/errors.js'

@@ -1,7 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
-import {exists as vhostExists} from '../../client/api/vhosts.js'
+import {exists as vhostExists} from '../../client/api/vhosts/index.js'
 import {runCheck} from '../../client/http/revalidation.js'
 import {resolveDestination} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'

@@ -1,4 +1,4 @@
-import * as vhosts from '../../client/api/vhosts.js'
+import {withNameSuggestion} from '../../client/api/vhosts/access.js'
 import {isNotFound, NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
@@ -54,7 +54,7 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   if (!(error instanceof BrokerError)) return error
   const converted = await toRabbitmqctlError(error, context)
   const suggestsVhost = error instanceof VhostNotFound && io.stderr.isInteractive && !printer.isObjectFormat
-  return suggestsVhost ? vhosts.withNameSuggestion(client, error.subject, converted) : converted
+  return suggestsVhost ? withNameSuggestion(client, error.subject, converted) : converted
 }
 
 /** Suggests --match if an object was not found, and the user may have meant its name as a pattern. */

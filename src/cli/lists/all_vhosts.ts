@@ -1,7 +1,7 @@
 import * as overview from '../../client/api/overview.js'
 import {hasAccess, listAccessibleVhosts} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import {VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {isAddressable} from '../../client/http/path.js'

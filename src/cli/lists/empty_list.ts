@@ -1,6 +1,7 @@
 import {describeMissingAccess} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import {withNameSuggestion} from '../../client/api/vhosts/access.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {mapInOrder} from '../../lib/parallel.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
@@ -28,7 +29,7 @@ export async function explainEmptyList({client, io, printer}: ConnectedCommand, 
   const isInteractive = printer.formatterName === 'aligned'
   if (isInteractive && explicitVhost !== undefined && !(await vhosts.exists(client, explicitVhost))) {
     const error = await vhosts.explainNotFound(client, explicitVhost)
-    io.warn(...(await vhosts.withNameSuggestion(client, explicitVhost, error)).lines)
+    io.warn(...(await withNameSuggestion(client, explicitVhost, error)).lines)
     return false
   }
   listOptions.hint = isInteractive && listOptions.emptyText !== undefined ? await findHint(client, list) : undefined

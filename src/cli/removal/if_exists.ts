@@ -1,4 +1,5 @@
-import * as vhosts from '../../client/api/vhosts.js'
+import {isHiddenOrMissing} from '../../client/api/vhosts/access.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import {isNotFound, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {BrokerError, NoSuchObject} from '../../lib/errors.js'
@@ -15,7 +16,7 @@ import {BrokerError, NoSuchObject} from '../../lib/errors.js'
 export async function confirmAbsence(client: HttpClient, error: unknown, vhost: string | undefined): Promise<string> {
   const isAbsent = error instanceof NoSuchObject || (error instanceof BrokerError && isNotFound(error))
   if (!isAbsent) throw error
-  if (vhost === undefined || !(await vhosts.isHiddenOrMissing(client, vhost))) return 'it does not exist'
+  if (vhost === undefined || !(await isHiddenOrMissing(client, vhost))) return 'it does not exist'
   const cause = await vhosts.explainNotFound(client, vhost)
   if (!(cause instanceof VhostNotFound)) throw cause
   return `virtual host '${vhost}' does not exist`

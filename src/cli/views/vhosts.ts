@@ -1,4 +1,4 @@
-import type {Vhost} from '../../client/api/vhosts.js'
+import type {Vhost} from '../../client/api/vhosts/index.js'
 import {atom, atoms, toAtomTuples} from '../../lib/erlang/term.js'
 import {type Columns, column, fields} from '../../output/columns.js'
 

@@ -7,7 +7,7 @@ import {path} from '../http/path.js'
 import * as queues from './queues/index.js'
 import {listNamed} from './queues/listing.js'
 import * as session from './session/index.js'
-import * as vhosts from './vhosts.js'
+import {listContentsOrEmpty, toListPath} from './vhosts/contents.js'
 
 export interface Consumer {
   queue: {name: string; vhost?: string}
@@ -51,7 +51,7 @@ function listWithStreams(client: HttpClient, vhost: string | undefined, fields: 
     const columns = [...fields, ...queueFields.map((field) => `queue.${field}`)].join()
     return client.list<Consumer>(path, {columns}, consumerShape)
   }
-  return vhosts.listContentsOrEmpty(client, vhost, 'consumers', fetchConsumers, ({queue}) => queue.vhost)
+  return listContentsOrEmpty(client, vhost, 'consumers', fetchConsumers, ({queue}) => queue.vhost)
 }
 
 /**
@@ -75,7 +75,7 @@ export async function listOfQueue(
 /** Lists each consumer's queue and connection name, including consumers of streams: `GET /api/consumers[/{vhost}]`. */
 export const listAll = (client: HttpClient, vhost?: string) =>
   client.list<Pick<Consumer, 'channel_details'> & {queue: {name: string; vhost: string}}>(
-    vhosts.toListPath('consumers', vhost),
+    toListPath('consumers', vhost),
     {columns: 'queue.vhost,queue.name,channel_details.connection_name'},
     consumerShape,
   )

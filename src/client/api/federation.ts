@@ -3,7 +3,7 @@ import {HttpError, translateStatus} from '../../lib/errors.js'
 import {LinkNotFound, PluginDisabled} from '../broker_errors.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
-import {toListPath} from './vhosts.js'
+import {toListPath} from './vhosts/contents.js'
 
 /** A link from a federated exchange or queue to its upstream. */
 export interface FederationLink {

@@ -2,7 +2,7 @@ import {HttpError, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {isAddressable, path} from '../http/path.js'
 import * as nodes from './nodes/index.js'
-import * as vhosts from './vhosts.js'
+import * as vhosts from './vhosts/index.js'
 
 export type Alarm = nodes.NodeAlarm
 

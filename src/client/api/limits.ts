@@ -7,7 +7,7 @@ import {path} from '../http/path.js'
 import {findOrList} from './lookup.js'
 import * as parameters from './parameters.js'
 import * as users from './users/index.js'
-import * as vhosts from './vhosts.js'
+import {listContents} from './vhosts/contents.js'
 
 /** Limit values keyed by name, such as `max-connections`. Fetched limits are sorted by name. */
 export type Limits = JsonObject
@@ -38,7 +38,7 @@ type LimitsResponse<T extends string> = Record<T, string> & {value: Limits | []}
 export async function getForVhost(client: HttpClient, vhost: string): Promise<Limits | undefined> {
   const fetchLimits = (path: string) =>
     client.list<LimitsResponse<'vhost'>>(path, {}, {vhost: 'string', value: 'object'})
-  const [first] = await vhosts.listContents(client, vhost, 'vhost-limits', fetchLimits)
+  const [first] = await listContents(client, vhost, 'vhost-limits', fetchLimits)
   const limits = first && sortByName(first.value)
   // rabbitmqctl does not distinguish between no limits and an empty set of limits.
   return limits && Object.keys(limits).length > 0 ? limits : undefined

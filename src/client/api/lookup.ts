@@ -14,7 +14,7 @@ import {path} from '../http/path.js'
 import {maxNamedObjects} from './queues/single.js'
 import {noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
-import * as vhosts from './vhosts.js'
+import * as vhosts from './vhosts/index.js'
 
 /**
  * The errors after which it is unknown whether an object requested by name exists. `findOrList` then lists all objects of

@@ -6,7 +6,7 @@ import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import * as policies from './policies/index.js'
 import {assertSupported} from './versions.js'
-import * as vhosts from './vhosts.js'
+import * as vhosts from './vhosts/index.js'
 
 /**
  * A runtime parameter of a virtual host, such as a shovel. The broker stores policies as parameters too, but serves them at

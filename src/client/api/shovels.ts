@@ -9,7 +9,8 @@ import * as bulk from './definitions/bulk.js'
 import {listNamedVhosts} from './lookup.js'
 import * as permissions from './permissions/index.js'
 import * as session from './session/index.js'
-import * as vhosts from './vhosts.js'
+import {toListPath} from './vhosts/contents.js'
+import * as vhosts from './vhosts/index.js'
 
 /**
  * An item of `GET /api/shovels`. A static shovel has no virtual host. Source and destination are known only while the
@@ -85,7 +86,7 @@ export class ShovelStatesUnavailable extends ToolError {
  */
 export async function listVerbatim(client: HttpClient, vhost?: string): Promise<Shovel[]> {
   return client
-    .list<Shovel>(vhosts.toListPath('shovels', vhost), {}, {name: 'string', vhost: 'string?', node: 'string'})
+    .list<Shovel>(toListPath('shovels', vhost), {}, {name: 'string', vhost: 'string?', node: 'string'})
     .catch(
       translateStatus({
         404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management'),
@@ -136,7 +137,7 @@ export async function listUnstarted(
   const startedKeys = new Set(statuses.map(toKey))
   const shape = {vhost: 'string', name: 'string'} as const
   const defined = await client.list<ShovelRef>(
-    `/parameters${vhosts.toListPath('shovel', vhost)}`,
+    `/parameters${toListPath('shovel', vhost)}`,
     {columns: 'vhost,name'},
     shape,
   )

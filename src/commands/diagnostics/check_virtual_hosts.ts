@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import * as health from '../../client/api/health.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import type {CheckResult} from '../../output/check_result.js'
 
 export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualHosts> {

@@ -3,7 +3,7 @@ import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migr
 import {dataLossFlags, resolveConsent} from '../../cli/flags/data_loss.js'
 import {planFlags} from '../../cli/plans/plan_runner.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'

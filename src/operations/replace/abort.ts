@@ -1,5 +1,5 @@
 import * as queues from '../../client/api/queues/index.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {isTimeoutOrRateLimit, ToolError} from '../../lib/errors.js'

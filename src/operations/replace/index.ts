@@ -1,6 +1,6 @@
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import {assertNoNewline} from '../../client/api/session/index.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {path} from '../../client/http/path.js'
 import {InvalidName, ignoreError, isPartialFailure, ToolError} from '../../lib/errors.js'

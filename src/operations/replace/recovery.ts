@@ -1,7 +1,7 @@
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as queues from '../../client/api/queues/index.js'
 import * as session from '../../client/api/session/index.js'
-import * as vhosts from '../../client/api/vhosts.js'
+import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'

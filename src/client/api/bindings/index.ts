@@ -13,7 +13,7 @@ import * as exchanges from '../exchanges/index.js'
 import * as queues from '../queues/index.js'
 import * as session from '../session/index.js'
 import {assertSupported} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import {listContentsOrEmpty} from '../vhosts/contents.js'
 
 /**
  * Lists the bindings of a virtual host: `GET /api/bindings/{vhost}`. Like rabbitmqctl, returns an empty array for an
@@ -24,7 +24,7 @@ import * as vhosts from '../vhosts.js'
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export const list = (client: HttpClient, vhost: string | undefined, fields: string[]) =>
-  vhosts.listContentsOrEmpty(client, vhost, 'bindings', (requestPath, ...extraFields) =>
+  listContentsOrEmpty(client, vhost, 'bindings', (requestPath, ...extraFields) =>
     fetchBindings<Binding>(client, requestPath, [...fields, ...extraFields]),
   )
 

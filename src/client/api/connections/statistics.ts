@@ -8,7 +8,7 @@ import {listVhostsIfAllReadable} from '../session/access.js'
 import * as session from '../session/index.js'
 import {assertStatistics, hasStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 
 /**
  * The maximum number of columns for listing all connections or channels of a large cluster in one request. A list with

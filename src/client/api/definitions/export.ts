@@ -8,7 +8,7 @@ import {path} from '../../http/path.js'
 import {describeUnwritable, withNullsAsText} from '../../table_values.js'
 import {listNamedVhosts} from '../lookup.js'
 import {assertAllBindingsListed} from '../queues/unavailable.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 import {
   type Definitions,
   describeOwner,

@@ -11,7 +11,7 @@ import {PermissionCleanupError, withoutCreatorPermissions} from '../permissions/
 import * as session from '../session/index.js'
 import {checkRequest} from '../users/lockout.js'
 import {assertSupported, clusterSupports, nodeSupports} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 import {exportAll} from './export.js'
 import {describeOwner, getItems, getKey, identityFields, listArgumentOwners, mapItems} from './items.js'
 

@@ -8,7 +8,8 @@ import {path} from '../../http/path.js'
 import {assertWritable} from '../../table_values.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
-import * as vhosts from '../vhosts.js'
+import {listContentsOrEmpty} from '../vhosts/contents.js'
+import * as vhosts from '../vhosts/index.js'
 import * as deletionMarks from './deletion_marks.js'
 
 /**
@@ -22,7 +23,7 @@ import * as deletionMarks from './deletion_marks.js'
 export function list(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Exchange[]> {
   const fetchExchanges = (path: string, ...extraFields: string[]) =>
     client.list<Exchange>(path, {columns: [...fields, ...extraFields].join(), ...noStatistics}, {name: 'string'})
-  return vhosts.listContentsOrEmpty(client, vhost, 'exchanges', fetchExchanges)
+  return listContentsOrEmpty(client, vhost, 'exchanges', fetchExchanges)
 }
 
 /**

@@ -14,7 +14,7 @@ import * as queues from '../queues/index.js'
 import {assertAvailable, listUnavailable} from '../queues/unavailable.js'
 import * as session from '../session/index.js'
 import {assertSupported} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 
 /** The properties of a message by their AMQP names, including its headers. */
 export type MessageProperties = JsonObject & {headers?: JsonObject}

@@ -8,7 +8,7 @@ import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import * as overview from '../overview.js'
 import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 
 /**
  * An item of `GET /api/nodes`. A node that is stopped or has just started may have only `name`, `type` and `running`.

@@ -3,7 +3,7 @@ import type {HttpClient} from '../../http/client.js'
 import type {Listener} from '../cluster.js'
 import * as connections from '../connections/index.js'
 import * as health from '../health.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 import * as environment from './environment.js'
 import * as nodes from './index.js'
 

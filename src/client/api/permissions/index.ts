@@ -17,7 +17,7 @@ import {findOrList} from '../lookup.js'
 import * as session from '../session/index.js'
 import * as users from '../users/index.js'
 import {nodeSupports} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 import {find, type Grant, type Grantee, type Permissions} from './grant.js'
 
 export {find, type Grant, type Permissions}

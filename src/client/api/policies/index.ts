@@ -10,7 +10,7 @@ import {path} from '../../http/path.js'
 import {runCheck} from '../../http/revalidation.js'
 import * as session from '../session/index.js'
 import {assertSupported} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import {listContents} from '../vhosts/contents.js'
 
 /** Selects policies or operator policies. The value is the path segment of their otherwise identical endpoints. */
 export type PolicyKind = 'policies' | 'operator-policies'
@@ -69,7 +69,7 @@ export async function removeMirroring(client: HttpClient, kind: PolicyKind): Pro
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export const listInVhost = (client: HttpClient, kind: PolicyKind, vhost: string | undefined) =>
-  vhosts.listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
+  listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
 
 /** Thrown when the broker rejects a policy as invalid (69). Like rabbitmqctl, it prints the reason below `Error:`. */
 export class PolicyRejected extends ToolError {

@@ -5,7 +5,7 @@ import {isAvailable, totalFields} from '../../../model/queue_counts.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {noStatistics} from '../statistics.js'
-import * as vhosts from '../vhosts.js'
+import {listContentsOrEmpty} from '../vhosts/contents.js'
 import {addPolicyFields, listOptionalFields, listWithStatistics, mergeStatistics} from './merged_listing.js'
 import {
   createRequest,
@@ -57,7 +57,7 @@ export async function list(
     name !== undefined && !source && (await listDirectly(client, {vhost, name}, fields).catch(ignoreError(InvalidName)))
   const queues =
     direct ||
-    (await vhosts.listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
+    (await listContentsOrEmpty(client, vhost, 'queues', (path, ...extraFields) =>
       listAtPath(client, path, [...fields, ...extraFields], options),
     ))
   // Copies would make a long list much slower to print.

@@ -8,7 +8,7 @@ import {path} from '../../http/path.js'
 import * as overview from '../overview.js'
 import {noStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
-import {toListPath} from '../vhosts.js'
+import {toListPath} from '../vhosts/contents.js'
 
 /** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues[/{vhost}]`. */
 export async function listUnsynchronised(client: HttpClient, vhost?: string): Promise<Queue[]> {

@@ -7,7 +7,7 @@ import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {noStatistics, queueTotalsOnly} from '../statistics.js'
 import {clusterSupports, countNodes} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import {assertNotHidden} from '../vhosts/access.js'
 
 /** The most objects, such as queues or exchanges, that are requested one by one. Beyond it, a listing is cheaper. */
 export const maxNamedObjects = 20
@@ -105,6 +105,6 @@ export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boo
  */
 export async function isNotFoundConclusive(client: HttpClient, vhost: string): Promise<boolean> {
   if (await treatsDownQueuesAsMissing(client)) return false
-  await vhosts.assertNotHidden(client, vhost)
+  await assertNotHidden(client, vhost)
   return true
 }

@@ -13,7 +13,8 @@ import {
   rateColumns,
   trendQuery,
 } from '../statistics.js'
-import * as vhosts from '../vhosts.js'
+import {listVisible, toListPath} from '../vhosts/contents.js'
+import * as vhosts from '../vhosts/index.js'
 import {normalizeQueue, queryQueue} from './single.js'
 
 export interface MonitoredQueue extends Partial<Queue> {
@@ -60,7 +61,7 @@ export async function listFirstPage(
     columns: 'vhost,name,type,state,messages_ready,messages_unacknowledged',
   }
   const {items, filtered_count: total} = await client
-    .get<QueuePage>(vhosts.toListPath('queues', vhost), query, {items: 'list', filtered_count: 'number'})
+    .get<QueuePage>(toListPath('queues', vhost), query, {items: 'list', filtered_count: 'number'})
     .catch(async (error) => {
       throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(client, vhost) : error
     })
@@ -74,7 +75,7 @@ export async function listFirstPage(
  */
 export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
   const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
-  const queues = await vhosts.listVisible<MonitoredQueue>(client, 'queues', vhost, query)
+  const queues = await listVisible<MonitoredQueue>(client, 'queues', vhost, query)
   return queues
     .map(normalizeQueue)
     .filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))

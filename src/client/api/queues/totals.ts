@@ -8,7 +8,7 @@ import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
 import {listStates} from '../nodes/index.js'
 import {noStatistics, queueTotalsOnly} from '../statistics.js'
-import * as vhosts from '../vhosts.js'
+import {listContentsOrEmpty} from '../vhosts/contents.js'
 import {createRequest, hasCounts, indexByKey, isTiedToClient, lifetimeFields, type QueueRequest} from './request.js'
 import {hasFoundUnresponsive, hasOwnCounts, queryQueue, queueTimeoutMs, recheckTimeoutMs} from './single.js'
 
@@ -120,7 +120,7 @@ export async function listWithAndWithoutTotals(
     const groups = groupValues(named, ({vhost}) => vhost)
     if (groups.length === 1) return queryEach(client, named, reportedFields)
     const listGroup = async ([{vhost}]: (typeof groups)[number]) =>
-      vhosts.listContentsOrEmpty(client, vhost, 'queues', async (path) => {
+      listContentsOrEmpty(client, vhost, 'queues', async (path) => {
         const [inVhost] = await listWithAndWithoutTotals(client, createRequest(client, path), fields)
         return inVhost
       })

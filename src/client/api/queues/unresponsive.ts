@@ -6,7 +6,7 @@ import {availabilityFields, countOf, isAvailable} from '../../../model/queue_cou
 import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
 import {queueTotalsOnly} from '../statistics.js'
-import {toListPath} from '../vhosts.js'
+import {toListPath} from '../vhosts/contents.js'
 import {createRequest, indexByKey} from './request.js'
 import {queryQueue, recheckTimeoutMs} from './single.js'
 

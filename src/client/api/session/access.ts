@@ -3,7 +3,7 @@ import type {HttpClient} from '../../http/client.js'
 import {isAddressable, path} from '../../http/path.js'
 import * as permissions from '../permissions/index.js'
 import {noStatistics} from '../statistics.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 import * as session from './index.js'
 
 /**

@@ -12,7 +12,7 @@ import {listInVhostOrAll} from '../lookup.js'
 import {fetchPolicyRules} from '../policies/rules.js'
 import * as queues from '../queues/index.js'
 import {assertSupported} from '../versions.js'
-import {toListPath} from '../vhosts.js'
+import {toListPath} from '../vhosts/contents.js'
 import {parseMaxAgeMs} from './arguments.js'
 
 /** The fields that stream consumers and publishers share. */

@@ -7,7 +7,7 @@ import {path} from '../../http/path.js'
 import {checkDeletionOutcome} from '../queues/index.js'
 import {assertNoNewline} from '../session/index.js'
 import {assertSupported} from '../versions.js'
-import * as vhosts from '../vhosts.js'
+import * as vhosts from '../vhosts/index.js'
 import {type StreamOptions, toStreamArguments} from './arguments.js'
 
 export interface Partition {

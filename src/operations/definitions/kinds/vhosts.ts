@@ -1,6 +1,6 @@
 import {listNamedVhosts} from '../../../client/api/lookup.js'
 import * as session from '../../../client/api/session/index.js'
-import * as vhosts from '../../../client/api/vhosts.js'
+import * as vhosts from '../../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
 import {listVhostFeatures} from '../../../model/required_features.js'

@@ -1,6 +1,6 @@
 import {describeMissingAccess} from '../../../client/api/session/access.js'
 import * as session from '../../../client/api/session/index.js'
-import * as vhosts from '../../../client/api/vhosts.js'
+import * as vhosts from '../../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type AccessLevel, checkTag} from '../../preflight.js'

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import * as vhosts from '../../../../src/client/api/vhosts.js'
+import * as vhosts from '../../../../src/client/api/vhosts/index.js'
 import {brokerHeaders, useConnections} from '../../../helpers/connections.js'
 
 const {servers, open} = useConnections()
