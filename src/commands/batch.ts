@@ -73,25 +73,17 @@ export default class Batch extends ApiCommand<typeof Batch> {
     const isBrief = isText && this.io.stdout.isInteractive
     const printer = new BatchPrinter(jobs, this.io, isBrief)
     const {shutdown, signal} = this.context
-    let reporting: Promise<void> | undefined
-    const reportOnce = () => (reporting ??= this.#report(printer))
-    let removeHook = () => {}
-    const stopDeferring = shutdown.defer(() => {
-      this.io.warn('Waiting for the running commands. Interrupt again to exit immediately.')
-      // The wait is cut short by a second signal, or by a line with its own shutdown hook, such as `publish_message`.
-      removeHook = shutdown.addHook(reportOnce, 'last')
-    })
     let hasFailed = false
     const mayStart = () => !signal.aborted && !this.client.login.isRefused && (flags['keep-going'] || !hasFailed)
-    await runAll(jobs, {parallel: flags.parallel, mayStart}, async (job) => {
+    const runJob = async (job: BatchJob) => {
       await job.run()
       hasFailed ||= job.exitCode !== exitCodes.success
       if (isText) printer.flushSoon()
-    })
-    await reportOnce()
-    stopDeferring()
-    removeHook()
-    shutdown.reraise()
+    }
+    await shutdown.withReport(
+      () => runAll(jobs, {parallel: flags.parallel, mayStart}, runJob),
+      () => this.#report(printer),
+    )
     const failure = summarizeFailures(jobs)
     if (failure) throw this.client.login.isRefused ? new LoginRefused(failure.message) : failure
   }

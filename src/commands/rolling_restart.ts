@@ -127,17 +127,15 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     const {client, context, io} = this
     const plan = await this.#plan()
     await this.#assertConfirmed(plan)
-    const stopDeferring = context.shutdown.defer(() =>
-      io.warn('Stopping the rolling restart. Interrupt again to exit immediately, which may leave a node drained.'),
-    )
-    const result = await new RestartRun(client, plan, this.#options, {
+    const restart = new RestartRun(client, plan, this.#options, {
       io,
       signal: context.signal,
       onStep: (text) => this.printer.isQuiet || io.warn(text),
       onRestarted: (node) =>
         this.#isText ? io.log(formatRestarted(node)) : this.printer.isQuiet || io.warn(formatRestarted(node)),
-    }).run()
-    stopDeferring()
+    })
+    const notice = 'Stopping the rolling restart. Interrupt again to exit immediately, which may leave a node drained.'
+    const result = await context.shutdown.defer(notice, () => restart.run())
     await this.#conclude(plan, result)
   }
 

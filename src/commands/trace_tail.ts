@@ -94,7 +94,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
     const {timeout, ...settingsWithoutTimeout} = this.connection.settings
     const client = connect(this.io, settingsWithoutTimeout)
-    const prefix = exchange === undefined ? await ensureTracing(client, vhost, enable) : tapPrefix
+    const {shutdown} = this.context
+    const notice = 'Waiting for the broker. Interrupt again to exit immediately, which may leave tracing on.'
+    const prefix =
+      exchange === undefined ? await shutdown.defer(notice, () => ensureTracing(client, vhost, enable)) : tapPrefix
     if (this.isDryRun) return client.close()
     const tap = new TapQueue(client, vhost, prefix)
     const controller = new AbortController()
@@ -110,8 +113,11 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
         })
       return closing
     }
-    const stopWatching = this.context.shutdown.addHook(close)
+    const stopWatching = shutdown.addHook(close)
     try {
+      // A deferred signal can take effect now that the hook turns tracing off again.
+      shutdown.reraise()
+      if (closing) return
       await tap.open(source.exchange, source.keys)
       const monitor = exchange === undefined ? new TracingMonitor(client, vhost) : undefined
       await this.#follow(tap, monitor, controller.signal, timeout)

@@ -11,7 +11,7 @@ export interface Context {
   readonly io: Io
   readonly env: NodeJS.ProcessEnv
   /**
-   * Aborted by a termination signal if the command has called `shutdown.defer` to finish its work before exiting.
+   * Aborted by a termination signal. Work inside `shutdown.defer` should then finish what is in flight.
    * `signal.reason` is then `SIGINT`, `SIGTERM` or `SIGHUP`.
    */
   readonly signal: AbortSignal
@@ -57,7 +57,7 @@ export function createContext({
     showsProgress: !isCompatibilityMode && !isQuiet && streams.stderr.canRedraw,
     logsWaits: !isCompatibilityMode && !isQuiet && !streams.stderr.canRedraw,
   })
-  shutdown.reportError = (message) => io.alert(message)
+  shutdown.io = io
   return {io, env, signal: shutdown.signal, shutdown}
 }
 

@@ -1,7 +1,8 @@
 import {clock} from '../lib/clock.js'
 import {toClause} from '../lib/text.js'
-import {isStdoutPiped, raiseSignal, terminationSignals} from './signals.js'
+import {isStdoutPiped} from './signals.js'
 import {escapeLineForTerminal} from './terminal.js'
+import {raiseSignal, terminationSignals} from './termination.js'
 
 /** How long an `Activity` must run before the progress line shows it, by its `kind`. */
 const delayMs = {work: 1000, wait: 1000, response: 3000}

@@ -3,7 +3,7 @@ import {Writable} from 'node:stream'
 import type {Context} from './context.js'
 import {readTextLines} from './input.js'
 import {foldFor} from './io.js'
-import {raiseSignal} from './signals.js'
+import {raiseSignal} from './termination.js'
 
 /**
  * Reads a password from stdin: the first line of a pipe, or a line typed at a terminal without echo. The line is

@@ -1,12 +1,7 @@
 import {type EventEmitter, errorMonitor} from 'node:events'
 import {fstatSync, writeFileSync} from 'node:fs'
-import {constants} from 'node:os'
 import {AlreadyReported, exitCodes} from '../lib/errors.js'
-
-export const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-
-type ShutdownHook = () => void | Promise<void>
-type HookOrder = 'first' | 'last'
+import {type ShutdownHook, Termination, toSignalExitCode} from './termination.js'
 
 const outputErrorReasons: Record<string, string> = {
   ENOSPC: 'no space is left on the device',
@@ -15,46 +10,30 @@ const outputErrorReasons: Record<string, string> = {
   EIO: 'the terminal or device is gone',
 }
 
-/**
- * Terminates the process early: after a signal, or when stdout cannot be written. It listens for signals only while a hook
- * is registered or `defer` is in effect, because a listener prevents Ctrl-C from interrupting a busy event loop.
- */
+/** Lets a command decide what happens if the process ends early: after a signal, or when stdout cannot be written. */
 export class Shutdown {
-  readonly #hooks = new Map<ShutdownHook, HookOrder>()
   readonly #cleanups = new Set<ShutdownHook>()
-  readonly #controller = new AbortController()
-  readonly signal = this.#controller.signal
-  /** Prints why stdout cannot be written. `createContext` sets it to a function that writes to stderr. */
-  reportError = (_message: string) => {}
   readonly #parent: Shutdown | undefined
-  #isDeferring = false
+  readonly #termination: Termination
+  readonly signal: AbortSignal
+  /** Where to print the notice of `defer`, and why stdout cannot be written. `createContext` sets it. */
+  io: Record<'alert' | 'warn', (line: string) => void> | undefined
 
-  /**
-   * Creates the shutdown handling of one command.
-   *
-   * @param parent the `Shutdown` of the enclosing command, such as `batch`. Hooks are registered there. The abort
-   *   `signal` is not shared, so that a line of an interrupted batch finishes, unless it calls `defer` itself.
-   */
+  /** @param parent the `Shutdown` of the enclosing command, such as `batch` */
   constructor(parent?: Shutdown) {
     this.#parent = parent
+    this.#termination = parent ? parent.#termination : new Termination((notice) => this.io?.warn(notice))
+    this.signal = this.#termination.signal
   }
 
   /**
    * Registers a shutdown hook, which runs before the process terminates early. If it returns a promise, the process
    * waits for it.
    *
-   * @param order `last` runs the hook after the others have finished. A command such as `batch` needs that to print what
-   *   the hooks of its nested commands have written to their `Capture`.
    * @returns a function that removes the hook
    */
-  addHook(hook: ShutdownHook, order: HookOrder = 'first'): () => void {
-    if (this.#parent) return this.#parent.addHook(hook, order)
-    if (this.#hooks.size === 0) for (const name of terminationSignals) process.on(name, this.#onSignal)
-    this.#hooks.set(hook, order)
-    return () => {
-      this.#hooks.delete(hook)
-      if (this.#hooks.size === 0) this.#stopListening()
-    }
+  addHook(hook: ShutdownHook): () => void {
+    return this.#termination.add({hook})
   }
 
   /**
@@ -78,46 +57,43 @@ export class Shutdown {
   }
 
   /**
-   * Makes the first termination signal abort `signal` instead of terminating the process, so that the work in flight can
-   * finish. A second signal terminates the process. Call `reraise` after the work.
+   * Runs `work`, during which the first signal only aborts `signal` and prints `notice`, so that the changes in flight can
+   * finish. A second SIGINT or SIGTERM terminates the process. Call `reraise` after the work.
    *
    * `addHook` takes precedence: while a hook is registered, as during a prompt, the first signal runs it and terminates.
-   *
-   * @returns a function that cancels the deferral
    */
-  defer(onAbort: () => void): () => void {
-    const abort = (name: NodeJS.Signals) => {
-      cancel()
-      this.#controller.abort(name)
-      onAbort()
+  async defer<T>(notice: string, work: () => Promise<T>): Promise<T> {
+    const remove = this.#termination.add({deferralNotice: notice})
+    try {
+      return await work()
+    } finally {
+      remove()
     }
-    const cancel = () => {
-      this.#isDeferring = false
-      for (const name of terminationSignals) process.off(name, abort)
-    }
-    for (const name of terminationSignals) process.on(name, abort)
-    this.#isDeferring = true
-    // The enclosing command may have received the signal while this command was still preparing its work.
-    if (this.#parent?.signal.aborted) abort(this.#parent.signal.reason)
-    return cancel
-  }
-
-  /** Whether `defer` is in effect, and has not intercepted a signal yet. */
-  get isDeferring(): boolean {
-    return this.#isDeferring
   }
 
   /**
-   * If `defer` has intercepted a signal, raises it again, so that the shell sees that this signal has ended
-   * rmqctl.
+   * Runs nested commands in `work`, and then `report`, which prints their captured output. If a signal ends the process
+   * earlier, `report` runs after the shutdown hooks, and so can print what they have written. It never runs twice.
+   */
+  async withReport(work: () => Promise<void>, report: () => Promise<void>): Promise<void> {
+    let reporting: Promise<void> | undefined
+    const reportOnce = () => (reporting ??= report())
+    const remove = this.#termination.add({report: reportOnce})
+    await work().finally(remove)
+    await reportOnce()
+    this.reraise()
+  }
+
+  /**
+   * If `defer` has intercepted a signal, raises it again, so that the shell sees that this signal has ended rmqctl.
    *
-   * @throws AlreadyReported (128 plus the signal's number) instead, if the enclosing command, such as `batch`, has deferred
-   *   the signal too. That command still has to print this command's output.
+   * @throws AlreadyReported (128 plus the signal's number) instead in a nested command, because the enclosing command still
+   *   has to print its output
    */
   reraise(): void {
     if (!this.signal.aborted) return
-    if (this.#parent?.signal.aborted) throw new AlreadyReported(toSignalExitCode(this.signal.reason))
-    raiseSignal(this.signal.reason)
+    if (this.#parent) throw new AlreadyReported(toSignalExitCode(this.signal.reason))
+    this.#termination.raise(this.signal.reason)
   }
 
   /** Makes the process exit when a write to stdout fails, as with a closed pipe or a full disk. Call it once. */
@@ -134,30 +110,11 @@ export class Shutdown {
 
   /** Runs the shutdown hooks and exits, because stdout cannot be written. */
   failOutput({code = ''}: NodeJS.ErrnoException): void {
-    this.#runHooks(() => {
+    this.#termination.exitAfterHooks(() => {
       if (code === 'EPIPE') process.exit(exitCodes.closedPipe)
-      this.reportError(`Error: the output cannot be written: ${outputErrorReasons[code] ?? code}.`)
+      this.io?.alert(`Error: the output cannot be written: ${outputErrorReasons[code] ?? code}.`)
       process.exit(exitCodes.output)
     })
-  }
-
-  readonly #onSignal = (name: NodeJS.Signals): void => {
-    // A callback of `defer` may have removed the last hook in response to this signal.
-    if (this.#hooks.size === 0 && this.signal.aborted) return
-    // A second signal terminates the process immediately.
-    this.#stopListening()
-    this.#runHooks(() => raiseSignal(name))
-  }
-
-  #stopListening(): void {
-    for (const name of terminationSignals) process.off(name, this.#onSignal)
-  }
-
-  #runHooks(exit: () => void): void {
-    const hooks = [...this.#hooks]
-    this.#hooks.clear()
-    const select = (selected: HookOrder) => hooks.filter(([, order]) => order === selected).map(([hook]) => hook)
-    runHooks(select('first'), () => runHooks(select('last'), exit))
   }
 
   /**
@@ -174,13 +131,6 @@ export class Shutdown {
   }
 }
 
-/** Runs shutdown hooks, and then `next`. Unless a hook returns a promise, no other code can run in between. */
-function runHooks(hooks: readonly ShutdownHook[], next: () => void): void {
-  const pending = hooks.map((hook) => hook()).filter((result) => result instanceof Promise)
-  if (pending.length === 0) next()
-  else void Promise.allSettled(pending).then(next)
-}
-
 /** Whether stdout is a pipe or a socket, whose reader may exit before it has read all output. */
 export function isStdoutPiped(): boolean {
   const stats = fstatSync(1)
@@ -188,15 +138,3 @@ export function isStdoutPiped(): boolean {
   if (process.platform === 'win32') return !stats.isFile() && !stats.isCharacterDevice()
   return stats.isFIFO() || stats.isSocket()
 }
-
-/**
- * Sends a signal to this process. On Windows, `process.kill` would throw, or exit with 1 and skip the shutdown hooks. So on
- * Windows this function calls the signal's listeners directly. If there are none, it exits with 128 plus the signal's
- * number, as a POSIX shell would report.
- */
-export function raiseSignal(name: NodeJS.Signals): void {
-  if (process.platform !== 'win32') process.kill(process.pid, name)
-  else if (!process.emit(name, name)) process.exit(toSignalExitCode(name))
-}
-
-const toSignalExitCode = (name: NodeJS.Signals) => 128 + constants.signals[name]

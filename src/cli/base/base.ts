@@ -177,6 +177,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
       await this.preview()
       return reportDryRun(this.io, this.invocation)
     }
+    // A batch may have deferred a signal while this command was preparing.
+    this.context.shutdown.reraise()
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
   }
 

@@ -2,8 +2,8 @@ import {once} from 'node:events'
 import {shellSplit} from '../../lib/shell_split.js'
 import type {Context} from '../../output/context.js'
 import type {Output} from '../../output/io.js'
-import {raiseSignal} from '../../output/signals.js'
 import {escapeStyledForTerminal} from '../../output/terminal.js'
+import {raiseSignal} from '../../output/termination.js'
 import {measureWidth} from '../../output/width.js'
 
 /**

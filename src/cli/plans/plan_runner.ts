@@ -227,14 +227,13 @@ export class PlanRunner {
     await this.#assertAllowed(initial)
     this.#assertFilesFit(initial, reviewed)
     await preflightPlan(client, initial.plan)
+    // With several profiles, the run on another cluster may have deferred a signal.
+    context.shutdown.reraise()
     const needsRecovery = initial.plan.recoveries.length > 0
     const comparison = needsRecovery ? await this.#recover(initial) : initial
     const {changes} = comparison.plan
     if (changes.length > 0) await this.#writeUndoFile(changes)
     const user = await session.whoami(client)
-    const stopDeferring = context.shutdown.defer(() =>
-      io.warn('Finishing the changes in flight. Interrupt again to exit immediately.'),
-    )
     const outcomes = this.#outcomes
     const execution = {
       client,
@@ -247,18 +246,21 @@ export class PlanRunner {
       allowsAnyLoss: this.#steps.getFlags()['allow-data-loss'] === true,
       signal: context.signal,
     }
-    const isTokenExpiring = await client.login.withExpirySignal(async (expiry) => {
-      await applyChanges({...execution, signal: AbortSignal.any([context.signal, expiry])})
-      return expiry.aborted
+    const notice = 'Finishing the changes in flight. Interrupt again to exit immediately.'
+    const result = await context.shutdown.defer(notice, async () => {
+      const isTokenExpiring = await client.login.withExpirySignal(async (expiry) => {
+        await applyChanges({...execution, signal: AbortSignal.any([context.signal, expiry])})
+        return expiry.aborted
+      })
+      const plan = needsRecovery ? withRecoveries(comparison.plan, initial.plan, outcomes) : comparison.plan
+      await verifyChanges({...execution, changes: plan.changes}, comparison)
+      await awaitPendingCounts(client, outcomes.pendingCounts, context.signal)
+      redactErrors(execution, comparison.secrets)
+      await this.print({...comparison, plan}, {outcomes})
+      return {plan, isTokenExpiring}
     })
-    const plan = needsRecovery ? withRecoveries(comparison.plan, initial.plan, outcomes) : comparison.plan
-    await verifyChanges({...execution, changes: plan.changes}, comparison)
-    await awaitPendingCounts(client, outcomes.pendingCounts, context.signal)
-    redactErrors(execution, comparison.secrets)
-    await this.print({...comparison, plan}, {outcomes})
-    stopDeferring()
     context.shutdown.reraise()
-    this.#assertDone(plan.changes, isTokenExpiring)
+    this.#assertDone(result.plan.changes, result.isTokenExpiring)
   }
 
   async print(comparison: Comparison, result: Pick<PlanReport, 'failure' | 'outcomes'> = {}): Promise<void> {

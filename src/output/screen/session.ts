@@ -2,7 +2,7 @@ import {emitKeypressEvents} from 'node:readline'
 import type {ReadStream, WriteStream} from 'node:tty'
 import type {Context} from '../context.js'
 import type {LiveView} from '../io.js'
-import {raiseSignal} from '../signals.js'
+import {raiseSignal} from '../termination.js'
 import {Frame, getScreenSize, type ScreenSize} from './frame.js'
 import type {ScreenLine} from './lines.js'
 

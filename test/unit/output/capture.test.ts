@@ -14,14 +14,12 @@ describe('a nested command', () => {
     expect(getWrapWidth(context.io.stdout)).toBe(width)
   })
 
-  it('is aborted by a signal that its parent command has deferred only once it defers signals itself', () => {
-    const parent = createTestContext()
-    const {context} = new Capture(parent)
+  it('ends with an error after a deferred signal, and leaves the process to its parent command', async () => {
+    const {shutdown} = new Capture(createTestContext()).context
     const listeners = process.listeners('SIGTERM')
-    parent.shutdown.defer(() => {})
-    process.listeners('SIGTERM').find((listener) => !listeners.includes(listener))?.('SIGTERM')
-    expect([parent.signal.reason, context.signal.aborted]).toEqual(['SIGTERM', false])
-    context.shutdown.defer(() => {})
-    expect(context.signal.reason).toBe('SIGTERM')
+    await shutdown.defer('Waiting.', async () => {
+      process.listeners('SIGTERM').find((listener) => !listeners.includes(listener))?.('SIGTERM')
+    })
+    expect(() => shutdown.reraise()).toThrow('exit code 143')
   })
 })

@@ -1,6 +1,7 @@
 import {afterEach, expect, it, vi} from 'vitest'
 
-import {raiseSignal, Shutdown} from '../../../src/output/signals.js'
+import {Shutdown} from '../../../src/output/signals.js'
+import {raiseSignal} from '../../../src/output/termination.js'
 import {simulateWindows} from '../../helpers/platform.js'
 
 simulateWindows()

@@ -3,6 +3,7 @@ import {pluralize, toClause} from '../../../lib/text.js'
 import {Capture} from '../../../output/capture.js'
 import {readStdinText, readTextFileSync} from '../../../output/input.js'
 import type {Io} from '../../../output/io.js'
+import {toSignalExitCode} from '../../../output/termination.js'
 import {ActionCommand} from '../../base/action.js'
 import {ApiCommand} from '../../base/api.js'
 import {RemovalCommand} from '../../base/removal.js'
@@ -51,23 +52,37 @@ export class BatchJob {
     return redactCommandLine(this.#scope.invocation, 'argv')
   }
 
+  /** The exit code to report. For a command that a signal has cut short, that is 128 plus the signal's number. */
+  get reportedExitCode(): number | undefined {
+    return this.#hasStarted ? (this.exitCode ?? this.#signalExitCode) : undefined
+  }
+
+  get #signalExitCode(): number | undefined {
+    const {signal} = this.#scope.context
+    return signal.aborted ? toSignalExitCode(signal.reason) : undefined
+  }
+
   /** How the command has ended, or would end if the batch ended now. */
   get outcome(): JobOutcome {
     if (!this.#hasStarted) return 'not run'
     if (this.exitCode === exitCodes.success) return 'done'
-    return this.exitCode === undefined || this.capture.context.signal.aborted ? 'interrupted' : 'failed'
+    return this.reportedExitCode === this.#signalExitCode ? 'interrupted' : 'failed'
   }
 
+  /** Runs the command. A signal lets the change of a named object finish; other commands react as outside a batch. */
   async run(): Promise<void> {
     this.#hasStarted = true
     const scope = {...this.#scope, context: this.capture.context}
-    this.exitCode = await runNested(scope, async () =>
-      scope.invocation.options.has('help')
-        ? printHelp(scope.context.io, scope.invocation)
-        : createCommand(scope).start(),
-    )
+    const {invocation, context} = scope
+    const start = async () =>
+      invocation.options.has('help') ? printHelp(context.io, invocation) : createCommand(scope).start()
+    const run = () => runNested(scope, start)
+    const isNamedChange = this.isChange && !selectsObjects(invocation.command.Class, invocation.options)
+    this.exitCode = await (isNamedChange ? context.shutdown.defer(waitingNotice, run) : run())
   }
 }
+
+const waitingNotice = 'Waiting for the running commands. Interrupt again to exit immediately.'
 
 /** Flags that a line of a batch cannot change. */
 const batchWideFlags = [...Object.keys(connectionFlags), 'script-name', 'aliases-file']

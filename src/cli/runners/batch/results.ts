@@ -5,11 +5,11 @@ import {posixJoin} from '../../../lib/shell_quote.js'
 import {foldFor, type Io} from '../../../output/io.js'
 import {type BatchJob, jobOutcomes} from './jobs.js'
 
-/** The result of a command as a row. A command that did not run to its end has no exit code. */
-export const toJobRow = ({line, redactedArgv: labels, exitCode, capture}: BatchJob): Row => [
+/** The result of a command as a row. A command that did not run has no exit code. */
+export const toJobRow = ({line, redactedArgv: labels, reportedExitCode, capture}: BatchJob): Row => [
   ['line', line],
   ['command', posixJoin(labels)],
-  ['exit_code', exitCode ?? atom('nil')],
+  ['exit_code', reportedExitCode ?? atom('nil')],
   ['stdout', binaryTerm(capture.bytes)],
   ['stderr', capture.stderr],
 ]

@@ -144,10 +144,12 @@ export async function runFleet({invocation, context}: Scope): Promise<void> {
     const clusterInvocation = {...invocation, options: new Map([...options, ['profile', [profile]]])}
     return new ClusterRun(profile, new Capture(isolated, {target: io.stdout, openStdin}), clusterInvocation)
   })
-  await runAll(context, runs)
-  await printAll(context, runs.filter(hasEnded), lastValue(options, 'formatter')?.toLowerCase())
-  if (context.signal.aborted) io.alert(describeInterruption(runs))
-  context.shutdown.reraise()
+  const report = async () => {
+    await printAll(context, runs, lastValue(options, 'formatter')?.toLowerCase())
+    printErrors(io, runs)
+    if (context.signal.aborted) io.alert(describeInterruption(runs))
+  }
+  await context.shutdown.withReport(() => runAll(context, runs), report)
   const failure = summarize(runs)
   if (failure) throw failure
 }
@@ -159,29 +161,14 @@ function describeInterruption(runs: readonly ClusterRun[]): string {
   return `Interrupted. Done: ${profiles.join(', ') || 'none'}.`
 }
 
-/**
- * Runs the command on all clusters. A signal terminates the process, unless the command defers it, as `apply` does. This
- * function then starts no further cluster, and returns when the running ones have stopped.
- */
-async function runAll({io, shutdown, signal}: Context, runs: readonly ClusterRun[]): Promise<void> {
-  // This must precede `addHook`, because signal listeners run in the order of their registration.
-  const stopDeferring = shutdown.defer(() => {
-    if (!runs.some(({capture}) => capture.context.shutdown.isDeferring)) return
-    removeHook()
-    io.warn('Waiting for the running commands. Interrupt again to exit immediately.')
-  })
-  const removeHook = shutdown.addHook(() => {
-    printErrors(io, runs)
-    io.alert(describeInterruption(runs))
-  }, 'last')
+/** Runs the command on all clusters. After a signal, it starts on no further cluster. */
+async function runAll({io, signal}: Context, runs: readonly ClusterRun[]): Promise<void> {
   const describe = () => `${runs.filter(hasEnded).length} of ${pluralize(runs.length, 'cluster')} responded`
   await io.withProgress({kind: 'work', describe}, () =>
     consumeConcurrently([...runs], async (run) => {
       if (!signal.aborted) await run.run()
     }),
   )
-  stopDeferring()
-  removeHook()
 }
 
 /** Prints the output of all clusters: lists are merged into one, and other output is printed per cluster. */
@@ -190,13 +177,13 @@ async function printAll(context: Context, runs: readonly ClusterRun[], format?: 
   const first = runs.find(({exitCode}) => exitCode === exitCodes.success)
   const items = runs.flatMap((run) => run.items)
   if (first?.command instanceof ListCommand) await first.command.printMerged(context, items)
-  else if (format === 'json') io.writeRedacted(io.stdout, `${await stringify(await Promise.all(runs.map(toObject)))}\n`)
+  else if (format === 'json')
+    io.writeRedacted(io.stdout, `${await stringify(await Promise.all(runs.filter(hasEnded).map(toObject)))}\n`)
   else if (!(runs[0]?.command instanceof ListCommand))
     for (const {profile, capture} of runs) {
       const {bytes} = capture
       if (bytes.length > 0) io.printBytes(Buffer.concat([Buffer.from(`${profile}:\n`), bytes]))
     }
-  printErrors(io, runs)
 }
 
 /** Prints what each cluster's command has written to stderr, with the name of its profile before each line. */

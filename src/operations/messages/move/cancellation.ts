@@ -31,9 +31,7 @@ export async function withCancellation<T>(
   const client = connect(io, settings)
   const controller = new AbortController()
   const cancelTimer = timeout ? clock.setTimer(() => controller.abort(), timeout * 1000) : undefined
-  const stopDeferring = shutdown.defer(() =>
-    io.warn('Waiting for in-flight messages. Interrupt again to exit now; you must then run the command again.'),
-  )
+  const notice = 'Waiting for in-flight messages. Interrupt again to exit now; you must then run the command again.'
   const createReport = (expiry: AbortSignal) => (summary: string, isComplete: boolean) => {
     if (signal.aborted) {
       io.alert(`Interrupted: ${summary}`)
@@ -46,11 +44,12 @@ export async function withCancellation<T>(
     return signal.aborted
   }
   try {
-    return await client.login.withExpirySignal((expiry) =>
-      move(client, {signal: AbortSignal.any([signal, controller.signal, expiry]), report: createReport(expiry)}),
+    return await shutdown.defer(notice, () =>
+      client.login.withExpirySignal((expiry) =>
+        move(client, {signal: AbortSignal.any([signal, controller.signal, expiry]), report: createReport(expiry)}),
+      ),
     )
   } finally {
-    stopDeferring()
     cancelTimer?.()
     await client.close()
   }

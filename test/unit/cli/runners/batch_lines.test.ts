@@ -1,12 +1,10 @@
 import {readFileSync} from 'node:fs'
-import {PassThrough, Readable} from 'node:stream'
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {Connection} from '../../../../src/cli/connection/connection.js'
 import {createCommand, parseNested} from '../../../../src/cli/oclif/scope.js'
-import {main} from '../../../../src/main.js'
-import {Shutdown} from '../../../../src/output/signals.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
+import {createMessages} from '../../../helpers/fake_broker.js'
 import {FakeDirectory} from '../../../helpers/fake_directory.js'
 import {origin} from '../../../helpers/management.js'
 import {connectToMock} from '../../../helpers/mock_client.js'
@@ -48,24 +46,29 @@ it('--keep-going starts no line after the login was refused', async () => {
   expect(stdout).not.toContain('second')
 })
 
-it('no line starts after an interruption', async () => {
-  const controller = new AbortController()
-  const shutdown = Object.defineProperty(new Shutdown(), 'signal', {value: controller.signal})
-  broker.on(/^DELETE/, () => controller.abort())
-  broker.accept(/^DELETE/)
-  const runtime = {
-    stdin: Readable.from([]),
-    stdout: new PassThrough(),
-    stderr: new PassThrough(),
-    env: {HOME: '/nonexistent'},
+describe.skipIf(process.platform === 'win32')('after an interruption', () => {
+  /** Simulates Ctrl-C during a request, without ending the test's process. */
+  function interruptDuring(request: RegExp) {
+    const kill = vi.spyOn(process, 'kill').mockReturnValue(true)
+    onTestFinished(() => kill.mockRestore())
+    broker.once(request, () => void process.listeners('SIGINT').at(-1)?.('SIGINT'))
   }
-  await main([...toBatch('delete_vhost first', 'delete_vhost second'), '--parallel', '1'], {
-    program: 'rmqctl',
-    config: sourceConfig,
-    runtime,
-    shutdown,
+
+  it('no line starts', async () => {
+    interruptDuring(/^DELETE/)
+    broker.accept(/^DELETE/)
+    await run(...toBatch('delete_vhost first', 'delete_vhost second'), '--parallel', '1', '--keep-going')
+    expect(broker.writes).toEqual(['DELETE /vhosts/first'])
   })
-  expect(broker.writes).toEqual(['DELETE /vhosts/first'])
+
+  it('a line that is still preparing changes nothing', async () => {
+    broker.addQueue('orders', createMessages(1))
+    broker.addQueue('archive')
+    interruptDuring(/^GET/)
+    const {stderr} = await run(...toBatch('move_messages orders archive'))
+    expect(stderr).toContain('interrupted: line 1')
+    expect(broker.writes).toEqual([])
+  })
 })
 
 it('a line edits the configuration file of its batch', async () => {

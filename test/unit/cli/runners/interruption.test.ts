@@ -20,7 +20,14 @@ const writeDefinitions = () =>
 
 /** Starts rmqctl with the profiles `default`, `eu` and `us`. Their broker leaves the responses to writes in `held`. */
 async function start(...args: string[]) {
-  const broker = await startStubBroker({'GET /policies/%2F': [], 'GET /operator-policies/%2F': []})
+  const broker = await startStubBroker({
+    'GET /users': [{name: 'old', tags: []}],
+    'GET /users/old': {name: 'old', tags: []},
+    'GET /vhosts/%2F': {name: '/', tracing: false, metadata: {}},
+    'GET /queues/%2F': {items: [], page_count: 1},
+    'GET /policies/%2F': [],
+    'GET /operator-policies/%2F': [],
+  })
   const held: ServerResponse[] = []
   const port = await servers.http(async (request, response) => {
     if (request.method !== 'GET') return void held.push(response)
@@ -44,7 +51,6 @@ async function interruptLine(line: string, signal: NodeJS.Signals, ...flags: str
   held[0]?.writeHead(204, headers).end()
   await expect.poll(() => held).toHaveLength(2)
   child.kill(signal)
-  await expect.poll(() => output.stderr).toContain(waiting)
   return {child, closed, output, response: held[1] as ServerResponse}
 }
 
@@ -54,6 +60,7 @@ describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {ti
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     it(`by ${signal} waits for the running commands, and reports what was done`, async () => {
       const {closed, output, response} = await interruptLine(grant('b'), signal)
+      await expect.poll(() => output.stderr).toContain('Interrupt again')
       response.writeHead(204).end()
       expect(await closed).toEqual([null, signal])
       expect(output.stderr).toBe(`${waiting}Error: stopped by ${signal}; done: lines 1 to 2; not run: line 3.\n`)
@@ -62,21 +69,30 @@ describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {ti
 
   it('twice prints its results without waiting', async () => {
     const {child, closed, output} = await interruptLine(grant('b'), 'SIGINT', '--formatter', 'json')
+    await expect.poll(() => output.stderr).toContain('Interrupt again')
     child.kill('SIGINT')
     expect(await closed).toEqual([null, 'SIGINT'])
     expect(output.stderr).toBe(waiting + summary)
-    expect(JSON.parse(output.stdout)).toMatchObject([{exit_code: 0}, {exit_code: null}, {exit_code: null}])
+    expect(JSON.parse(output.stdout)).toMatchObject([{exit_code: 0}, {exit_code: 130}, {exit_code: null}])
   })
 
   it('during publish_message reports both the lines and the messages', async () => {
-    const {closed, output, response} = await interruptLine('publish_message --routing-key orders hello', 'SIGINT')
-    response.writeHead(200, headers).end('{"routed":true}')
+    const {closed, output} = await interruptLine('publish_message --routing-key orders hello', 'SIGINT')
     expect(await closed).toEqual([null, 'SIGINT'])
-    expect(output.stderr).toBe(`${waiting}Interrupted: 1 message was published.\n${summary}`)
+    expect(output.stderr).toBe(
+      `Interrupted: 0 messages were published. The next one may have been published too.\n${summary}`,
+    )
+  })
+
+  it('during a bulk deletion does not wait for it', async () => {
+    const {closed, output} = await interruptLine('delete_user --match ^old --yes', 'SIGINT')
+    expect(await closed).toEqual([null, 'SIGINT'])
+    expect(output.stderr).toContain(summary)
   })
 
   it('during apply reports both the lines and the changes', async () => {
     const {closed, output, response} = await interruptLine(`apply ${writeDefinitions()}`, 'SIGINT')
+    await expect.poll(() => output.stderr).toContain('Interrupt again')
     response.writeHead(204, headers).end()
     expect(await closed).toEqual([null, 'SIGINT'])
     expect(output).toEqual({stdout: expect.stringContaining('region'), stderr: expect.stringContaining(summary)})
@@ -102,7 +118,7 @@ describe.skipIf(process.platform === 'win32')(
 
     it('lets apply finish its changes in flight, and prints its reports', async () => {
       const {closed, output, held} = await interrupt('apply', writeDefinitions())
-      await expect.poll(() => output.stderr).toContain(waiting)
+      await expect.poll(() => output.stderr).toContain('Interrupt again')
       for (const response of held) response.writeHead(204, headers).end()
       expect(await closed).toEqual([null, 'SIGINT'])
       expect(output.stdout).toMatch(/^eu:.*region.*\nus:.*region/s)
@@ -110,3 +126,17 @@ describe.skipIf(process.platform === 'win32')(
     })
   },
 )
+
+describe.skipIf(process.platform === 'win32')('trace_tail', {timeout: 60_000}, () => {
+  it('turns tracing off again if it is interrupted while turning it on', async () => {
+    const {child, closed, output, held} = await start('trace_tail', '--enable')
+    await expect.poll(() => held).toHaveLength(1)
+    child.kill('SIGINT')
+    await expect.poll(() => output.stderr).toContain('Interrupt again')
+    for (const [index, method] of ['PUT', 'DELETE', 'PUT'].entries()) {
+      await expect.poll(() => held[index]?.req.method).toBe(method)
+      held[index]?.writeHead(204, headers).end()
+    }
+    expect(await closed).toEqual([null, 'SIGINT'])
+  })
+})
