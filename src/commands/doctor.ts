@@ -11,7 +11,7 @@ import {groupBy} from '../lib/collections.js'
 import {TooLarge, ToolError} from '../lib/errors.js'
 import {prefetch} from '../lib/parallel.js'
 import {pluralize} from '../lib/text.js'
-import {addHistories} from '../operations/diagnostics/activity.js'
+import {addActivity} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type ConnectivityResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
@@ -145,7 +145,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
           )
         const linked = withLinks(snapshot, await links, scope)
         const [{queues, channels}, withLimits] = await Promise.all([
-          addHistories(client, linked),
+          addActivity(client, linked),
           addLimits(linked, scope),
         ])
         return checkSnapshot(client, {...withLimits, queues, channels}, scope, this.#ignores)

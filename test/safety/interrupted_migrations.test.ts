@@ -6,6 +6,7 @@ import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, evalErlang, spawnRmqctl} from '../helpers/live/tools.js'
 import {FaultProxy} from './fault_proxy.js'
+import {makeLeaderless} from './leaderless_queue.js'
 import {blue, clusters, green, runMigrate, useClusters} from './migration_clusters.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
@@ -21,29 +22,38 @@ async function countOn(broker: Broker, vhost: string, name: string): Promise<num
   return queues.find((queue) => queue.name === name)?.messages
 }
 
-/** RabbitMQ starts no replica of a quorum queue if the connection closes at a certain point of its declaration. */
+/** RabbitMQ may start no replica of a quorum queue, or no election, if the connection closes during its declaration. */
 async function deleteHalfDeclaredQueues(vhost: string): Promise<void> {
   const path = '/queues?disable_stats=true&enable_queue_totals=true'
   const queues: {vhost: string; name: string; online?: string[]}[] = await sendRequest(green, 'GET', path)
-  for (const {name} of queues.filter((queue) => queue.vhost === vhost && queue.online?.length === 0))
-    await sendRequest(green, 'DELETE', `/queues/${vhost}/${name}`)
+  for (const {name} of queues.filter((queue) => queue.vhost === vhost && queue.online)) {
+    const [replica] = await sendRequest(green, 'GET', `/queues/quorum/${vhost}/${name}/status`)
+    if (!replica.Term) await sendRequest(green, 'DELETE', `/queues/${vhost}/${name}`)
+  }
 }
 
 describe('migrate', {timeout: 600_000}, () => {
-  it('names a half-declared quorum queue, and continues once it is deleted', async () => {
+  it.each([
+    [
+      'has no running replica',
+      'half',
+      () => evalErlang(green, 'ra:force_delete_server(quorum_queues, {half_jobs, node()})'),
+    ],
+    ['has never elected a leader', 'idle', () => makeLeaderless(green, 'idle', 'jobs')],
+  ])('names a quorum queue that %s, and continues once it is deleted', async (problem, vhost, breakQueue) => {
     for (const broker of [blue, green]) {
-      await createVhost(broker, 'half')
-      await sendRequest(broker, 'PUT', '/queues/half/jobs', {durable: true, arguments: {'x-queue-type': 'quorum'}})
+      await createVhost(broker, vhost)
+      await sendRequest(broker, 'PUT', `/queues/${vhost}/jobs`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
     }
-    await sendRequest(blue, 'PUT', '/queues/half/other', {durable: true})
-    await evalErlang(green, 'ra:force_delete_server(quorum_queues, {half_jobs, node()})')
-    expect(await runMigrate('start', '-p', 'half')).toMatchObject({
+    await sendRequest(blue, 'PUT', `/queues/${vhost}/other`, {durable: true})
+    await breakQueue()
+    expect(await runMigrate('start', '-p', vhost)).toMatchObject({
       exitCode: 69,
-      text: expect.stringMatching(/'jobs' .* has no running replica/),
+      text: expect.stringMatching(`Error: .*'jobs' .* ${problem}`),
     })
-    await deleteHalfDeclaredQueues('half')
+    await deleteHalfDeclaredQueues(vhost)
     for (const step of [['start'], ['switch', '--all'], ['finish']])
-      expect(await runMigrate(...step, '-p', 'half')).toMatchObject({exitCode: 0})
+      expect(await runMigrate(...step, '-p', vhost)).toMatchObject({exitCode: 0})
   })
 
   it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {

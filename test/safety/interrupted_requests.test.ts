@@ -8,6 +8,7 @@ import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../helpers/live/tools.js'
 import {TcpProxy} from '../helpers/tcp_proxy.js'
+import {makeLeaderless} from './leaderless_queue.js'
 
 const marks = '/parameters/exchange-delete-in-progress/marked'
 
@@ -109,4 +110,25 @@ it('declare_queue, diff and apply name a quorum queue whose declaration was inte
   for (const command of ['diff', 'apply'])
     expect(await runRmqctl(broker, [command, '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 0, stderr})
   await send('DELETE', '/queues/marked/half')
+})
+
+it('a quorum queue is reported only if it has never elected a leader', async () => {
+  await createVhost(broker, 'marked')
+  const stdin = JSON.stringify({queues: [{vhost: 'marked', name: 'idle'}]})
+  const commands = [
+    ['declare_queue', 'idle', '--type', 'quorum'],
+    ['diff', '-'],
+    ['doctor'],
+    ['describe_queue', 'idle'],
+  ]
+  const expectReports = async (isReported: boolean) => {
+    for (const argv of commands) {
+      const {stdout, stderr} = await runRmqctl(broker, [...argv, '-p', 'marked'], {...asRmqctl, stdin})
+      expect((stdout + stderr).includes('has never elected a leader'), argv[0]).toBe(isReported)
+    }
+  }
+  await expectReports(false)
+  await makeLeaderless(broker, 'marked', 'idle')
+  await expectReports(true)
+  await send('DELETE', '/queues/marked/idle')
 })

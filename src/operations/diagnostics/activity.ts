@@ -2,9 +2,44 @@ import type {MetricDetails} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {countPolls} from '../../model/polling.js'
 import {isAvailable} from '../../model/queue_counts.js'
+import {keyOf} from '../../model/topology.js'
 import {addChannelHistories, addLongHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.js'
 import type {Snapshot} from '../snapshot/snapshot.js'
+import {selectLeaderless} from '../state/leaderless_queues.js'
 import {ClusterView} from './cluster_view.js'
+
+/**
+ * Adds to a snapshot what the `doctor` rules need, but listings lack: recent statistics samples, and which quorum queues
+ * have never had a leader.
+ *
+ * @param queueName limits the requests for queues to this queue and its dead-letter queues
+ */
+export async function addActivity(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
+  const [sampled, leaderless] = await Promise.all([
+    addHistories(client, snapshot, queueName),
+    selectLeaderless(client, listLeaderCheckCandidates(snapshot, queueName)),
+  ])
+  if (leaderless.length === 0) return sampled
+  const keys = new Set(leaderless.map(keyOf))
+  const queues = sampled.queues.map((queue) => (keys.has(keyOf(queue)) ? {...queue, isLeaderless: true} : queue))
+  return {...sampled, queues}
+}
+
+/** The most quorum queues whose leader is checked, with one request each. */
+const maxLeaderChecks = 50
+
+/**
+ * Lists the quorum queues whose replicas are all running, but that have no messages or consumers to prove a leader. Lists
+ * none if the cluster is so large that it is read one virtual host at a time, since the requests would add up.
+ */
+function listLeaderCheckCandidates({queues, isSplit}: Snapshot, queueName?: string): QueueSnapshot[] {
+  if (isSplit) return []
+  return queues
+    .filter(({type, name}) => type === 'quorum' && (queueName ?? name) === name)
+    .filter((queue) => isAvailable(queue) && !queue.messages && !queue.consumers)
+    .filter(({members, online}) => members?.length === online?.length)
+    .slice(0, maxLeaderChecks)
+}
 
 /**
  * Adds recent statistics samples to a snapshot, for the `doctor` rules. Samples are fetched for stalled channels, for
@@ -16,7 +51,7 @@ import {ClusterView} from './cluster_view.js'
  *
  * @param queueName fetches queue samples only for this queue and its dead-letter queues
  */
-export async function addHistories(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
+async function addHistories(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
   if (snapshot.lacksStatistics) return snapshot
   const cluster = new ClusterView(snapshot)
   const isSuspect = (queue: QueueSnapshot) =>

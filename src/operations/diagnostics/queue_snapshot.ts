@@ -17,7 +17,7 @@ import {
   type Snapshot,
   takeNodeSnapshot,
 } from '../snapshot/snapshot.js'
-import {addHistories} from './activity.js'
+import {addActivity} from './activity.js'
 import {ClusterView} from './cluster_view.js'
 import {noConsumerRule} from './health/backlog.js'
 
@@ -49,7 +49,7 @@ export async function takeQueueSnapshot(
   } catch (error) {
     // Only a listing has a queue named `..`, or before 3.13 one that is down.
     if (![NeedsFullSnapshot, InvalidName, QueueUnavailable].some((kind) => error instanceof kind)) throw error
-    const snapshot = await addHistories(client, await addObjects(client, base, vhost), name)
+    const snapshot = await addActivity(client, await addObjects(client, base, vhost), name)
     return {details, snapshot: {...snapshot, hidden: [...new Set(snapshot.hidden)]}}
   }
 }
@@ -142,7 +142,7 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   addQueue(subject)
   // Iterating over an array also visits the elements added during the iteration.
   for (const queue of snapshot.queues) await addDeadLetterRoute(queue)
-  snapshot = await addHistories(client, snapshot, subject.name)
+  snapshot = await addActivity(client, snapshot, subject.name)
   await addClients()
   await assertNotDeleted(client, vhost, hidden)
   // A backlog is expected in a dead-letter queue, and only a full snapshot shows whether this queue is one.

@@ -17,6 +17,7 @@ import {planDeliveries, toLastingBinding} from '../messages/lasting_exchange.js'
 import {removeShovel} from '../messages/move/shovel.js'
 import {preflight} from '../preflight.js'
 import type {ResourceRef} from '../state/counts.js'
+import {leaderlessProblem, selectLeaderless} from '../state/leaderless_queues.js'
 import type {PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
 import {explainShovelFailure} from './limitations.js'
@@ -206,8 +207,8 @@ export async function switchLinks(
 export interface LinkFailure {
   link: MigrationLink
   /**
-   * Why the shovel is not running, as a clause: a resource alarm, the error that the broker reports, or else the
-   * shovel's state.
+   * Why the shovel is not running, as a clause: a resource alarm, a queue without a leader, the error that the broker
+   * reports, or else the shovel's state.
    */
   reason: string
 }
@@ -219,9 +220,14 @@ export interface LinkFailure {
  */
 export async function waitForLinks(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
   const options = {intervalMs: 500, timeoutMs: startTimeoutMs}
-  return clusters.new.waitFor('the shovels to start', () =>
+  const failures = await clusters.new.waitFor('the shovels to start', () =>
     poll(() => listFailures(clusters, links, startedStates), {...options, until: ({length}) => length === 0}),
   )
+  // A shovel that consumes from a queue without a leader stays in the state `starting`.
+  const starting = failures.filter(({reason}) => reason === 'starting').map(({link}) => link)
+  const leaderless = new Set(await selectLeaderless(clusters.new, starting))
+  const reason = `the queue on the new cluster ${leaderlessProblem}`
+  return failures.map((failure) => (leaderless.has(failure.link) ? {...failure, reason} : failure))
 }
 
 /**

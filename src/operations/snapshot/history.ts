@@ -42,6 +42,8 @@ export type QueueSnapshot = Queue & {
   averageMessageBytes?: number
   /** Set if statistics samples were requested for the queue, but the broker has none yet. */
   lacksHistory?: true
+  /** Set if the queue is a quorum queue that is known never to have elected a leader. */
+  isLeaderless?: boolean
 }
 
 /** The most channels or queues whose statistics samples are fetched with one request each. */

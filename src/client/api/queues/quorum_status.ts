@@ -62,15 +62,31 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
  *   report the queue's status, as on 4.2.5 while the node of a replica is dead.
  */
 export async function findLogPosition(client: HttpClient, vhost: string, name: string) {
-  if (!(await nodeSupports(client, 'quorumStatus'))) return undefined
-  const fetchReplicas = async () => client.list<ReplicaStatus>(path`/queues/quorum/${vhost}/${name}/status`)
-  const replicas = await fetchReplicas()
-    .catch(ignoreStatus(401, 403, 404, 500, 503))
-    .catch(ignoreError(InvalidName))
+  const replicas = await findReplicas(client, vhost, name)
   const [leader, rival] = replicas?.filter((each) => each['Raft State'] === 'leader') ?? []
   const {Term: term, 'Last Log Index': index, 'Last Applied': applied} = leader ?? {}
   if (rival || typeof index !== 'number') return undefined
   return {position: [term, index, applied].join(), isApplied: applied === index}
+}
+
+/**
+ * Whether all replicas of a quorum queue are running, but still in Raft term 0, before the first election:
+ * `GET /api/queues/quorum/{vhost}/{name}/status`. False if the broker does not report the status, as before 3.13.7.
+ */
+export async function hasNeverHadLeader(client: HttpClient, vhost: string, name: string): Promise<boolean> {
+  const replicas = (await findReplicas(client, vhost, name)) ?? []
+  // The term alone is not trusted, because a replica that is still recovering may hold messages.
+  const isNew = (replica: ReplicaStatus) =>
+    replica['Raft State'] === 'follower' && replica.Term === 0 && replica['Last Log Index'] === 0
+  return replicas.length > 0 && replicas.every(isNew)
+}
+
+async function findReplicas(client: HttpClient, vhost: string, name: string): Promise<ReplicaStatus[] | undefined> {
+  if (!(await nodeSupports(client, 'quorumStatus'))) return undefined
+  const fetchReplicas = async () => client.list<ReplicaStatus>(path`/queues/quorum/${vhost}/${name}/status`)
+  return fetchReplicas()
+    .catch(ignoreStatus(401, 403, 404, 500, 503))
+    .catch(ignoreError(InvalidName))
 }
 
 /**

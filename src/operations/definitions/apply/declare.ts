@@ -11,7 +11,7 @@ import {findMissingReplicas} from '../plan/missing_replicas.js'
  *
  * @returns whether the object was created
  * @throws ToolError (65) that lists the differing properties, if the object exists with other properties
- * @throws ToolError (69) if a quorum queue has no running replica, although all nodes are running
+ * @throws ToolError (69) if a quorum queue has no running replica or has never had a leader, although all nodes are running
  */
 export async function declare(client: HttpClient, kind: FindableKind, desired: JsonObject): Promise<boolean> {
   const existing = await kind.find(client, desired)

@@ -38,7 +38,7 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
 }
 
 /**
- * Marks a change as failed if its new quorum queue has no running replica, or only warns if a node may be down. An
+ * Marks a change as failed if its new quorum queue has no running replica or leader, or only warns if a node may be down. An
  * interrupted declaration can leave a queue in that state, and the broker still reports success when the queue is declared
  * again.
  */

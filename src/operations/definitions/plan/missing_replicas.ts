@@ -10,6 +10,7 @@ import {mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import type {Queue} from '../../../model/queue.js'
 import {availabilityFields, hasNoReplica, noReplicaAdvice, replicaStartMs} from '../../../model/queue_counts.js'
+import {leaderlessProblem, selectLeaderless} from '../../state/leaderless_queues.js'
 import type {DefinitionItem} from '../kinds/kind.js'
 import {describeItemWithVhost} from '../load/naming.js'
 import {toResourceRef} from './live_state.js'
@@ -17,24 +18,41 @@ import {toResourceRef} from './live_state.js'
 /** How long to wait for the state of a queue. It is short, because the broker reports a queue without replicas at once. */
 const responseTimeoutMs = 2000
 
-/** A quorum queue of which no replica is running. */
+/** A quorum queue of which no replica is running, or none has ever been the leader. */
 interface MissingReplicas<T> {
   queue: T
-  /**
-   * Whether the queue has no replica although all nodes are known to be in service, so that starting a node cannot repair
-   * it.
-   */
+  /** Whether the queue's nodes are known to be in service, so that starting a node cannot repair it. */
   isBroken: boolean
   /** A message that names the queue and gives advice, without a full stop. */
   description: string
 }
 
 /**
+ * Finds the quorum queues that an interrupted declaration may have left without a running replica, or without a leader.
+ * Leaders are checked only for up to `maxNamedObjects` queues, because no listing reveals that a queue lacks one.
+ */
+export async function findMissingReplicas<T extends DefinitionItem>(
+  client: HttpClient,
+  quorumQueues: readonly T[],
+): Promise<MissingReplicas<T>[]> {
+  const refs = quorumQueues.map((queue) => ({...toResourceRef(queue.item), queue}))
+  const [withoutReplica, leaderless] = await Promise.all([
+    findWithoutReplica(client, quorumQueues),
+    refs.length <= maxNamedObjects ? selectLeaderless(client, refs) : [],
+  ])
+  const describe = (queue: T) => `${describeQueue(queue)} exists, but ${leaderlessProblem}`
+  return [...withoutReplica, ...leaderless.map(({queue}) => ({queue, isBroken: true, description: describe(queue)}))]
+}
+
+const describeQueue = ({kind, item, redactedItem}: DefinitionItem) =>
+  describeItemWithVhost({kind, item: redactedItem ?? item})
+
+/**
  * Finds the quorum queues that have no running replica. The API reveals this state only to a request with
  * `enable_queue_totals`. Sends one such request per queue, or per virtual host if there are many queues, and repeats it
  * briefly in case a replica is starting. A queue whose request fails is not reported.
  */
-export async function findMissingReplicas<T extends DefinitionItem>(
+async function findWithoutReplica<T extends DefinitionItem>(
   client: HttpClient,
   quorumQueues: readonly T[],
 ): Promise<MissingReplicas<T>[]> {
@@ -52,7 +70,7 @@ export async function findMissingReplicas<T extends DefinitionItem>(
   return suspects.map((queue) => ({
     queue,
     isBroken,
-    description: `${describeItemWithVhost({kind: queue.kind, item: queue.redactedItem ?? queue.item})} exists, but has no running replica. ${advice}`,
+    description: `${describeQueue(queue)} exists, but has no running replica. ${advice}`,
   }))
 }
 

@@ -9,6 +9,7 @@ import {
   noReplicaAdvice,
 } from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
+import {leaderlessProblem} from '../../state/leaderless_queues.js'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
@@ -23,7 +24,7 @@ import {findingsByVhost, queueCommandArgs, queueFinding, vhostSubject} from '../
 export const queueDownRule = healthRule('queue-down', 'down', ({queues, snapshot: {nodes}}) => {
   const isInService = (member: string) =>
     nodes.some((node) => node.name === member && node.running && !node.being_drained)
-  return queues
+  const down = queues
     .filter((queue) => !isAvailable(queue) && queue.state !== 'unresponsive')
     .map((queue) => {
       const message =
@@ -32,6 +33,13 @@ export const queueDownRule = healthRule('queue-down', 'down', ({queues, snapshot
           : describeState(queue)
       return {...queueFinding(queue, message), command: ['cluster_status']}
     })
+  const leaderless = queues
+    .filter(({isLeaderless}) => isLeaderless)
+    .map((queue) => ({
+      ...queueFinding(queue, leaderlessProblem),
+      command: ['queues', ...queueCommandArgs('quorum_status', queue)],
+    }))
+  return [...down, ...leaderless]
 })
 
 /** Reports queues whose process is alive but does not reply. The broker lists such a queue as running. */

@@ -51,6 +51,32 @@ describe.each([
     expect(await runCommand()).toMatchObject({exitCode: 0, stderr: ''})
   })
 
+  function reportTerm(getTerm: () => number, overrides = {}) {
+    broker.addQueue('jobs', [], quorum)
+    broker.on(/^GET .*\/status$/, () => [
+      200,
+      [{'Raft State': 'follower', Term: getTerm(), 'Last Log Index': 0, ...overrides}],
+    ])
+  }
+
+  it('says that it has never elected a leader', async () => {
+    reportTerm(() => 0)
+    expect(await runCommand()).toMatchObject({exitCode, stderr: expect.stringContaining('has never elected a leader')})
+  })
+
+  it.each([{'Raft State': 'recover'}, {'Last Log Index': 7}])(
+    'does not suggest deleting a replica with %j',
+    async (status) => {
+      reportTerm(() => 0, status)
+      expect(await runCommand()).toMatchObject({exitCode: 0, stderr: ''})
+    },
+  )
+
+  it('is silent if its first election is just beginning', async () => {
+    reportTerm(() => sleepsMs.length)
+    expect(await runCommand()).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
   it('neither waits nor lists queues if it is running', async () => {
     broker.addQueue('jobs', [], quorum)
     expect(await runCommand()).toMatchObject({exitCode: 0, stderr: ''})
