@@ -3,7 +3,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {DefinitionItem, FindableKind} from '../kinds/kind.js'
 import {listDifferences} from '../kinds/values.js'
-import {findMissingReplicas} from '../plan/missing_replicas.js'
+import {findUnusableQueues} from '../plan/unusable_queues.js'
 
 /**
  * Creates a queue or an exchange, or does nothing if an identical one exists. It compares the broker's object with
@@ -37,7 +37,7 @@ export async function declare(client: HttpClient, kind: FindableKind, desired: J
 }
 
 async function checkReplicas(client: HttpClient, queue: DefinitionItem): Promise<void> {
-  const [missing] = await findMissingReplicas(client, [queue])
-  if (missing?.isBroken) throw new ToolError(`${missing.description}.`, 'unavailable')
-  if (missing) client.warn(`${missing.description}.`)
+  const [unusable] = await findUnusableQueues(client, [queue])
+  if (unusable?.isBroken) throw new ToolError(`${unusable.description}.`, 'unavailable')
+  if (unusable) client.warn(`${unusable.description}.`)
 }

@@ -13,9 +13,9 @@ import {user} from '../kinds/index.js'
 import {itemKeyOf} from '../kinds/kind.js'
 import {redactReason} from '../load/secrets.js'
 import type {Comparison} from '../plan/comparison.js'
-import {findMissingReplicas} from '../plan/missing_replicas.js'
 import {movesMessages, type Plan, vhostNameOf} from '../plan/plan.js'
 import {loadPlanState} from '../plan/risks.js'
+import {findUnusableQueues} from '../plan/unusable_queues.js'
 import type {Execution} from './revalidate.js'
 
 /**
@@ -49,7 +49,7 @@ async function verifyReplicas({client, changes, outcomes}: Execution, {unchanged
     (change) =>
       outcomes.isDone(change) && !movesMessages(change) && quorumKeys.has(itemKeyOf(change.kind, change.item)),
   )
-  for (const {queue, isBroken, description} of await findMissingReplicas(client, declared)) {
+  for (const {queue, isBroken, description} of await findUnusableQueues(client, declared)) {
     if (isBroken) outcomes.fail(queue, `${description}.`)
     else client.warn(`${description}.`)
   }

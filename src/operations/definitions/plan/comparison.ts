@@ -27,7 +27,6 @@ import {listDependencies} from './dependencies.js'
 import {type AnalysisOptions, analyseChanges} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 import {fetchLiveState, type LiveState, toResourceRef} from './live_state.js'
-import {findMissingReplicas} from './missing_replicas.js'
 import {
   type Change,
   createPlan,
@@ -40,6 +39,7 @@ import {
   withEffects,
 } from './plan.js'
 import {planRecoveries} from './unfinished_runs.js'
+import {findUnusableQueues} from './unusable_queues.js'
 
 interface ComparisonOptions extends PruneOptions, AnalysisOptions {
   /** Selects the objects to compare (`--only`). Default: all. */
@@ -121,10 +121,10 @@ export async function compareWithBroker(
   const completed = withVhostBehaviour(changes.map(complete), migrated)
   const plan = withoutSecrets({...draft, changes: completed, recoveries, risks}, desired.secrets)
   const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
-  const missingReplicas = await findMissingReplicas(client, draft.unchangedQuorumQueues)
+  const unusableQueues = await findUnusableQueues(client, draft.unchangedQuorumQueues)
   const notes = [
     ...new Set([...desired.notes, ...argumentNotes, ...(analysis.notes ?? []), ...shovels.notes, ...journalNotes]),
-    ...missingReplicas.map(({description}) => description),
+    ...unusableQueues.map(({description}) => description),
   ]
   return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}
 }

@@ -19,7 +19,7 @@ import {toResourceRef} from './live_state.js'
 const responseTimeoutMs = 2000
 
 /** A quorum queue of which no replica is running, or none has ever been the leader. */
-interface MissingReplicas<T> {
+interface UnusableQueue<T> {
   queue: T
   /** Whether the queue's nodes are known to be in service, so that starting a node cannot repair it. */
   isBroken: boolean
@@ -31,10 +31,10 @@ interface MissingReplicas<T> {
  * Finds the quorum queues that an interrupted declaration may have left without a running replica, or without a leader.
  * Leaders are checked only for up to `maxNamedObjects` queues, because no listing reveals that a queue lacks one.
  */
-export async function findMissingReplicas<T extends DefinitionItem>(
+export async function findUnusableQueues<T extends DefinitionItem>(
   client: HttpClient,
   quorumQueues: readonly T[],
-): Promise<MissingReplicas<T>[]> {
+): Promise<UnusableQueue<T>[]> {
   const refs = quorumQueues.map((queue) => ({...toResourceRef(queue.item), queue}))
   const [withoutReplica, leaderless] = await Promise.all([
     findWithoutReplica(client, quorumQueues),
@@ -55,7 +55,7 @@ const describeQueue = ({kind, item, redactedItem}: DefinitionItem) =>
 async function findWithoutReplica<T extends DefinitionItem>(
   client: HttpClient,
   quorumQueues: readonly T[],
-): Promise<MissingReplicas<T>[]> {
+): Promise<UnusableQueue<T>[]> {
   let suspects = await selectWithoutReplica(client, quorumQueues)
   if (suspects.length === 0) return []
   const recheck = async () => {
