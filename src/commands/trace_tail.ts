@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost, withOptionalValue} from '../cli/parser/flags.js'
+import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
@@ -88,16 +89,14 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   }
 
   protected override async work() {
-    const {vhost, exchange, enable} = this.flags
+    const {vhost, exchange} = this.flags
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
     const {timeout, ...settingsWithoutTimeout} = this.connection.settings
     const client = connect(this.io, settingsWithoutTimeout)
     const {shutdown} = this.context
-    const notice = 'Waiting for the broker. Interrupt again to exit immediately, which may leave tracing on.'
-    const prefix =
-      exchange === undefined ? await shutdown.defer(notice, () => ensureTracing(client, vhost, enable)) : tapPrefix
+    const prefix = exchange === undefined ? await this.#ensureTracing(client) : tapPrefix
     if (this.isDryRun) return client.close()
     const tap = new TapQueue(client, vhost, prefix)
     const controller = new AbortController()
@@ -131,6 +130,14 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
         await client.close()
       })
     }
+  }
+
+  /** Calls `ensureTracing`. With --enable, a signal has to wait for it, since tracing may then have to be turned off again. */
+  #ensureTracing(client: HttpClient): Promise<string> {
+    const {vhost, enable} = this.flags
+    const ensure = () => ensureTracing(client, vhost, enable)
+    const notice = 'Waiting for the broker. Interrupt again to exit immediately, which may leave tracing on.'
+    return enable ? this.context.shutdown.defer(notice, ensure) : ensure()
   }
 
   async #follow(
