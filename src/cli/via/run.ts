@@ -1,6 +1,5 @@
 import type {ChildProcess} from 'node:child_process'
 import {once} from 'node:events'
-import {constants} from 'node:os'
 import {isatty} from 'node:tty'
 import {spawnProgram, withoutOwnVariables} from '../../config/executables.js'
 import {clock} from '../../lib/clock.js'
@@ -8,6 +7,7 @@ import {AlreadyReported, ConfigError, ToolError} from '../../lib/errors.js'
 import {formatDuration} from '../../lib/numbers.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
+import {toSignalExitCode} from '../../output/termination.js'
 import {countDelegations, whileDelegating} from './delegation.js'
 import {listLocalTools} from './local_tools.js'
 import {printWithoutPrompt} from './password_prompt.js'
@@ -109,7 +109,7 @@ async function runInPlace(
     const output = child.stdout && printWithoutPrompt(io, child.stdout)
     const [status] = await Promise.all([once(child, 'close'), output])
     const [code, signal] = status as [number | null, NodeJS.Signals | null]
-    const exitCode = code ?? 128 + constants.signals[signal ?? 'SIGKILL']
+    const exitCode = code ?? toSignalExitCode(signal ?? 'SIGKILL')
     if (exitCode !== 0) throw new AlreadyReported(exitCode)
   } catch (error) {
     throw toSpawnError(error, program, source)
