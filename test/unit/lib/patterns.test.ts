@@ -54,6 +54,10 @@ describe('a pattern', {timeout: 60_000}, () => {
     expect(times(10_000, (index) => [0, 1, 2, 3].every(match(`t7.orders.${index}`)))).not.toContain(false)
   })
 
+  it.each(['orders.eu.paid', 'orders.eu.ä'])('with repeated word boundaries is evaluated for %s', (queue) => {
+    expect(compileBytePattern(String.raw`^(\b\w+\b\.){2,5}`)(queue)).toBe(true)
+  })
+
   it('takes only ASCII letters for letters in a filter such as --match', () => {
     expect(['ärzte', 'büro'].filter(compileFilterPattern('^\\w'))).toEqual(['büro'])
   })
