@@ -236,6 +236,7 @@ export class FakeBroker {
   #describeReplicas(name: string): Fields[] | undefined {
     const queue = this.queues.get(name)
     if (queue?.type !== 'quorum') return undefined
+    if (queue.overrides?.state === 'down') return [{'Raft State': 'noproc', Term: ''}]
     const index = queue.publishCount + queue.messages.length + Number(this.consumedQueues.has(name))
     return [{'Raft State': 'leader', Term: 1, 'Last Log Index': index, 'Last Applied': index}]
   }

@@ -1,4 +1,5 @@
 import {areAllInService} from '../../../client/api/nodes/index.js'
+import {findLogPosition} from '../../../client/api/queues/quorum_status.js'
 import {createRequest, toQuery} from '../../../client/api/queues/request.js'
 import {maxNamedObjects, normalizeQueue} from '../../../client/api/queues/single.js'
 import {queueTotalsOnly} from '../../../client/api/statistics.js'
@@ -35,13 +36,25 @@ export async function findUnusableQueues<T extends DefinitionItem>(
   client: HttpClient,
   quorumQueues: readonly T[],
 ): Promise<UnusableQueue<T>[]> {
-  const refs = quorumQueues.map((queue) => ({...toResourceRef(queue.item), queue}))
+  if (quorumQueues.length > maxNamedObjects) return findWithoutReplica(client, quorumQueues)
+  const suspects = await omitQueuesWithLeader(client, quorumQueues)
+  const refs = suspects.map((queue) => ({...toResourceRef(queue.item), queue}))
   const [withoutReplica, leaderless] = await Promise.all([
-    findWithoutReplica(client, quorumQueues),
-    refs.length <= maxNamedObjects ? selectLeaderless(client, refs) : [],
+    findWithoutReplica(client, suspects),
+    selectLeaderless(client, refs),
   ])
   const describe = (queue: T) => `${describeQueue(queue)} exists, but ${leaderlessProblem}`
   return [...withoutReplica, ...leaderless.map(({queue}) => ({queue, isBroken: true, description: describe(queue)}))]
+}
+
+/** Omits the queues that are known to have a leader, so that a healthy queue costs one request instead of two. */
+async function omitQueuesWithLeader<T extends DefinitionItem>(client: HttpClient, queues: readonly T[]): Promise<T[]> {
+  const sender = client.withResponseTimeout(Math.min(responseTimeoutMs, client.remainingMs / 4))
+  const positions = await mapConcurrently(queues, ({item}) => {
+    const {vhost, name} = toResourceRef(item)
+    return findLogPosition(sender, vhost, name)
+  }).catch(ignoreError(ToolError))
+  return queues.filter((_, index) => positions?.[index] === undefined)
 }
 
 const describeQueue = ({kind, item, redactedItem}: DefinitionItem) =>

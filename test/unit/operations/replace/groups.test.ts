@@ -102,7 +102,7 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
     const [few, many] = [await countRequests('few', 1), await countRequests('many', 4)]
     expect(many.costly).toEqual(few.costly)
     // Three of them take the place of listings, as long as there are at most 20 queues.
-    expect((many.total - few.total) / 9).toBeLessThanOrEqual(28)
+    expect((many.total - few.total) / 9).toBeLessThan(28)
   })
 })
 
