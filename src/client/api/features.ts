@@ -1,4 +1,4 @@
-import {type HttpError, ToolError, translateStatus} from '../../lib/errors.js'
+import {type HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from '../broker_errors.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
@@ -32,6 +32,15 @@ const khepriFlag = 'khepri_db'
 
 /** Whether a feature flag is `khepri_db` and enabled, which means that Khepri is the metadata store. */
 export const isKhepriEnabled = ({name, state}: FeatureFlag): boolean => name === khepriFlag && state === 'enabled'
+
+/**
+ * Whether the metadata store is Mnesia instead of Khepri: `GET /api/feature-flags`. Before 3.13, only administrators may
+ * list feature flags, and Khepri does not exist.
+ */
+export async function usesMnesia(client: HttpClient): Promise<boolean> {
+  const flags = (await listFlags(client).catch(ignoreStatus(401, 403))) ?? []
+  return !flags.some(isKhepriEnabled)
+}
 
 /** Lists the stable feature flags that are not enabled: `GET /api/feature-flags`. */
 export const listPendingFlags = async (client: HttpClient): Promise<FeatureFlag[]> =>

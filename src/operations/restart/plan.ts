@@ -130,7 +130,7 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
   const pendingNames = nodes.filter(({status}) => status === 'pending').map(({name}) => name)
   const problems = await listClusterProblems(client, states, exempt)
   const queues = await fetchSettledQueues(client, {isNeeded: problems.length === 0 && !options.allowsLoss})
-  const usesKhepri = (await features.listFlags(client)).some(features.isKhepriEnabled)
+  const usesKhepri = !(await features.usesMnesia(client))
   const isUsable = ({online}: ObservedQueue, node: string) =>
     nodeNames.includes(node) && (node === exempt || problems.length > 0 || !online || online.includes(node))
   const versionObstacle = options.targetVersion && findSingleStepObstacle(listVersions(states), options.targetVersion)

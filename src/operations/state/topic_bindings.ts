@@ -1,7 +1,7 @@
 import {type BindingIdentity, create} from '../../client/api/bindings/index.js'
 import * as bulk from '../../client/api/definitions/bulk.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
-import {isKhepriEnabled, listFlags} from '../../client/api/features.js'
+import {usesMnesia} from '../../client/api/features.js'
 import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {ChangeOutcome} from '../../client/http/unknown_outcomes.js'
@@ -18,8 +18,7 @@ const decisions = new WeakMap<HttpClient, Promise<boolean>>()
  * administrator. See `selectBindingsToImport` for the reason. Cached per client.
  */
 function shouldImport(client: HttpClient): Promise<boolean> {
-  const decide = async () =>
-    session.isAdministrator(await session.whoami(client)) && !(await listFlags(client)).some(isKhepriEnabled)
+  const decide = async () => session.isAdministrator(await session.whoami(client)) && (await usesMnesia(client))
   const decision = decisions.get(client.unguarded) ?? decide()
   decisions.set(client.unguarded, decision)
   decision.catch(() => decisions.delete(client.unguarded))
@@ -115,5 +114,5 @@ export const createWithoutImport = (client: HttpClient, binding: BindingIdentity
 async function isStoredAtomically(client: HttpClient, vhost: string, exchange: string): Promise<boolean> {
   const reader = client.withResponseTimeout(lookupTimeoutMs)
   if ((await exchanges.find(reader, vhost, exchange))?.type !== 'topic') return true
-  return session.isAdministrator(await session.whoami(reader)) && (await listFlags(reader)).some(isKhepriEnabled)
+  return session.isAdministrator(await session.whoami(reader)) && !(await usesMnesia(reader))
 }
