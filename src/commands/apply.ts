@@ -13,6 +13,7 @@ import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
 import type {RunSelection} from '../operations/replace/recovery.js'
+import {PartitionGuard} from '../operations/state/partitions.js'
 
 export default class Apply extends ApiCommand<typeof Apply> {
   static override summary = 'Apply definitions files to the broker'
@@ -92,6 +93,10 @@ export default class Apply extends ApiCommand<typeof Apply> {
       ? toSelection(items)
       : {includesVhost, includes: (item) => includesVhost(item.vhost)}
     await abortAndReport(this, {selection, vhost: this.explicitVhost, flags: this.flags})
+  }
+
+  protected override createPartitionGuards() {
+    return [new PartitionGuard(this, {isRollback: this.flags.abort})]
   }
 
   protected override banner() {

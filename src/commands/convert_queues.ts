@@ -13,6 +13,7 @@ import {planQuorumConversion} from '../operations/definitions/plan/conversion.js
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import type {Requirements} from '../operations/preflight.js'
 import type {RunSelection} from '../operations/replace/recovery.js'
+import {PartitionGuard} from '../operations/state/partitions.js'
 
 export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'
@@ -98,6 +99,10 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     const comparison = await compareWithBroker(client, {...desired, notes}, {...options, selection, loaded})
     // Without definitions files, no object is unmanaged.
     return {...comparison, plan: {...comparison.plan, unmanaged: 0}}
+  }
+
+  protected override createPartitionGuards() {
+    return [new PartitionGuard(this, {isRollback: this.flags.abort})]
   }
 
   protected override banner() {

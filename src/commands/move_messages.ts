@@ -16,6 +16,7 @@ import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource, openQueueDestination} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
+import {PartitionGuard} from '../operations/state/partitions.js'
 import {confirm} from '../output/prompt.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
@@ -70,6 +71,10 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
 
   protected override get requirements() {
     return this.flags.header ? sortingRequirements : moveRequirements
+  }
+
+  protected override createPartitionGuards() {
+    return [new PartitionGuard(this)]
   }
 
   protected override validate() {

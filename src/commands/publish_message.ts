@@ -7,6 +7,7 @@ import {QueueUnavailable} from '../model/queue_counts.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
+import {PartitionGuard} from '../operations/state/partitions.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
   static override isExtension = true
@@ -24,7 +25,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   static override access = 'the management tag and permission to write to the exchange'
   static override exits = {
     differs: 'With --from: nothing was published, because a queue would lose messages',
-    partial: 'Only some messages were published or routed',
+    partial: 'Only some messages were published or routed, or a network partition may discard those of --from',
     unavailable: 'All messages were unroutable',
   }
   static override verifyWith = 'list_queues'
@@ -48,6 +49,11 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   protected override get limits() {
     const {concurrency} = this.flags
     return concurrency === undefined ? super.limits : {maxSockets: concurrency}
+  }
+
+  /** Guards only a restore, after which the user may delete the backup. */
+  protected override createPartitionGuards() {
+    return this.flags.from === undefined ? [] : [new PartitionGuard(this)]
   }
 
   protected override progress() {

@@ -14,6 +14,7 @@ import {requeueMessages} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
+import {PartitionGuard} from '../operations/state/partitions.js'
 import {confirm} from '../output/prompt.js'
 
 export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> {
@@ -58,6 +59,10 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
 
   protected override get requirements() {
     return {...sortingRequirements, purpose: 'requeue messages'}
+  }
+
+  protected override createPartitionGuards() {
+    return [new PartitionGuard(this)]
   }
 
   protected override async prepare() {

@@ -2,6 +2,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.js'
 import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
 import {operatorPolicy} from '../operations/definitions/kinds/index.js'
+import {PartitionGuard} from '../operations/state/partitions.js'
 
 export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperatorPolicy> {
   static override isExtension = true
@@ -29,6 +30,10 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
 
   protected override get requirements() {
     return {purpose: 'update operator policies', features: ['operatorPolicies'], tag: 'administrator'} as const
+  }
+
+  protected override createPartitionGuards() {
+    return [new PartitionGuard(this)]
   }
 
   protected override validate() {

@@ -2,6 +2,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.js'
 import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
 import {policy} from '../operations/definitions/kinds/index.js'
+import {PartitionGuard} from '../operations/state/partitions.js'
 
 export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   static override isExtension = true
@@ -26,6 +27,10 @@ export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
     compare: (options) => planUpdate(this.client, policy, this.args, this.flags, options),
     getFlags: () => this.flags,
   })
+
+  protected override createPartitionGuards() {
+    return [new PartitionGuard(this)]
+  }
 
   protected override validate() {
     validatePolicyUpdate(this.args, this.flags)

@@ -5,9 +5,11 @@ import {DryRunEnd} from '../../client/http/guards.js'
 import type {ConnectionLimits} from '../../client/http/options.js'
 import {resolveSettings, type Settings, type TargetNode} from '../../config/resolve.js'
 import {ignoreError, ToolError, UsageError} from '../../lib/errors.js'
+import {prefetch} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import type {Requirements} from '../../operations/preflight.js'
 import {preflight} from '../../operations/preflight.js'
+import type {PartitionGuard} from '../../operations/state/partitions.js'
 import {CommandNode} from '../connection/command_node.js'
 import {Connection} from '../connection/connection.js'
 import type {ErrorTexts} from '../errors/error_texts.js'
@@ -53,6 +55,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   readonly node: CommandNode = new CommandNode(this, () => this.flags.node)
   /** The value of --vhost on the command line. Unlike `flags.vhost`, it does not fall back to RMQCTL_VHOST or the profile. */
   protected explicitVhost: string | undefined
+  #partitionGuards: PartitionGuard[] = []
 
   protected override get statics() {
     return this.ctor as typeof ApiCommand
@@ -219,12 +222,24 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Checks the command's `requirements`, if any, before the first change.
+   * Creates a guard against network partitions for each cluster that a command with several steps changes. The guards run
+   * before and after `work`.
+   */
+  protected createPartitionGuards(): PartitionGuard[] {
+    return []
+  }
+
+  /**
+   * Runs the command's partition guards and checks its `requirements`, if any, before the first change. A network partition
+   * is reported first, because it makes running nodes appear to be down.
    *
-   * @throws NothingChanged if the broker does not meet `requirements`
+   * @throws NothingChanged during a network partition, or if the broker does not meet `requirements`
    */
   protected override async preflight(): Promise<void> {
-    if (this.requirements) await preflight(this.client, this.requirements)
+    this.#partitionGuards = this.createPartitionGuards()
+    const requirementsCheck = this.requirements && prefetch(preflight(this.client, this.requirements))
+    for (const guard of this.#partitionGuards) await guard.checkBefore()
+    await requirementsCheck
   }
 
   /**
@@ -277,7 +292,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   protected override async workOrWatch(): Promise<void> {
     const {watch: seconds} = this.flags as {watch?: number}
-    if (seconds === undefined) return this.work()
+    if (seconds === undefined) {
+      await this.work()
+      if (this.statics.effect === 'write') for (const guard of this.#partitionGuards) await guard.checkAfter()
+      return
+    }
     const {connection, client, context} = this
     if (connection.isShared) throw new UsageError('--watch is not supported here, because it never exits')
     const {watch} = await import('../../output/screen/watch.js')

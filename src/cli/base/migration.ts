@@ -19,6 +19,7 @@ import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {assertShovelsVisible, type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchStoredLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
+import {PartitionGuard} from '../../operations/state/partitions.js'
 import {vhost} from '../parser/flags.js'
 import {type PlanFlags, PlanRunner, planExits} from '../plans/plan_runner.js'
 import {ApiCommand, type ApiFlags} from './api.js'
@@ -96,7 +97,16 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     return this.explicitVhost
   }
 
+  protected override createPartitionGuards() {
+    const {isRollback} = this.step
+    return [
+      new PartitionGuard(this.old, {name: this.old.name, isRollback}),
+      new PartitionGuard(this, {name: 'the new cluster', isRollback}),
+    ]
+  }
+
   protected override async preflight() {
+    await super.preflight()
     await preflightMigration(this.old, this.client, this.step)
     const {explicitVhost} = this
     // The later steps must work after the old virtual host has been deleted.

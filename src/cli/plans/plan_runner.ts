@@ -11,7 +11,7 @@ import {type Risk, riskCauses, riskRemedies} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan, parseReviewedPlan} from '../../operations/definitions/apply/expected_plan.js'
 import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
-import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
+import {redactErrors, verifyChanges, withNewPassword} from '../../operations/definitions/apply/result.js'
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
@@ -69,7 +69,7 @@ export const recoveryFlags = (...planOnlyFlags: string[]) => ({
 /** The meanings of exit codes for the help of the commands that apply a plan. */
 export const planExits = {
   differs: 'Nothing was changed, for example because a change requires an additional option',
-  partial: 'Only some changes were applied',
+  partial: 'Only some changes were applied, or a network partition may discard them',
 }
 
 /**
@@ -220,7 +220,7 @@ export class PlanRunner {
    *   were made
    */
   async apply(): Promise<void> {
-    const {client, io, context} = this.#command
+    const {client, connection, io, context} = this.#command
     const reviewed = await this.#readReviewedPlan()
     const initial = await this.#planAfterOtherRuns()
     if (!hasWrites(initial.plan)) return this.print(initial)
@@ -253,8 +253,9 @@ export class PlanRunner {
         return expiry.aborted
       })
       const plan = needsRecovery ? withRecoveries(comparison.plan, initial.plan, outcomes) : comparison.plan
-      await verifyChanges({...execution, changes: plan.changes}, comparison)
-      await awaitPendingCounts(client, outcomes.pendingCounts, context.signal)
+      connection.client = withNewPassword(execution)
+      await verifyChanges({...execution, client: connection.client, changes: plan.changes}, comparison)
+      await awaitPendingCounts(connection.client, outcomes.pendingCounts, context.signal)
       redactErrors(execution, comparison.secrets)
       await this.print({...comparison, plan}, {outcomes})
       return {plan, isTokenExpiring}

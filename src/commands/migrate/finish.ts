@@ -14,7 +14,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
   static override exits = {
     differs: 'Nothing was removed, because the old cluster is still in use',
-    partial: 'The old cluster came into use during cleanup',
+    partial: 'The old cluster came into use during cleanup, or a network partition may undo the cleanup',
   }
   static override flags = clusterFlags
   static override verifyWith = 'migrate status'

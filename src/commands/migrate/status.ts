@@ -38,6 +38,11 @@ export default class Status extends MigrationCommand<typeof Status> {
   static override defaultFormatter = 'table' as const
   static override effect = 'read' as const
 
+  /** The status is shown during a network partition too. */
+  protected override createPartitionGuards() {
+    return []
+  }
+
   protected override async work() {
     const printsObject = this.printer.isObjectFormat || this.printer.formatterName === 'erlang'
     const queues = await fetchLinkProgress(this.clients, this.stored.links)

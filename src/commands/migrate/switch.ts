@@ -42,7 +42,8 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   protected override get step(): MigrationStep {
-    return {destinations: [this.flags.rollback ? 'old' : 'new'], isGradual: this.flags.gradual}
+    const {rollback: isRollback, gradual: isGradual} = this.flags
+    return {destinations: [isRollback ? 'old' : 'new'], isGradual, isRollback}
   }
 
   protected override get selectedVhost() {

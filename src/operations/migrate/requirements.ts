@@ -29,6 +29,8 @@ export interface MigrationStep {
   createsQueues?: boolean
   /** Whether `--gradual` was given: the shovels then consume at a low priority, and take only what other consumers leave. */
   isGradual?: boolean
+  /** Whether `--rollback` was given, which a network partition does not prevent. */
+  isRollback?: boolean
 }
 
 /**

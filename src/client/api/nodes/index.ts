@@ -155,6 +155,20 @@ export const areAllInService = async (client: HttpClient): Promise<boolean> =>
   (await listStates(client))?.every(({running, being_drained: isDrained}) => running && !isDrained) ?? false
 
 /**
+ * Lists the nodes that the serving node reports as not running, although they answer its request for their statistics:
+ * `GET /api/nodes`. With Mnesia, these nodes are on the other side of a network partition. With Khepri, they are starting
+ * or stopping. The list is empty if statistics are disabled, or if their collector has terminated.
+ *
+ * Unlike the field `partitions`, which appears and disappears up to ten seconds late, the result is current (seen on
+ * 3.13.7).
+ */
+export async function listDetached(client: HttpClient): Promise<string[]> {
+  const request = client.list<ClusterNode>('/nodes', {columns: 'name,running,os_pid'}, {name: 'string'})
+  const members = (await request.catch(ignoreStatus(500))) ?? []
+  return members.filter(({running, os_pid}) => !running && os_pid !== undefined).map(({name}) => name)
+}
+
+/**
  * Checks that a node is the serving node or is running in its cluster: `GET /api/overview`, then `GET /api/nodes`, or
  * `GET /api/vhosts` if the user may not list nodes.
  *

@@ -1,7 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
 import {
   type EffectiveSettings,
@@ -24,17 +23,15 @@ import type {Execution} from './revalidate.js'
  * quorum queues. A check is skipped if the broker cannot be read.
  */
 export async function verifyChanges(execution: Execution, {replan}: Comparison): Promise<void> {
-  const {changes, outcomes, username} = execution
-  const ownChange = changes.filter(outcomes.isDone).find(({kind, item}) => kind === user && item.name === username)
-  const client = ownChange ? withNewPassword(execution.client, ownChange.item) : execution.client
-  await verifyBehaviour({...execution, client}).catch(ignoreError(ToolError))
+  const {client, changes, outcomes} = execution
+  await verifyBehaviour(execution).catch(ignoreError(ToolError))
   const remainingPlan = await replan(client).catch(ignoreError(ToolError))
   const keys = new Set(remainingPlan?.changes.map(({kind, item}) => itemKeyOf(kind, item)))
   const reason = 'the broker accepted the change, but the object does not match the desired state'
   for (const change of changes.filter(outcomes.isDone))
     if (keys.has(itemKeyOf(change.kind, change.item)))
       outcomes.fail(change, `${reason}. Run diff to see the differences.`)
-  if (remainingPlan) await verifyReplicas({...execution, client}, remainingPlan)
+  if (remainingPlan) await verifyReplicas(execution, remainingPlan)
 }
 
 /**
@@ -82,11 +79,14 @@ function findUnexpectedSettings({queue, rules}: QueueState, expected: readonly E
 }
 
 /**
- * Returns a client that logs in with the name and password in a user's definition, or `client` if the definition has no
- * password.
+ * Returns the client for the requests that follow a plan. It logs in with the new password if the plan has set one for
+ * rmqctl's own user, and is otherwise the client of `execution`.
  */
-const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
-  password === undefined ? client : client.withCredentials({username: String(name), password: String(password)})
+export function withNewPassword({client, changes, outcomes, username}: Execution): HttpClient {
+  const ownChange = changes.filter(outcomes.isDone).find(({kind, item}) => kind === user && item.name === username)
+  const password = ownChange?.item.password
+  return password === undefined ? client : client.withCredentials({username, password: String(password)})
+}
 
 /**
  * Replaces passwords and other secrets in the recorded error messages of failed changes with `****`. Entries of

@@ -10,6 +10,7 @@ import type {Redactor} from '../../../output/redactor.js'
 import {preflight, type Requirements, type ResourceAccess} from '../../preflight.js'
 import {temporaryObjectName} from '../../replace/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../replace/requirements.js'
+import {assertNoPartition} from '../../state/partitions.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import {type Change, movesMessages, type Plan, type Recovery} from './plan.js'
@@ -48,6 +49,7 @@ export async function predictFailure(
   redactor: Redactor,
 ): Promise<{error: ToolError; reason: string} | undefined> {
   try {
+    await assertNoPartition(client)
     await preflightPlan(client, plan)
     const blocker = plan.changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker !== undefined) throw new NothingChanged(`${blocker}.`)
