@@ -131,7 +131,7 @@ requirements apply to the operation:
 - The necessary features, plugins and statistics are available.
 - The user has the necessary tag and permissions. Permissions can be checked only for internal administrators.
 - A majority of nodes is in service, and all running nodes are in the same release series.
-- There is no [network partition](guarantees.md#during-a-network-partition).
+- There is no [network partition](guarantees.md#during-a-network-partition). This check needs the \`monitoring\` tag.
 - No resource alarm is in effect, and \`max-queues\` will not be exceeded.
 - The users to disconnect are internal users.
 

@@ -107,8 +107,8 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const comparison = await this.#compare()
     const {plan} = comparison
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
-    const isForApply = flags.from === undefined && hasWrites(plan)
-    const missingFlags = isForApply ? listRequiredFlags(plan) : []
+    const isForApply = flags.from === undefined
+    const missingFlags = isForApply && hasWrites(plan) ? listRequiredFlags(plan) : []
     const failure = isForApply ? await predictFailure(client, plan, this.io.redactor) : undefined
     const report = {...comparison, missingFlags, failure: failure?.reason}
     await this.printer.printResult(renderPlan(this.io.stdout, report, this.printer.isQuiet))

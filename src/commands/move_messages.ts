@@ -74,7 +74,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   }
 
   protected override createPartitionGuards() {
-    return [new PartitionGuard(this)]
+    return [new PartitionGuard(this, {hasSeparateWriter: true})]
   }
 
   protected override validate() {

@@ -62,7 +62,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   }
 
   protected override createPartitionGuards() {
-    return [new PartitionGuard(this)]
+    return [new PartitionGuard(this, {hasSeparateWriter: true})]
   }
 
   protected override async prepare() {

@@ -69,13 +69,17 @@ const hasExchange = async (node: Broker, name: string): Promise<boolean> =>
 describe.runIf(!usesKhepri)('a network partition with Mnesia', {timeout: 600_000}, () => {
   const refusal = {exitCode: 69, stderr: expect.stringMatching(/nothing was changed: .*a network partition separates/)}
 
-  it('is ruled out with the new password if apply changes its own', async () => {
+  it.each([
+    ['password', 'password: s3cret-2, tags: [administrator]'],
+    ['password hash', `password_hash: ${Buffer.alloc(36).toString('base64')}, tags: [administrator]`],
+    ['tags', 'password: s3cret-1, tags: [management]'],
+  ])('is not suspected because apply changes its own %s', async (_, fields) => {
     await sendRequest(mq1, 'PUT', '/users/ci', {password: 's3cret-1', tags: 'administrator'})
-    const file = writeDefinitionsFile('users: [{name: ci, password: s3cret-2, tags: [administrator]}]')
+    const file = writeDefinitionsFile(`users: [{name: ci, ${fields}}]`)
     const env = {RMQCTL_URL: mq1.url.replace('//', '//ci:s3cret-1@')}
     expect(await runRmqctl(mq1, ['apply', file], {...asRmqctl, env})).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringContaining('password'),
+      stdout: expect.stringContaining('1 changed'),
       stderr: expect.not.stringContaining('partition'),
     })
   })
@@ -102,8 +106,14 @@ describe.runIf(!usesKhepri)('a network partition with Mnesia', {timeout: 600_000
     })
   })
 
-  it('makes apply exit with 3 if the nodes meet again meanwhile', async () => {
-    expect(await applyExchange(mq3, 'discarded', '--url', await interruptFirstWrite(reconnect))).toMatchObject({
+  it('makes apply exit with 3 if the nodes meet again meanwhile, also if it has changed its own password', async () => {
+    await sendRequest(mq3, 'PUT', '/users/ci', {password: 's3cret-1', tags: 'administrator'})
+    const file = writeDefinitionsFile(
+      'users: [{name: ci, password: s3cret-2, tags: [administrator]}]\nexchanges: [{name: discarded, vhost: /, type: fanout}]',
+    )
+    await sendRequest(mq3, 'PUT', '/permissions/%2F/ci', {configure: '.*', write: '.*', read: '.*'})
+    const env = {RMQCTL_URL: (await interruptFirstWrite(reconnect)).replace('//', '//ci:s3cret-1@')}
+    expect(await runRmqctl(mq3, ['apply', file], {...asRmqctl, env})).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining(`its changes may be lost: a network partition separates ${mq3.node} from`),
     })

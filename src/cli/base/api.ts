@@ -9,7 +9,7 @@ import {prefetch} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import type {Requirements} from '../../operations/preflight.js'
 import {preflight} from '../../operations/preflight.js'
-import type {PartitionGuard} from '../../operations/state/partitions.js'
+import {type PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.js'
 import {CommandNode} from '../connection/command_node.js'
 import {Connection} from '../connection/connection.js'
 import type {ErrorTexts} from '../errors/error_texts.js'
@@ -292,11 +292,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   protected override async workOrWatch(): Promise<void> {
     const {watch: seconds} = this.flags as {watch?: number}
-    if (seconds === undefined) {
-      await this.work()
-      if (this.statics.effect === 'write') for (const guard of this.#partitionGuards) await guard.checkAfter()
-      return
-    }
+    if (seconds === undefined) return withFinalPartitionCheck(this.#partitionGuards, () => this.work())
     const {connection, client, context} = this
     if (connection.isShared) throw new UsageError('--watch is not supported here, because it never exits')
     const {watch} = await import('../../output/screen/watch.js')

@@ -1,7 +1,8 @@
 import {usesMnesia} from '../../client/api/features.js'
 import * as nodes from '../../client/api/nodes/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {NothingChanged, ToolError} from '../../lib/errors.js'
+import {isPartialFailure, NothingChanged, ToolError} from '../../lib/errors.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {formatList} from '../../lib/text.js'
 
 /**
@@ -22,6 +23,9 @@ interface Split {
   isCertain: boolean
 }
 
+/** Lists the cluster members. The list is empty if the user lacks the monitoring tag. */
+const listMembers = async (client: HttpClient): Promise<nodes.ClusterNode[]> => (await nodes.listStates(client)) ?? []
+
 /** Finds a certain or possible network partition. It sends no request if all `members` are running. */
 async function findSplit(client: HttpClient, members: readonly nodes.ClusterNode[]): Promise<Split | undefined> {
   const near = members.filter(({running}) => running).map(({name}) => name)
@@ -40,7 +44,7 @@ function describeSplit({near, far, isCertain}: Split): string {
 }
 
 const formatRefusal = (split: Split) =>
-  `${describeSplit(split)}, so changes may be lost: first choose the side to keep, and stop or restart the nodes of the other.`
+  `${describeSplit(split)}, and ending it could discard changes. First choose the side to keep, and stop or restart the nodes of the other.`
 
 /**
  * Checks that no network partition is known to split the cluster: `GET /api/nodes`. It always passes for users without the
@@ -49,7 +53,7 @@ const formatRefusal = (split: Split) =>
  * @throws NothingChanged (69)
  */
 export async function assertNoPartition(client: HttpClient): Promise<void> {
-  const split = await findSplit(client, (await nodes.listStates(client)) ?? [])
+  const split = await findSplit(client, await listMembers(client))
   if (split?.isCertain) throw new NothingChanged(formatRefusal(split), 'unavailable')
 }
 
@@ -58,66 +62,97 @@ interface GuardOptions {
   name?: string
   /** Whether the command undoes an earlier one. A rollback is not refused, because applications may be waiting for it. */
   isRollback?: boolean | undefined
+  /** Whether the command writes through another client, as a move does. The guard then assumes that it makes changes. */
+  hasSeparateWriter?: boolean
 }
 
 /**
  * Keeps a command of several steps from reporting success for changes that the end of a network partition may discard. It
- * checks `GET /api/nodes` before the first change and after the last. It cannot check anything without the monitoring tag.
+ * reads `GET /api/nodes` before the first change and after the last. It cannot check anything without the monitoring tag.
  */
 export class PartitionGuard {
   readonly #cluster: {readonly client: HttpClient}
+  readonly #options: GuardOptions
   readonly #prefix: string
-  readonly #isRollback: boolean
   #hasSeveralNodes = false
-  /** Whether `checkBefore` has found half of the nodes or more absent. */
-  #hasWarned = false
+  /** Whether half of the nodes or more were absent from the start, of which `checkBefore` has warned. */
+  #beganWithoutMajority = false
 
   /** @param cluster its `client` is read for each check, because a command may change its own password in between */
-  constructor(cluster: {readonly client: HttpClient}, {name, isRollback = false}: GuardOptions = {}) {
+  constructor(cluster: {readonly client: HttpClient}, options: GuardOptions = {}) {
     this.#cluster = cluster
-    this.#prefix = name === undefined ? '' : `on ${name}, `
-    this.#isRollback = isRollback
+    this.#options = options
+    this.#prefix = options.name === undefined ? '' : `on ${options.name}, `
   }
 
   /**
-   * Refuses to begin during a network partition. Only warns if the other nodes may merely be stopped.
+   * Refuses to begin during a network partition. Only warns before a rollback, or if the other nodes may merely be stopped.
    *
    * @throws NothingChanged (69)
    */
   async checkBefore(): Promise<void> {
     const {client} = this.#cluster
-    const members = (await nodes.listStates(client)) ?? []
-    const split = await findSplit(client, members)
+    const members = await listMembers(client)
     this.#hasSeveralNodes = members.length > 1
-    this.#hasWarned = split?.isCertain === false
-    if (split?.isCertain && !this.#isRollback)
+    const split = await findSplit(client, members)
+    if (!split) return
+    if (split.isCertain && !this.#options.isRollback)
       throw new NothingChanged(`${this.#prefix}${formatRefusal(split)}`, 'unavailable')
-    if (split?.isCertain === false)
-      client.warn(`${this.#prefix}${describeSplit(split)}. If the cause is a network partition, changes may be lost.`)
+    this.#beganWithoutMajority = !split.isCertain
+    const risk = split.isCertain
+      ? 'Ending it could discard changes'
+      : 'If the cause is a network partition, changes may be lost'
+    client.warn(`${this.#prefix}${describeSplit(split)}. ${risk}.`)
   }
 
   /**
-   * Checks that there is no network partition, and that the serving node has not lost its majority since `checkBefore`. Only
-   * warns if the broker cannot be read, because the command itself has succeeded.
-   *
-   * @throws ToolError (3)
+   * Returns why the command's changes may be lost, as a clause: there is a network partition, or the serving node has lost
+   * its majority since `checkBefore`. If the broker cannot be read, it warns and returns `undefined`.
    */
-  async checkAfter(): Promise<void> {
-    if (!this.#hasSeveralNodes) return
+  async findRiskAfter(): Promise<string | undefined> {
     const {client} = this.#cluster
-    const split = await nodes
-      .list(client, ['name', 'running'])
-      .then((members) => findSplit(client, members))
-      .catch((error) => this.#warnOfFailedCheck(error))
-    if (!split || (!split.isCertain && this.#hasWarned)) return
-    throw new ToolError(
-      `the command has finished, but its changes may be lost: ${this.#prefix}${describeSplit(split)}. When the cluster has recovered, check the result, and run the command again if necessary.`,
-      'partial',
-    )
+    const hasChanges = client.changes.hasStarted || this.#options.hasSeparateWriter
+    // The login is refused if the command has deleted its own user or replaced its password hash.
+    if (!this.#hasSeveralNodes || !hasChanges || client.login.isRefused) return undefined
+    try {
+      const split = await findSplit(client, await listMembers(client))
+      const isNewRisk = split && (split.isCertain || !this.#beganWithoutMajority)
+      return isNewRisk ? `${this.#prefix}${describeSplit(split)}` : undefined
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      client.warn(`${this.#prefix}rmqctl could not check for a network partition after its changes: ${error.message}`)
+      return undefined
+    }
   }
 
-  #warnOfFailedCheck(error: unknown): undefined {
-    if (!(error instanceof ToolError)) throw error
-    this.#cluster.client.warn(`${this.#prefix}the final check for a network partition failed: ${error.message}`)
+  /** Shows the result of `findRiskAfter`, if any, as a warning. */
+  async warnOfRiskAfter(): Promise<void> {
+    const risk = await this.findRiskAfter()
+    if (risk) this.#cluster.client.warn(`the changes made may be lost: ${risk}.`)
   }
+}
+
+/**
+ * Runs the work of a command, and then asks its guards whether the changes may be lost. If the work has succeeded only in
+ * part, its error is kept, and the risk becomes a warning.
+ *
+ * @param guards whose `checkBefore` has passed
+ * @throws ToolError (3) if the work has succeeded, but its changes may be lost
+ */
+export async function withFinalPartitionCheck(
+  guards: readonly PartitionGuard[],
+  work: () => Promise<void>,
+): Promise<void> {
+  try {
+    await work()
+  } catch (error) {
+    if (isPartialFailure(error)) await mapConcurrently(guards, (guard) => guard.warnOfRiskAfter())
+    throw error
+  }
+  const risks = (await mapConcurrently(guards, (guard) => guard.findRiskAfter())).flatMap((risk) => risk ?? [])
+  if (risks.length === 0) return
+  throw new ToolError(
+    `the command has finished, but its changes may be lost: ${risks.join('; ')}. When the cluster has recovered, check the result, and run the command again if necessary.`,
+    'partial',
+  )
 }

@@ -149,26 +149,43 @@ describe('a command of several steps', () => {
     broker.on(/^GET \/nodes$/, () => (broker.queues.has('c') ? [503] : [200, healthy]))
     expect(await apply()).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringContaining('Warning: the final check for a network partition failed'),
+      stderr: expect.stringContaining('Warning: rmqctl could not check for a network partition after its changes'),
     })
   })
 
-  it.each(['apply', 'convert_queues'])(
-    '%s --abort runs during a network partition, and reports it',
-    async (command) => {
-      showNodes(minoritySide)
-      expect(await run(command, '--abort')).toMatchObject({
-        exitCode: 3,
-        stdout: 'There is nothing to abort.\n',
-        stderr: expect.stringContaining(partitionText),
-      })
-    },
-  )
-
-  it('is predicted to fail by diff', async () => {
+  it.each(['apply', 'convert_queues'])('%s --abort only warns of a network partition beforehand', async (command) => {
     showNodes(minoritySide)
-    expect(await run('diff', writeQueueFile())).toMatchObject({
+    expect(await run(command, '--abort')).toEqual({
+      exitCode: 0,
+      stdout: 'There is nothing to abort.\n',
+      stderr: `Warning: ${partitionText}. Ending it could discard changes.\n`,
+    })
+  })
+
+  it('succeeds if the node loses its majority, but there was nothing to change', async () => {
+    broker.once(/^GET \/nodes$/, () => [200, healthy])
+    showNodes(twoAbsent)
+    expect(await run('apply', writeQueueFile('b'))).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it('keeps the error of a partial failure, and warns that the other changes may be lost', async () => {
+    showNodes(healthy, minoritySide)
+    broker.on(/^(PUT \/queues\/d|POST \/definitions)$/, () => [400, {error: 'bad_request', reason: 'refused'}])
+    const file = writeDefinitionsFile('queues: [{name: c, vhost: /}, {name: d, vhost: /}]')
+    const {exitCode, stderr} = await run('apply', file)
+    expect(stderr).toContain(`Warning: the changes made may be lost: ${partitionText}.`)
+    expect(stderr).toContain('1 of 2 changes was not made')
+    expect(exitCode).toBe(3)
+  })
+
+  it.each([
+    ['with', 'c', '1 to create'],
+    ['without', 'b', 'nothing to change'],
+  ])('is predicted to fail by diff %s differences, which still shows the plan', async (_, queue, planText) => {
+    showNodes(minoritySide)
+    expect(await run('diff', writeQueueFile(queue))).toMatchObject({
       exitCode: 69,
+      stdout: expect.stringContaining(planText),
       stderr: expect.stringContaining(`apply would fail: ${partitionText}`),
     })
   })

@@ -160,7 +160,7 @@ export const areAllInService = async (client: HttpClient): Promise<boolean> =>
  * or stopping. The list is empty if statistics are disabled, or if their collector has terminated.
  *
  * Unlike the field `partitions`, which appears and disappears up to ten seconds late, the result is current (seen on
- * 3.13.7).
+ * 3.8.19, 3.10.8 and 3.13.7).
  */
 export async function listDetached(client: HttpClient): Promise<string[]> {
   const request = client.list<ClusterNode>('/nodes', {columns: 'name,running,os_pid'}, {name: 'string'})

@@ -13,7 +13,7 @@ import {countAdditionalQueues, queueReplacementRequirements} from '../../replace
 import {assertNoPartition} from '../../state/partitions.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
-import {type Change, movesMessages, type Plan, type Recovery} from './plan.js'
+import {type Change, hasWrites, movesMessages, type Plan, type Recovery} from './plan.js'
 
 /**
  * Checks that the broker and the user can carry out the changes of a plan. Whether the RabbitMQ version supports each
@@ -50,7 +50,7 @@ export async function predictFailure(
 ): Promise<{error: ToolError; reason: string} | undefined> {
   try {
     await assertNoPartition(client)
-    await preflightPlan(client, plan)
+    if (hasWrites(plan)) await preflightPlan(client, plan)
     const blocker = plan.changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker !== undefined) throw new NothingChanged(`${blocker}.`)
     return undefined
