@@ -12,6 +12,7 @@ import {findProbes, runProbe} from './encoded_slashes.js'
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
 import {RateLimitQueue} from './rate_limit.js'
 import {formatRequest, type HttpResponse, isFailedLogin, isGatewayError, type RequestAttempt} from './response.js'
+import {limitHeapGrowth} from './response_size.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 
@@ -346,6 +347,7 @@ export class Endpoint {
     const {status, header, bytes, isDirect} = await roundTrip(await this.#dispatcher, request, progress, deadline)
     const contentType = header('content-type')
     const decompressed = await this.#decompress(bytes, header('content-encoding'))
+    limitHeapGrowth(decompressed.length)
     // RabbitMQ prints Erlang terms in Latin-1 without declaring a charset. It also preserves the bytes of binary terms.
     const text = decompressed.toString(/^(text\/plain|application\/bert)$/i.test(contentType) ? 'latin1' : 'utf8')
     return {

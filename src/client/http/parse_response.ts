@@ -3,7 +3,7 @@ import {type Json, parse, smallJsonLength} from '../../lib/json.js'
 import {hasAmbiguousTable} from '../table_values.js'
 import {restoreNulls} from './null_values.js'
 import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
-import {isTooExpensiveToParse, limitHeapGrowth} from './response_size.js'
+import {isTooExpensiveToParse} from './response_size.js'
 
 /** The parsed body of a response. */
 export interface ParsedBody {
@@ -38,7 +38,6 @@ export async function parseResponse(
 ): Promise<Json> {
   const {text} = response
   const source = describeSource(request, response)
-  if (text.length > 5 * smallJsonLength) limitHeapGrowth()
   if (text.length > smallJsonLength && isTooExpensiveToParse(text))
     throw new TooLarge({summary: `${source} with more data than rmqctl can read`})
   try {

@@ -34,8 +34,14 @@ export function isTooExpensiveToParse(text: string): boolean {
   )
 }
 
+const largeResponseBytes = 5_000_000
+
 /**
- * Makes V8 collect garbage more often from now on, to lower the peak memory use of a command that reads large responses. By
- * default, on a machine with much memory, V8 lets the heap grow to four times the live data.
+ * Makes V8 collect garbage more often from now on if a response is large, to lower the peak memory use. By default, on a
+ * machine with much memory, V8 lets the heap grow to four times the live data.
+ *
+ * Call it before decoding the response. Allocating the text can start a collection, which sets the limit for the next one.
  */
-export const limitHeapGrowth = (): void => setFlagsFromString('--heap-growing-percent=15')
+export function limitHeapGrowth(responseBytes: number): void {
+  if (responseBytes > largeResponseBytes) setFlagsFromString('--heap-growing-percent=15')
+}
