@@ -96,7 +96,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   }
 
   protected override createPartitionGuards() {
-    return [new PartitionGuard(this, {isRollback: this.flags.abort})]
+    return [new PartitionGuard(this, {mustProceed: this.flags.abort})]
   }
 
   protected override banner() {

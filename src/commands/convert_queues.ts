@@ -102,7 +102,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   protected override createPartitionGuards() {
-    return [new PartitionGuard(this, {isRollback: this.flags.abort})]
+    return [new PartitionGuard(this, {mustProceed: this.flags.abort})]
   }
 
   protected override banner() {

@@ -98,10 +98,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   protected override createPartitionGuards() {
-    const {isRollback} = this.step
+    const mustProceed = this.step.isRollback
     return [
-      new PartitionGuard(this.old, {name: this.old.name, isRollback}),
-      new PartitionGuard(this, {name: 'the new cluster', isRollback}),
+      new PartitionGuard(this.old, {name: this.old.name, mustProceed}),
+      new PartitionGuard(this, {name: 'the new cluster', mustProceed}),
     ]
   }
 

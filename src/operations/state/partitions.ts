@@ -60,8 +60,8 @@ export async function assertNoPartition(client: HttpClient): Promise<void> {
 interface GuardOptions {
   /** Names the cluster in messages, if the command involves two. */
   name?: string
-  /** Whether the command undoes an earlier one. A rollback is not refused, because applications may be waiting for it. */
-  isRollback?: boolean | undefined
+  /** Whether a refusal would do more harm than the partition, as for a rollback that applications are waiting for. */
+  mustProceed?: boolean | undefined
   /** Whether the command writes through another client, as a move does. The guard then assumes that it makes changes. */
   hasSeparateWriter?: boolean
 }
@@ -86,7 +86,7 @@ export class PartitionGuard {
   }
 
   /**
-   * Refuses to begin during a network partition. Only warns before a rollback, or if the other nodes may merely be stopped.
+   * Refuses to begin during a network partition. Only warns with `mustProceed`, or if the other nodes may merely be stopped.
    *
    * @throws NothingChanged (69)
    */
@@ -96,7 +96,7 @@ export class PartitionGuard {
     this.#hasSeveralNodes = members.length > 1
     const split = await findSplit(client, members)
     if (!split) return
-    if (split.isCertain && !this.#options.isRollback)
+    if (split.isCertain && !this.#options.mustProceed)
       throw new NothingChanged(`${this.#prefix}${formatRefusal(split)}`, 'unavailable')
     this.#beganWithoutMajority = !split.isCertain
     const risk = split.isCertain
