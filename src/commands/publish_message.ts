@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
+import {isRegularFile, publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
 import {findDownReceiver, type Message} from '../client/api/messages/index.js'
 import {AlreadyReported, exitCodes, ToolError, UsageError} from '../lib/errors.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
@@ -36,6 +36,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   /** The number of messages in the file that --from names. `undefined` for a pipe, which cannot be counted in advance. */
   #total: number | undefined
   #unroutableCount = 0
+  #restoresFromPipe = false
 
   protected override validate() {
     const {args, flags} = this
@@ -51,9 +52,17 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     return concurrency === undefined ? super.limits : {maxSockets: concurrency}
   }
 
-  /** Guards only a restore, after which the user may delete the backup. */
+  protected override async prepare() {
+    await super.prepare()
+    this.#restoresFromPipe = this.flags.from !== undefined && !(await isRegularFile(this.flags.from))
+  }
+
+  /**
+   * Guards only a restore, after which the user may delete the backup. A pipe is not refused, because it may carry the only
+   * copy of its messages, as from `get_messages --remove`.
+   */
   protected override createPartitionGuards() {
-    return this.flags.from === undefined ? [] : [new PartitionGuard(this)]
+    return this.flags.from === undefined ? [] : [new PartitionGuard(this, {mustProceed: this.#restoresFromPipe})]
   }
 
   protected override progress() {

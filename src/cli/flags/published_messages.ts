@@ -83,6 +83,10 @@ export async function* readInputMessages(
   for await (const line of splitLines(input)) yield {...template, ...encodePayload(line)}
 }
 
+/** Whether an input is a file that can be read again, unlike standard input (`-`) or a pipe. */
+export const isRegularFile = async (file: string): Promise<boolean> =>
+  file !== '-' && (await stat(file).catch(() => undefined))?.isFile() === true
+
 const persistentDeliveryMode = 2
 
 async function parseProperties({header, property = [], transient}: PublishFlags): Promise<MessageProperties> {
@@ -111,7 +115,7 @@ async function* readBackup(io: Io, file: string, flags: PublishFlags): AsyncGene
     )
   }
   // Validates the whole file first, so that one invalid line cannot leave a backup half published.
-  const isFile = file !== '-' && (await stat(file).catch(() => undefined))?.isFile()
+  const isFile = await isRegularFile(file)
   const summary = isFile ? await summarizeRecords(readRecords(io, file, flags)) : undefined
   if (summary) warnOfOmitted(summary.omittedHeaders)
   for await (const {omittedHeaders, ...message} of readRecords(io, file, flags)) {

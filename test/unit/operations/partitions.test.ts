@@ -8,7 +8,7 @@ import {createMessages, FakeBroker} from '../../helpers/fake_broker.js'
 import {fullAccess, toHashFields} from '../../helpers/fake_directory.js'
 import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
 import {mockNetwork} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {run, withStreams} from '../../helpers/run.js'
 
 mockNetwork()
 beforeEach(() => void useFakeClock())
@@ -188,6 +188,16 @@ describe('a command of several steps', () => {
       stdout: expect.stringContaining(planText),
       stderr: expect.stringContaining(`apply would fail: ${partitionText}`),
     })
+  })
+
+  it('publishes the messages of a pipe, which may have no other copy, and reports the partition', async () => {
+    showNodes(minoritySide)
+    const stdin = '{"routing_key":"b","payload":"m1","payload_encoding":"string"}\n'
+    expect(await withStreams({stdin}).run('publish_message', '--from', '-')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining(`its changes may be lost: ${partitionText}`),
+    })
+    expect(broker.getPayloads('b')).toEqual(['m1'])
   })
 
   it('does not include the publishing of a single message', async () => {
