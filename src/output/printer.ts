@@ -213,12 +213,12 @@ export class Printer {
   }
 
   /**
-   * Prints a `Note: …` line for each remark about a change, unless the output is quiet or machine-readable.
+   * Writes a `Note: …` line to stderr for each remark about a change, unless -q or -s was given.
    *
    * @param notes the remarks, each without its full stop
    */
   printNotes(notes: readonly string[]): void {
-    if (this.showsBanner) for (const note of notes) this.#io.log(`Note: ${note}.`)
+    if (!this.isQuiet) for (const note of notes) this.#io.warn(`Note: ${note}.`)
   }
 
   /**
