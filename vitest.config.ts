@@ -9,7 +9,10 @@ const common = {
   testTimeout: 60_000,
   // CI prints only the first line of each error.
   chaiConfig: {truncateThreshold: 250},
+  env: {LC_ALL: 'C.UTF-8', TZ: 'UTC'},
 } satisfies Options
+
+const setupEnvironment = 'test/helpers/setup_environment.ts'
 
 /** The options of the projects that need only Node.js. */
 const withoutBroker = {
@@ -18,6 +21,7 @@ const withoutBroker = {
   isolate: false,
   // The tests allocate many short-lived objects, for which V8's default would collect garbage too often.
   execArgv: ['--max-semi-space-size=64'],
+  setupFiles: [setupEnvironment],
   hookTimeout: 60_000,
   expect: {poll: {timeout: 50_000}},
 } satisfies Options
@@ -36,6 +40,7 @@ export const onBroker = {
 } satisfies Options
 
 export const reporters = ['default', './test/helpers/summary_reporter.ts']
+export const globalSetup = ['test/helpers/isolated_path.ts']
 
 /** The projects of `npm test`. Those of `npm run test:matrix` are in vitest.matrix.config.ts. */
 export default defineConfig({
@@ -43,6 +48,7 @@ export default defineConfig({
     // Many tests wait for a process or a timer, so one more worker than processors keeps them busy.
     maxWorkers: availableParallelism() + 1,
     reporters,
+    globalSetup,
     // `--coverage` measures what runs in the workers, not the processes that tests start.
     coverage: {provider: 'v8', include: ['src/**/*.ts'], reporter: ['text-summary', 'html', 'json-summary']},
     projects: [
@@ -58,7 +64,7 @@ export default defineConfig({
           ...withoutBroker,
           name: 'commands',
           include: ['test/commands/**/*.test.ts'],
-          setupFiles: ['test/helpers/setup_mock_network.ts'],
+          setupFiles: [setupEnvironment, 'test/helpers/setup_mock_network.ts'],
         },
       },
       {
@@ -66,6 +72,7 @@ export default defineConfig({
           ...onBroker,
           name: 'integration',
           include: ['test/integration/**/*.test.ts'],
+          setupFiles: [setupEnvironment, ...onBroker.setupFiles],
         },
       },
     ],

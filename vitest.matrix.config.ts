@@ -3,7 +3,7 @@ import {defineConfig} from 'vitest/config'
 import {type State, states} from './test/compatibility/states.js'
 
 import {type BrokerVersion, matrixVersions} from './test/helpers/broker/versions.js'
-import {onBroker, reporters} from './vitest.config.js'
+import {globalSetup, onBroker, reporters} from './vitest.config.js'
 
 /** The suites, with the versions that each runs on. */
 const suites: Record<string, readonly BrokerVersion[]> = {
@@ -163,6 +163,7 @@ export default defineConfig({
     // Each worker runs brokers of its own, and mostly waits for their statistics.
     maxWorkers: availableParallelism() + 1,
     reporters,
+    globalSetup,
     projects: [...suiteProjects, ...states.map(stateProject)],
   },
 })

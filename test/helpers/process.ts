@@ -2,12 +2,12 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {buffer, text} from 'node:stream/consumers'
 
-import {afterAll} from 'vitest'
+import {afterAll, inject} from 'vitest'
 
 import {program} from './paths.js'
 import {PersistentProcess} from './persistent_process.js'
 
-const defaultEnv = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0'}
+const defaultEnv = {PATH: inject('isolatedPath'), HOME: '/nonexistent', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0'}
 
 interface Options {
   env?: NodeJS.ProcessEnv

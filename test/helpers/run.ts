@@ -1,5 +1,7 @@
 import {Readable, Writable} from 'node:stream'
 
+import {inject} from 'vitest'
+
 import {main} from '../../src/main.js'
 import {assertNetworkBlocked, withHealthyBroker} from './network.js'
 import {assertQuietSuccess, scanOutcome, traceEnv} from './secret_scan.js'
@@ -23,11 +25,8 @@ interface StreamOptions {
   stderr?: TerminalOptions
 }
 
-/** A command inherits only the variables that are needed to start other programs. */
-const inheritedEnv = Object.entries(process.env).filter(([name]) => /^(PATH|PATHEXT|SystemRoot)$/i.test(name))
-
 const defaultEnv = {
-  ...Object.fromEntries(inheritedEnv),
+  PATH: inject('isolatedPath'),
   HOME: '/nonexistent',
   XDG_CONFIG_HOME: '/nonexistent',
   RMQCTL_RETRIES: '0',

@@ -45,7 +45,8 @@ type RmqctlOptions = ToolOptions & {link?: string}
 type RabbitmqctlOptions = ToolOptions & {tool?: string}
 
 const buildEnv = (broker: Broker, env: Record<string, string>) => ({
-  PATH: process.env.PATH ?? '',
+  PATH: inject('isolatedPath'),
+  HOME: '/nonexistent',
   XDG_CONFIG_HOME: '/nonexistent',
   RMQCTL_URL: broker.url,
   ...env,
