@@ -185,11 +185,8 @@ export class PluginDisabled extends ToolError {
  * Creates the error (69) for a request that the broker has rejected. As in rabbitmqctl, `reason` is printed on the line
  * after `Error:`.
  */
-export function rejectionError(reason: string): ToolError {
-  // The shovel plugin checks the user's access to the virtual hosts in its URIs.
-  const denial = reason.includes('may not connect to vhost') ? 'permission' : undefined
-  return new ToolError(reason, 'unavailable', {layout: 'block', denial})
-}
+export const rejectionError = (reason: string, cause?: unknown): ToolError =>
+  new ToolError(reason, 'unavailable', {layout: 'block', cause})
 
 /**
  * Creates the generic error (65) `Object (queue, stream, exchange, etc) was not found`, which some commands of RabbitMQ's

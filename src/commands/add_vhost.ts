@@ -8,7 +8,7 @@ import * as vhosts from '../client/api/vhosts/index.js'
 export default class AddVhost extends ActionCommand<typeof AddVhost> {
   static override summary = 'Create a virtual host'
   static override description =
-    'Create a virtual host. An existing one is left unchanged. As with rabbitmqctl, no user has permissions in it, unless RMQCTL_KEEP_CREATOR_PERMISSIONS is set'
+    'Create a virtual host. An existing one is left unchanged. Your user gets all permissions in a new one, except in compatibility mode or with RMQCTL_KEEP_CREATOR_PERMISSIONS=false'
   static override usage =
     'add_vhost <vhost> [--description <description> --tags "<tag1>,<tag2>,<...>" --default-queue-type <quorum|classic|stream>]'
   static override examples = [

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
+import {withQueueAccess} from '../cli/removal/queue_access.js'
 import {createQueueTargets, removeQuorumQueue, suggestQueue} from '../cli/removal/queue_targets.js'
 import {RemovalSkipped} from '../cli/removal/revalidate_removal.js'
 import {requiresZero} from '../cli/views/conditions.js'
@@ -85,15 +86,16 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
 
   protected override async perform() {
     const {vhost, force} = this.flags
+    const name = this.args.queue_name
     if (force) await this.via.prefer('cannot force a deletion')
     try {
-      const ready = await this.#removeCounted(vhost, this.args.queue_name)
+      const ready = await withQueueAccess(this, {vhost, name}, 'configure', () => this.#removeCounted(vhost, name))
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
         this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
       if (error instanceof QueueNotFound && !this.flags['if-exists'])
-        await suggestQueue(this.client, this.io, vhost, this.args.queue_name)
+        await suggestQueue(this.client, this.io, vhost, name)
       throw await this.#toRabbitmqctlError(error)
     }
   }
@@ -104,9 +106,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
    */
   async #removeCounted(vhost: string, name: string) {
     session.assertNoNewline(name)
-    const queue = await queues.get(this.client, vhost, name, ['messages_ready']).catch(async (error) => {
-      throw await session.withPermissionHint(this.client, vhost, error)
-    })
+    const queue = await queues.get(this.client, vhost, name, ['messages_ready'])
     const checksItself =
       queue.type === 'quorum' && this.#conditions.length > 0 && !this.invocation.tool.isCompatibilityMode
     const removed = checksItself && (await removeQuorumQueue(this.client, {vhost, name}, this.#conditions))

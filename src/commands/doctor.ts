@@ -3,6 +3,7 @@ import {ConfigCommand} from '../cli/base/config.js'
 import {parseIgnoredRules} from '../cli/flags/ignored_rules.js'
 import {repeatable} from '../cli/parser/flags.js'
 import {describeIgnored, toDoctorStatus} from '../cli/views/doctor_status.js'
+import * as session from '../client/api/session/index.js'
 import type {HttpClient} from '../client/http/client.js'
 import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
@@ -140,7 +141,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       const parts = await mapSnapshots(client, vhost, async (snapshot, scope) => {
         if (vhost !== undefined && snapshot.hidden.includes('queues'))
           throw new ToolError(
-            `virtual host '${vhost}' cannot be checked, because the user has no permissions in it: run set_permissions.`,
+            `virtual host '${vhost}' cannot be checked, because the user has no permissions in it. ${await session.describeGrant(client, vhost)}`,
             'noPermission',
           )
         const linked = withLinks(snapshot, await links, scope)

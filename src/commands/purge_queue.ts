@@ -2,11 +2,12 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
+import {withQueueAccess} from '../cli/removal/queue_access.js'
 import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
 import {QueueNotFound} from '../client/broker_errors.js'
-import {ignoreError, ToolError} from '../lib/errors.js'
+import {ToolError} from '../lib/errors.js'
 import {isAvailable, QueueUnavailable} from '../model/queue_counts.js'
 
 export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues.Queue> {
@@ -50,23 +51,13 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
 
   protected override async perform() {
     const {client, flags, args} = this
-    await queues.purge(client, flags.vhost, args.queue).catch(async (error) => {
-      if (error instanceof QueueNotFound && !flags['if-exists'])
-        await suggestQueue(client, this.io, flags.vhost, args.queue)
-      return queues.translateNotFound(client)(error)
-    })
-    if (this.io.stdout.isInteractive && this.printer.showsBanner) await this.#noteStaleCount()
-  }
-
-  /**
-   * After the purge of a quorum queue, prints a note that its message count lags by up to five seconds. Without the
-   * note, the next list_queues would suggest that the purge has failed.
-   */
-  async #noteStaleCount() {
-    const queue = await queues
-      .find(this.client, this.flags.vhost, this.args.queue, ['type'])
-      .catch(ignoreError(ToolError))
-    if (queue?.type === 'quorum')
-      this.printer.printNotes(['a quorum queue takes up to five seconds to report its new count'])
+    const queue = {vhost: flags.vhost, name: args.queue}
+    await withQueueAccess(this, queue, 'read', () => queues.purge(client, flags.vhost, args.queue)).catch(
+      async (error) => {
+        if (error instanceof QueueNotFound && !flags['if-exists'])
+          await suggestQueue(client, this.io, flags.vhost, args.queue)
+        return queues.translateNotFound(client)(error)
+      },
+    )
   }
 }

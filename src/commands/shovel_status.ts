@@ -51,7 +51,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
     if (!hidden) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
     if (hidden.length === 0) return
     // Unlike other objects, shovels are hidden even from an administrator.
-    if (explicitVhost !== undefined) throw noAccessError(user.name, explicitVhost)
+    if (explicitVhost !== undefined) throw noAccessError(client, user.name, explicitVhost)
     await this.via.prefer('hides the shovels of virtual hosts in which the user has no permissions')
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
     this.io.warn(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)

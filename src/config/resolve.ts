@@ -184,6 +184,8 @@ async function resolveTargets(
   const headers = headerLines && parseHeaders(headerLines)
   const loadProxyTls = (proxy?: ForwardProxy) =>
     proxy?.url.protocol === 'https:' ? loadTls({cacert: files.cacert, insecure: false}) : defaultTls
+  const keepsCreatorPermissions =
+    findSetting(layers, 'keep_creator_permissions')?.value ?? !context.io.options.isCompatibilityMode
   const targets: Target[] = []
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
@@ -195,7 +197,7 @@ async function resolveTargets(
       tls: isTls(urlSource) ? acceptClusterDomain(tls, url, tunnel) : await loadProxyTls(route.proxy),
       ...route,
       ...(headers && {headers}),
-      ...(findSetting(layers, 'keep_creator_permissions')?.value && {keepsCreatorPermissions: true}),
+      ...(keepsCreatorPermissions && {keepsCreatorPermissions}),
       ...(findSetting(layers, 'allow_lockout')?.value && {allowsLockout: true}),
     })
   }

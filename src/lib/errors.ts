@@ -72,12 +72,6 @@ export class ToolError extends Error implements Explanation {
   readonly summary: string
   readonly detail: string | undefined
   /**
-   * Whether the error is due to missing access to the default virtual host `/`, so that the user may have forgotten --vhost.
-   */
-  deniesDefaultVhost: boolean
-  /** Whether the message suggests the command that grants the user permissions in a virtual host. */
-  suggestsGrant: boolean
-  /**
    * What the broker has refused, if this is an access error: the login or a permission. Defaults to the `denial` of the
    * error's `cause`. It is unset if the broker reports a missing tag, or if the refusal came from elsewhere, such as
    * ssh or an OAuth issuer.
@@ -100,8 +94,6 @@ export class ToolError extends Error implements Explanation {
     this.exit = exit
     this.exitCode = options.exitCode ?? exitCodes[exit]
     this.layout = options.layout ?? 'inline'
-    this.deniesDefaultVhost = options.cause instanceof ToolError && options.cause.deniesDefaultVhost
-    this.suggestsGrant = options.cause instanceof ToolError && options.cause.suggestsGrant
     this.denial = options.denial ?? (options.cause instanceof ToolError ? options.cause.denial : undefined)
   }
 
@@ -151,8 +143,9 @@ export class NothingChanged extends ToolError {
   constructor(
     readonly reason: string,
     exit: ExitName = 'differs',
+    options?: ErrorOptions,
   ) {
-    super(`nothing was changed: ${reason}`, exit)
+    super(`nothing was changed: ${reason}`, exit, options)
   }
 }
 

@@ -84,10 +84,7 @@ type Check = (
  */
 export async function preflight(client: HttpClient, requirements: Requirements, cluster?: string): Promise<void> {
   const unmet = await findUnmet(client, requirements, [[checkToken, 'noPermission'], ...checks])
-  if (!unmet) return
-  const error = new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${unmet.text}`, unmet.exit)
-  error.suggestsGrant = unmet.suggestsGrant
-  throw error
+  if (unmet) throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${unmet.text}`, unmet.exit)
 }
 
 /**
@@ -108,8 +105,8 @@ async function findUnmet(client: HttpClient, requirements: Requirements, selecte
   for (const {result, exit} of results) {
     const unmet = await result
     // A full stop would be copied with the suggested command, and change its last pattern.
-    if (typeof unmet === 'object') return {text: `${unmet.reason}. ${unmet.grantAdvice}`, exit, suggestsGrant: true}
-    if (unmet) return {text: `${unmet}.`, exit, suggestsGrant: false}
+    if (typeof unmet === 'object') return {text: `${unmet.reason}. ${unmet.grantAdvice}`, exit}
+    if (unmet) return {text: `${unmet}.`, exit}
   }
   return undefined
 }
@@ -183,7 +180,7 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
     return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
   return {
     reason: `to ${purpose}, even an administrator needs permissions in the virtual host`,
-    grantAdvice: session.formatPermissionAdvice(client, denied.vhost, caller.name),
+    grantAdvice: await session.describeGrant(client, denied.vhost),
   }
 }
 

@@ -9,27 +9,23 @@ import {
   notFound,
   specialChars,
 } from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const getVhost = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}`).query({disable_stats: 'true'})
 const post = (body?: object) => management().post('/api/definitions', body as undefined)
-const deletePermissions = (vhost = 'orders') => interceptGrantRemoval(vhost)
+const deletePermissions = () => interceptGrantRemoval('orders')
 const banner = 'Adding vhost "orders" ...\n'
 
 const typed = (type: string) => ({metadata: {default_queue_type: type}})
 
 /** Expects the import of a vhost that does not exist. */
-function expectImport(fields: object = {}, {name, segment} = {name: 'orders', segment: 'orders'}) {
+function expectCreation(fields: object = {}, {name, segment} = {name: 'orders', segment: 'orders'}) {
   getVhost(segment).reply(404, notFound)
-  mockVhostCreationChecks()
   post({vhosts: [{name, description: '', tags: [], metadata: {}, ...fields}]}).reply(204)
   getVhost(segment).reply(200, {name})
 }
 
-function expectCreation(...args: Parameters<typeof expectImport>) {
-  expectImport(...args)
-  deletePermissions(args[1]?.segment).reply(204)
-}
+const runAsRabbitmqctl = (...argv: string[]) => runAs('rabbitmqctl', {}, ...argv)
 
 describe('add_vhost', () => {
   testAction({
@@ -67,6 +63,16 @@ describe('add_vhost', () => {
     expect(await run('add_vhost', 'orders', '--tags', 'a')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
+  it.each([
+    ['rabbitmqctl', {}],
+    ['rmqctl', {RMQCTL_KEEP_CREATOR_PERMISSIONS: 'false'}],
+  ])("removes the creator's permissions as %s with %j", async (tool, env) => {
+    expectCreation()
+    mockVhostCreationChecks()
+    deletePermissions().reply(204)
+    expect(await runAs(tool, env, 'add_vhost', 'orders')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+  })
+
   it('removes its permissions only after an import whose response was lost has granted them', async () => {
     getVhost().reply(404, notFound)
     mockVhostCreationChecks()
@@ -81,7 +87,11 @@ describe('add_vhost', () => {
     }
     getVhost().times(2).reply(200, {name: 'orders'})
     deletePermissions().reply(204)
-    expect(await run('add_vhost', 'orders', '--retries', '1')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(await runAsRabbitmqctl('add_vhost', 'orders', '--retries', '1')).toEqual({
+      exitCode: 0,
+      stdout: banner,
+      stderr: '',
+    })
   })
 
   for (const [status, end] of [
@@ -93,9 +103,10 @@ describe('add_vhost', () => {
     ],
   ] as const) {
     it(`reports that its permissions stay if their removal fails with ${status}`, async () => {
-      expectImport()
+      expectCreation()
+      mockVhostCreationChecks()
       deletePermissions().reply(status, {error: 'error', reason: 'No'})
-      const outcome = await run('add_vhost', 'orders')
+      const outcome = await runAsRabbitmqctl('add_vhost', 'orders')
       expect(outcome).toMatchObject({exitCode: 3, stdout: banner})
       expect(outcome.stderr).toMatch(
         /^Error: virtual host 'orders' was created, but the permissions that the API gives the creator could not be removed: http/,
@@ -110,7 +121,7 @@ describe('add_vhost', () => {
     post().reply(400, {error: 'bad_request', reason: '{case_clause,…}'})
     deletePermissions().reply(404, notFound)
     management().put('/api/vhosts/orders').reply(400, {error: 'bad_request', reason: 'Unsupported default queue type'})
-    expect(await run('add_vhost', 'orders')).toEqual({
+    expect(await runAsRabbitmqctl('add_vhost', 'orders')).toEqual({
       exitCode: 65,
       stdout: banner,
       stderr:

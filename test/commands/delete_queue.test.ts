@@ -1,7 +1,15 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
-import {management, mockMissingQueue, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {
+  hiddenVhostError,
+  management,
+  mockMissingQueue,
+  mockOverview,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/network.js'
 import {run, runAs} from '../helpers/run.js'
 
@@ -45,8 +53,6 @@ describe('delete_queue', () => {
     argv,
     banner: banner.trimEnd(),
     firstRequest: () => find(),
-    advice:
-      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.",
   })
 
   it('names the missing permission if only the deletion is refused', async () => {
@@ -140,6 +146,7 @@ describe('delete_queue', () => {
   it("prints the broker's error for a quorum queue with a condition, as rabbitmqctl", async () => {
     const reason =
       "cannot delete queue 'q' in vhost 'orders'. queue.delete operations with if-empty flag set are not supported by quorum queues"
+    management().get('/api/permissions/orders/guest').reply(200, {configure: '.*', write: '.*', read: '.*'})
     mockQueue({type: 'quorum'})
     check().reply(200, {...running, type: 'quorum'})
     refused(reason, {'if-empty': 'true'})
@@ -257,8 +264,7 @@ describe('delete_queue', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     mockMissingVhost()
     mockWhoami(['management'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
   })
 
   it('encodes special characters in names', async () => {

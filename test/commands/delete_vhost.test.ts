@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders') => management().delete(`/api/vhosts/${vhost}`)
@@ -53,8 +53,7 @@ describe('delete_vhost', () => {
     it(`exits with 77 when the user cannot see the vhost (user tags: ${JSON.stringify(tags)})`, async () => {
       remove().reply(404, notFound)
       mockWhoami(tags)
-      const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-      expect(await run('delete_vhost', 'orders')).toEqual({exitCode: 77, stdout: banner, stderr})
+      expect(await run('delete_vhost', 'orders')).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
     })
   }
 

@@ -7,7 +7,7 @@ import {deriveResponse} from '../helpers/derived_responses.js'
 import {accessRefused} from '../helpers/fake_broker.js'
 import {FakeDirectory, fullAccess} from '../helpers/fake_directory.js'
 import {interceptGrantRemoval, management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'import-'))
 afterAll(() => rmSync(directory, {recursive: true}))
@@ -163,7 +163,7 @@ describe('import_definitions', () => {
     interceptGrantRemoval('own').reply(500, '')
     post({vhosts: [{name: 'old'}], permissions}).reply(204)
     const text = JSON.stringify({vhosts: [{name: 'old'}, ...added], permissions})
-    expect(await run('-q', 'import_definitions', holding(text))).toEqual(silent)
+    expect(await runAs('rabbitmqctl', {}, '-q', 'import_definitions', holding(text))).toEqual(silent)
   })
 
   it('imports the rest, and exits with 3, if these permissions cannot be removed', async () => {
@@ -173,7 +173,7 @@ describe('import_definitions', () => {
     interceptGrantRemoval('orders').reply(500, '')
     post({...definitions, vhosts: []}).reply(204)
     const stderr = expect.stringContaining("virtual host 'orders' was created, but the permissions")
-    expect(await run('-q', ...argv)).toEqual({exitCode: 3, stdout: '', stderr})
+    expect(await runAs('rabbitmqctl', {}, '-q', ...argv)).toEqual({exitCode: 3, stdout: '', stderr})
   })
 
   it('reports that a part may have been imported, and still removes these permissions', async () => {
@@ -182,7 +182,7 @@ describe('import_definitions', () => {
     post({vhosts: definitions.vhosts}).reply(400, {error: 'bad_request', reason: 'timeout'})
     interceptGrantRemoval('orders').reply(404, {error: 'Object Not Found', reason: 'Not Found'})
     const stderr = 'Error:\ntimeout\nSome of the definitions may have been imported.\n'
-    expect(await run('-q', ...argv)).toEqual({exitCode: 69, stdout: '', stderr})
+    expect(await runAs('rabbitmqctl', {}, '-q', ...argv)).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   for (const [reason, stderr, exitCode] of [
@@ -303,7 +303,9 @@ it("creates all virtual hosts on 3.8.19 even if the creator's permissions in the
   }
   broker.accept(/^(PUT \/vhosts|POST \/definitions|DELETE \/permissions\/b)/)
   broker.on(/^DELETE \/permissions\/a/, () => accessRefused)
-  expect(await run('import_definitions', holding('{"vhosts": [{"name": "a"}, {"name": "b"}]}'))).toMatchObject({
+  expect(
+    await runAs('rabbitmqctl', {}, 'import_definitions', holding('{"vhosts": [{"name": "a"}, {"name": "b"}]}')),
+  ).toMatchObject({
     exitCode: 3,
     stderr: expect.stringContaining("virtual host 'a' was created, but"),
   })

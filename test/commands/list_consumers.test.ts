@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const keys = 'queue.name,consumer_tag,channel_details.name'
@@ -131,8 +131,7 @@ describe('list_consumers', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     get(keys).reply(404, notFound)
     mockWhoami(['management'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv, 'queue_name')).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv, 'queue_name')).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
   })
 
   it("lists the consumers in the vhost '..', which cannot be sent in a path", async () => {

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name,type', vhost = 'orders') =>
@@ -99,8 +99,7 @@ describe('list_exchanges', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     get().reply(404, notFound)
     mockWhoami(['management'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
   })
 
   describe('with a vhost that cannot be sent in a path', () => {

@@ -4,6 +4,8 @@ import {availabilityFields} from '../../src/model/queue_counts.js'
 import {testList} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {
+  grantAdvice,
+  hiddenVhostError,
   management,
   mockDisabledStatistics,
   mockOverview,
@@ -375,7 +377,11 @@ describe('list_queues', () => {
   })
 
   for (const [vhosts, exitCode, stderr] of [
-    [['orders'], 77, "Error: user 'guest' has no access to virtual host 'orders'.\n"],
+    [
+      ['orders'],
+      77,
+      `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice('an administrator can run')}`,
+    ],
     [['invoices'], 0, ''],
   ] as const) {
     it(`looks for the vhost in the list ${vhosts[0]} for a user with the monitoring tag`, async () => {
@@ -390,8 +396,7 @@ describe('list_queues', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     getTotals().reply(404, notFound)
     mockWhoami(['management'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
   })
 
   for (const name of ['', '.', '..']) {

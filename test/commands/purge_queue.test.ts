@@ -1,8 +1,16 @@
 import {describe, expect, it} from 'vitest'
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {management, mockMissingQueue, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run, withStreams} from '../helpers/run.js'
+import {
+  grantAdvice,
+  hiddenVhostError,
+  management,
+  mockMissingQueue,
+  mockOverview,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../helpers/management.js'
+import {run, runAs} from '../helpers/run.js'
 
 const purge = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}/contents`)
 const banner = "Purging queue 'q' in vhost 'orders' ...\n"
@@ -14,13 +22,14 @@ describe('purge_queue', () => {
     banner: banner.trimEnd(),
     firstRequest: () => purge(),
     arrange: () => purge().reply(204),
-    advice:
-      "Even an administrator needs permissions in the virtual host for this. Grant them with: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\nTo keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.",
   })
 
   it.each([
-    ['^billing', 'check them with list_permissions'],
-    ['.*', 'The user has permissions'],
+    [
+      '^billing',
+      `Access refused.\n${grantAdvice()}If the user's permissions already match the name, check max-connections`,
+    ],
+    ['.*', 'Access refused.\nThe user has permissions'],
   ])('names the likely cause of a refusal if the read pattern is %s', async (read, hint) => {
     purge('orders').reply(401, {error: 'not_authorised', reason: 'Access refused.'})
     management().get('/api/permissions/orders/guest').reply(200, {configure: '.*', write: '.*', read})
@@ -36,6 +45,45 @@ describe('purge_queue', () => {
     const {exitCode, stderr} = await run('purge_queue', '-p', "it's $", 'q')
     expect(exitCode).toBe(77)
     expect(stderr).toContain(`set_permissions -p 'it'\\''s $' guest '.*' '.*' '.*'\n`)
+  })
+
+  it('does not advise set_permissions to a user of another backend', async () => {
+    purge().reply(401, {error: 'not_authorised', reason: 'User not authorised to access virtual host'})
+    management()
+      .get('/api/whoami')
+      .reply(200, {name: 'ada', tags: ['management'], is_internal_user: false})
+    const {stderr} = await run(...argv)
+    expect(stderr).toMatch(/\nGive user 'ada' permissions in vhost 'orders' in its authorisation backend, .*\n$/)
+  })
+
+  it.each([
+    ['a user of another backend', {}, {tags: ['administrator'], is_internal_user: false}],
+    ['a token, whose name an internal user may have too', {RMQCTL_TOKEN: 's3cret'}, {tags: ['administrator']}],
+    ['a user without the administrator tag', {}, {tags: ['policymaker']}],
+  ])('grants no temporary permissions in compatibility mode to %s', async (_, env, user) => {
+    management()
+      .get('/api/whoami')
+      .reply(200, {name: 'guest', ...user})
+    purge().reply(204)
+    expect(await runAs('rabbitmqctl', env, ...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+  })
+
+  it('grants an administrator the right to read the queue for a moment in compatibility mode', async () => {
+    const path = '/api/permissions/orders/guest'
+    const entry = {}
+    management().get(path).twice().reply(404, notFound)
+    management()
+      .put(path, (body) => Boolean(Object.assign(entry, body)))
+      .matchHeader('if-none-match', '*')
+      .reply(201)
+    purge().reply(204)
+    management()
+      .get(path)
+      .reply(() => [200, entry])
+      .delete(path)
+      .reply(204)
+    expect(await runAs('rabbitmqctl', {}, ...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    expect(entry).toEqual({configure: '', write: '', read: expect.stringMatching(/^\(\?#rmqctl-temporary-\w+\)\^q\$$/)})
   })
 
   it('gives no such advice if the password is wrong', async () => {
@@ -81,8 +129,7 @@ describe('purge_queue', () => {
     purge().reply(404, notFound)
     mockMissingQueue('orders', 'q', 404)
     mockWhoami(['management'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
   })
 
   it('fails for a stream', async () => {
@@ -119,13 +166,4 @@ describe('purge_queue', () => {
     },
     remove: (name) => purge('orders', name),
   })
-})
-
-it.each([
-  ['quorum', true],
-  ['classic', false],
-])('notes on a terminal that the count of a %s queue lags: %s', async (type, isNoted) => {
-  new FakeBroker().addQueue('q', [], {'x-queue-type': type})
-  const {exitCode, stdout} = await withStreams({stdout: {isTTY: true}}).run('purge_queue', 'q')
-  expect([exitCode, stdout.includes('five seconds')]).toEqual([0, isNoted])
 })

@@ -1,7 +1,15 @@
 import {describe, expect, it} from 'vitest'
 import {dryRunMessage} from '../helpers/base_commands.js'
 
-import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from '../helpers/management.js'
+import {
+  grantAdvice,
+  management,
+  mockOverview,
+  mockWhoami,
+  notFound,
+  origin,
+  specialChars,
+} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const restart = (name = 's', vhost = 'orders') => management().delete(`/api/shovels/vhost/${vhost}/${name}/restart`)
@@ -52,8 +60,7 @@ describe('restart_shovel', () => {
     expect(await run(...argv)).toEqual({
       exitCode: 69,
       stdout: banner,
-      stderr:
-        "Error: the state of shovel 's' is not visible: either it failed to start, or user 'guest' has no permissions in its virtual host.\n",
+      stderr: `Error: the state of shovel 's' is not visible: either it failed to start, or user 'guest' has no permissions in its virtual host.\n${grantAdvice()}`,
     })
   })
 

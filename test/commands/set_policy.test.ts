@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {testAction} from '../helpers/base_commands.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
 import {testInvalidJson} from '../helpers/json_arguments.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 const put = (vhost = 'orders', name = 'limit') => management().put(`/api/policies/${vhost}/${name}`)
@@ -144,8 +144,7 @@ describe('set_policy', () => {
     put().reply(404, notFound)
     list().reply(404, notFound)
     mockWhoami(['policymaker'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
   })
 })
 

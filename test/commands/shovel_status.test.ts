@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
+import {grantAdvice, management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 const get = () => management().get('/api/shovels')
@@ -223,7 +223,7 @@ describe('shovel_status', () => {
     api.get('/api/vhosts/orders').query(true).reply(200, {name: 'orders'})
     expect(await run('shovel_status', '-p', 'orders')).toMatchObject({
       exitCode: 77,
-      stderr: "Error: user 'guest' has no access to virtual host 'orders'.\n",
+      stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice()}`,
     })
   })
 })

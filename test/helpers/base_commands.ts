@@ -1,7 +1,7 @@
 import type nock from 'nock'
 import {expect, it, vi} from 'vitest'
 
-import {management, mockNodes, mockOverview, mockWhoami, notFound, origin} from './management.js'
+import {hiddenVhostError, management, mockNodes, mockOverview, mockWhoami, notFound, origin} from './management.js'
 import {run, runAs} from './run.js'
 
 interface CommandSpec {
@@ -11,8 +11,6 @@ interface CommandSpec {
   banner: string
   /** Intercepts the command's first request. */
   firstRequest: () => nock.Interceptor
-  /** The advice that a 403 error adds for the user `guest`. */
-  advice?: string
   /** Mocks the requests of a dry run. Default: none. */
   arrangeDryRun?: () => void
 }
@@ -31,10 +29,7 @@ function selectOutputs<T>(outputs: Record<string, T>, {coversBaseClass}: OutputC
 export const dryRunMessage = 'Dry run: nothing was changed.\n'
 
 /** Tests the behaviour shared by all commands that use a broker. @param dryRunStderr by default, the message is optional */
-export function testBrokerCommand(
-  {argv, banner, firstRequest, advice, arrangeDryRun}: CommandSpec,
-  dryRunStderr?: string,
-) {
+export function testBrokerCommand({argv, banner, firstRequest, arrangeDryRun}: CommandSpec, dryRunStderr?: string) {
   it(`prints its banner and ${arrangeDryRun ? 'changes' : 'requests'} nothing in a dry run`, async () => {
     arrangeDryRun?.()
     const stderr = dryRunStderr ?? expect.toBeOneOf(['', dryRunMessage])
@@ -44,11 +39,10 @@ export function testBrokerCommand(
   for (const status of [401, 403]) {
     it(`exits with 77 when the broker returns ${status}`, async () => {
       firstRequest().reply(status, {error: 'not_authorised', reason: 'Access refused'})
-      if (advice) mockWhoami(['administrator'])
       const {exitCode, stderr} = await run(...argv)
       expect(exitCode).toBe(77)
       expect(stderr).toMatch(/^Error: .* does not let the user "guest" .*: Access refused\./)
-      expect(stderr.split(': Access refused.')[1]).toBe(advice ? ` ${advice}\n` : '\n')
+      expect(stderr.split(': Access refused.')[1]).toBe('\n')
     })
   }
 }
@@ -165,8 +159,7 @@ export function testUnknownVhost({
   it('exits with 77 when the user cannot see the vhost', async () => {
     arrangeUnknownVhost()
     mockWhoami(['management'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv)).toEqual({exitCode: 77, stdout: `${banner}\n`, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 77, stdout: `${banner}\n`, stderr: hiddenVhostError})
   })
 }
 

@@ -318,7 +318,9 @@ describe('side by side: super streams', () => {
       const {exitCode, stderr} = await addAsUser('nosuch', 'sup new')
       expect({exitCode, stderr}).toEqual({
         exitCode: 77,
-        stderr: "Error: virtual host 'nosuch' does not exist, or user 'sup_user' has no access to it.\n",
+        stderr: expect.stringMatching(
+          /^Error: virtual host 'nosuch' does not exist, or user 'sup_user' has no access to it\.\n.* set_permissions -p nosuch sup_user /,
+        ),
       })
     })
   })

@@ -1,9 +1,12 @@
+import {findDenial, listRemedies} from '../../client/api/session/denials.js'
 import {withNameSuggestion} from '../../client/api/vhosts/access.js'
 import {isNotFound, NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {MissingPermission} from '../../client/http/missing_permission.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {
   BrokerError,
+  ignoreError,
   NoSuchObject,
   NothingChanged,
   ResponseOverdue,
@@ -31,6 +34,11 @@ interface ErrorContext {
 
 /** Converts an error to rabbitmqctl's message for this command, and adds advice. */
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
+  const converted = await convertError(error, context)
+  return converted instanceof ToolError ? withGrantAdvice(converted, context.command) : converted
+}
+
+async function convertError(error: Error, context: ErrorContext): Promise<Error> {
   const {client, connection, io, printer} = context.command
   const nodeSource = connection.settings.node?.source ?? '--node'
   hintAtMatch(error, context.command)
@@ -55,6 +63,20 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   const converted = await toRabbitmqctlError(error, context)
   const suggestsVhost = error instanceof VhostNotFound && io.stderr.isInteractive && !printer.isObjectFormat
   return suggestsVhost ? withNameSuggestion(client, error.subject, converted) : converted
+}
+
+/** Adds the command that cures a refusal for a missing permission. Returns any other error unchanged. */
+async function withGrantAdvice(error: ToolError, {client, invocation}: ErrorContext['command']): Promise<ToolError> {
+  const missing = MissingPermission.findInCauses(error)
+  if (missing?.url !== client.url) return error
+  if (error.denial === 'tagOrPermission' && (await findDenial(client, error)) === undefined) return error
+  const {command, options} = invocation
+  const omitsVhost = 'vhost' in command.entry.flags && !options.has('vhost') && !options.has('all-vhosts')
+  const [message = '', ...notes] = error.lines
+  if (missing.vhost === '/' && omitsVhost && !invocation.tool.isCompatibilityMode)
+    notes.push("The command used the default virtual host '/'. Select yours with --vhost NAME.")
+  notes.push(...((await listRemedies(client, missing).catch(ignoreError(ToolError))) ?? []))
+  return new ToolError(message, error.exit, {cause: error, layout: error.layout, notes})
 }
 
 /** Suggests --match if an object was not found, and the user may have meant its name as a pattern. */

@@ -40,7 +40,6 @@ export async function reportError(
     return error.exitCode
   }
   if (error.report !== '') printToolError(io, error, parsed?.command?.entry.isExtension === true)
-  printAccessAdvice(io, error, parsed)
   if (!invocation.tool.isCompatibilityMode && isStandalone) await printOptionAdvice(context, error, parsed)
   if (error instanceof UnexpectedResponse && error.cause && invocation.rawArgv.includes('--print-stacktrace'))
     printStack(io, error.cause)
@@ -65,16 +64,6 @@ function printUsageError(io: Io, error: UsageError, invocation: CommandInvocatio
   io.errorVerbatim(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
 }
 
-/** Prints the remedies for a denial of access to a virtual host. */
-function printAccessAdvice(io: Io, error: ToolError, invocation: Invocation | undefined): void {
-  if (error.suggestsGrant)
-    io.alert(
-      'To keep access to virtual hosts that you create, set RMQCTL_KEEP_CREATOR_PERMISSIONS=1, or keep_creator_permissions in a profile.',
-    )
-  if (error.deniesDefaultVhost && invocation && omitsVhost(invocation))
-    io.warn("The command used the default virtual host '/'. Select yours with --vhost NAME.")
-}
-
 /**
  * Prints advice after an error: how to correct a misused global option, such as an unquoted --via, or, after a failed
  * connection, how to select another broker.
@@ -88,9 +77,6 @@ async function printOptionAdvice(
   if (advice) context.io.hint(advice)
   for (const line of await findConnectionAdvice(error, context, invocation?.options)) context.io.errorVerbatim(line)
 }
-
-const omitsVhost = ({command, options}: Invocation) =>
-  command?.entry.flags.vhost !== undefined && !options.has('vhost') && !options.has('all-vhosts')
 
 /**
  * Prints a `ToolError`. Secrets are redacted, since the broker echoes rejected values such as a URI with its password.

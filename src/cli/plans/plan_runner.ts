@@ -394,7 +394,9 @@ export class PlanRunner {
         `${summary} The token is about to expire: ${tokenAdvice}, then run ${this.#command.id} again.`,
         effectiveCount === 0 ? 'noPermission' : 'partial',
       )
-    if (effectiveCount === 0) throw new NothingChanged(`the first changes failed${rollback}, for the reasons above.`)
-    throw new ToolError(`${summary} Fix the errors above, then run ${this.#command.id} again.`, 'partial')
+    const cause = this.#outcomes.missingPermission
+    if (effectiveCount === 0)
+      throw new NothingChanged(`the first changes failed${rollback}, for the reasons above.`, 'differs', {cause})
+    throw new ToolError(`${summary} Fix the errors above, then run ${this.#command.id} again.`, 'partial', {cause})
   }
 }

@@ -1,5 +1,6 @@
 import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {MissingPermission} from '../../client/http/missing_permission.js'
 import {clock} from '../../lib/clock.js'
 import {type Row, TermMap} from '../../lib/erlang/term.js'
 import {InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
@@ -181,5 +182,6 @@ function createFailureError(failed: readonly RemovalOutcome[], total: number, {o
   return new ToolError(
     `${formatCount(failed.length)} of ${formatQuantity(total, one, many)} could not be ${done}${explanation}.`,
     exit && others.length === 0 && failed.length === total ? exit : 'partial',
+    {cause: failed.map(({error}) => MissingPermission.findInCauses(error)).find(Boolean)},
   )
 }

@@ -98,8 +98,10 @@ export async function set(client: HttpClient, {vhost, component, name, value}: P
   await assertSupported(client, listItemFeatures('parameters', {component, value}))
   await client.put(path`/parameters/${component}/${vhost}/${name}`, {value}).catch(
     translateStatus({
-      400: ({reason}) =>
-        reason.includes(`component ${component} not found`) ? new UnknownComponent(reason) : rejectionError(reason),
+      400: ({reason, cause}) =>
+        reason.includes(`component ${component} not found`)
+          ? new UnknownComponent(reason)
+          : rejectionError(reason, cause),
       404: () => vhosts.explainNotFound(client, vhost),
     }),
   )

@@ -4,6 +4,7 @@ import type {JsonObject} from '../../lib/json.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from '../broker_errors.js'
 import {withoutValues} from '../exit_reason.js'
 import type {HttpClient} from '../http/client.js'
+import {MissingPermission} from '../http/missing_permission.js'
 import {path} from '../http/path.js'
 import * as bulk from './definitions/bulk.js'
 import {listNamedVhosts} from './lookup.js'
@@ -205,7 +206,9 @@ export async function start(client: HttpClient, vhost: string, name: string, val
         'unavailable',
         {cause: error},
       )
-    throw HttpError.is(error, 400) ? new ToolError(explainRejection(error.reason), 'unavailable') : error
+    throw HttpError.is(error, 400)
+      ? new ToolError(explainRejection(error.reason), 'unavailable', {cause: error.cause})
+      : error
   }
 }
 
@@ -287,10 +290,7 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
     if (!HttpError.is(error, 404)) throw error
     if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
     const user = await session.whoami(client)
-    throw new ToolError(
-      `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`,
-      'unavailable',
-      {denial: 'permission'},
-    )
+    const message = `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`
+    throw new ToolError(message, 'unavailable', {cause: new MissingPermission(client.url, vhost, message)})
   }
 }

@@ -69,8 +69,7 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
   if (status === 400 && reason.startsWith('Stats in management UI are disabled'))
     return new StatisticsDisabled(describeResource(path))
   const error = new HttpError(status, reason, describeError(request, response, reason), body, parseCause(reason))
-  const deniesDefaultVhost = status === 401 && /\/%2F([/?]|$)/.test(path) && /not authorised/i.test(reason)
-  return Object.assign(error, {deniesDefaultVhost, denial: readDenial(response)})
+  return Object.assign(error, {denial: readDenial(response)})
 }
 
 const unavailableError = (summary: string, detail: string) => new ToolError({summary, detail}, 'unavailable')

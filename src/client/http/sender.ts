@@ -6,6 +6,7 @@ import type {HttpRequest} from './endpoint.js'
 import type {Failover} from './failover.js'
 import {avoidFixedRoutes} from './fixed_routes.js'
 import {sendWithCurrentChecks} from './guards.js'
+import {MissingPermission} from './missing_permission.js'
 import {findDisabledPluginError} from './plugin_endpoints.js'
 import {
   type HttpResponse,
@@ -77,6 +78,7 @@ export class Sender {
     if (isWrite && isFailedLogin(response)) throw refusedWriteError(request, response)
     if ([400, 404, 405].includes(response.status)) await this.#assertEndpointExists(request)
     const error = findDisabledPluginError(request.path, response) ?? toResponseError(request, response)
+    error.cause ??= MissingPermission.from(this.#failover.current.url, request.path, error)
     if (this.#isAmbiguousNotFound(request, response)) await this.#assertApiReached(request, response, error)
     if (isWrite && isGatewayError(response)) throw toUnknownOutcome(error, request, response.status !== 504)
     throw error

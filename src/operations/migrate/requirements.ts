@@ -106,10 +106,8 @@ export async function assertShovelsVisible(
   changes: readonly Change[] = [],
 ): Promise<void> {
   const {name: username} = await session.whoami(client)
-  const grantsAccess = ({kind, action, item}: Change) =>
-    kind === vhostKind
-      ? action === 'create' && client.account.keepsCreatorPermissions
-      : kind === permission && item.user === username
+  const grantsAccess = ({kind, item, effects}: Change) =>
+    effects.grantee !== undefined || (kind === permission && item.user === username)
   const granted = new Set(changes.filter(grantsAccess).map(vhostNameOf))
   const hidden = (await listHiddenVhosts(client, vhosts)).find((name) => !granted.has(name))
   if (hidden === undefined) return

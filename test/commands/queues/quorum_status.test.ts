@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {
+  hiddenVhostError,
   management,
   mockOverview,
   mockQueueLookup,
@@ -147,7 +148,6 @@ describe('queues quorum_status', () => {
     queue().reply(404, notFound)
     mockQueueList().reply(404, notFound)
     mockWhoami(['management'])
-    const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
-    expect(await run(...argv, '-q')).toEqual({exitCode: 77, stdout: '', stderr})
+    expect(await run(...argv, '-q')).toEqual({exitCode: 77, stdout: '', stderr: hiddenVhostError})
   })
 })

@@ -3,6 +3,7 @@ import {useFakeClock} from '../../helpers/clock.js'
 import {fullAccess, toHashFields} from '../../helpers/fake_directory.js'
 import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
 import {mockNetwork} from '../../helpers/network.js'
+import {runAs} from '../../helpers/run.js'
 
 mockNetwork()
 beforeEach(() => void useFakeClock())
@@ -28,7 +29,6 @@ const linked = {'/api/parameters': [createMigrationShovel('a', 'new')]}
 describe('a migration by an administrator without permissions in the virtual host', () => {
   it.each([
     ['start', 'Run this on the new cluster: set_permissions --url http://green:15672 -p / guest', denied, denied],
-    ['start', 'RMQCTL_KEEP_CREATOR_PERMISSIONS', denied, {...denied, '/api/vhosts': []}],
     ['switch --all --rollback', 'to see whether its shovels run', permitted, {...denied, ...linked}],
     ['finish', 'on the old cluster, to delete', denied, {...permitted, ...linked}],
     ['finish', 'set_permissions --url http://blue:15672 -p / guest', denied, {...permitted, ...linked}],
@@ -41,9 +41,20 @@ describe('a migration by an administrator without permissions in the virtual hos
     expect([exitCode, writes.size]).toEqual([77, 0])
   })
 
+  it('refuses to start in a new virtual host if keep_creator_permissions is false', async () => {
+    mockClusters({blue: denied, green: {...denied, '/api/vhosts': []}})
+    const writes = recordWrites()
+    const clusters = ['--from', 'http://guest:s3cret@blue:15672', '--to', 'http://guest:s3cret@green:15672']
+    const env = {RMQCTL_KEEP_CREATOR_PERMISSIONS: 'false'}
+    const {exitCode, stderr} = await runAs('rmqctl', env, 'migrate', 'start', ...clusters)
+    expect(stderr).toContain('RMQCTL_KEEP_CREATOR_PERMISSIONS')
+    expect([exitCode, writes.size]).toEqual([77, 0])
+  })
+
   it.each([
-    ['they are copied from the old cluster', permitted, denied],
-    ['only the old cluster lacks them', denied, permitted],
+    ['it creates the virtual host', denied, {...denied, '/api/vhosts': []}],
+    ['permissions are copied from the old cluster', permitted, denied],
+    ['only the old cluster lacks permissions', denied, permitted],
   ])('can start if %s', async (_, blue, green) => {
     mockClusters({blue, green})
     expect(await runMigrate('start', '--dry-run')).toMatchObject({exitCode: 0})

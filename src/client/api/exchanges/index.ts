@@ -119,7 +119,7 @@ export async function declare(
   assertWritable(exchange.arguments)
   const explainError = async (error: unknown) => {
     if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
-    throw await session.withPermissionHint(client, vhost, error)
+    throw error
   }
   const exchangePath = path`/exchanges/${vhost}/${name}`
   await declareWith(client, vhost, name, () => client.put(exchangePath, exchange).catch(explainError))
@@ -171,6 +171,6 @@ export async function remove(client: HttpClient, vhost: string, name: string, if
   } catch (error) {
     if (HttpError.is(error, 404)) throw new ExchangeNotFound(name)
     if (HttpError.is(error, 400)) throw new ToolError(`${error.reason}.`, 'dataError')
-    throw await session.withPermissionHint(client, vhost, error)
+    throw error
   }
 }

@@ -86,12 +86,13 @@ async function toPublishError(
     return new ToolError(`there is no exchange '${exchange}' in vhost '${vhost}'.`, 'dataError', {
       cause: new ExchangeNotFound(exchange),
     })
-  if (!isBadRequest) return session.withPermissionHint(client, vhost, error)
+  if (!isBadRequest) return error
   // A queue that is down rejects messages, and the broker does not say which queue it was.
   const downQueue = (await findDownReceiver(client, vhost, {exchange, routing_key: routingKey}))?.queue
   return new ToolError(
     `the broker rejected the message: ${reason.replace(/^rejected /, '')}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
     /^403 /.test(reason) ? 'noPermission' : 'unavailable',
+    {cause: error.cause},
   )
 }
 

@@ -11,6 +11,7 @@ import {runCheck} from '../../http/revalidation.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
+import {type Grant, isFullAccess, type Permissions} from './grant.js'
 
 /** Thrown when virtual hosts were created, but their creator may still have all permissions in them (exit code 3). */
 export class PermissionCleanupError extends ToolError {
@@ -29,10 +30,9 @@ export class PermissionCleanupError extends ToolError {
 }
 
 /**
- * Creates virtual hosts without leaving the authenticated user with full permissions in them. Unlike rabbitmqctl, the
- * API grants the creator `.*` (except on 3.6). This function resets those permissions to what `default_users`
- * configures, or else removes them: `GET /api/config/effective`, then `GET` and `PUT` or
- * `DELETE /api/permissions/{vhost}/{user}`. The setting `keep_creator_permissions` skips the reset.
+ * Creates virtual hosts. Unlike rabbitmqctl, the API grants the creator `.*` (except on 3.6). Unless `keepsGrant` is set, this
+ * function resets those permissions to what `default_users` configures, or else removes them: `GET /api/config/effective`,
+ * then `GET` and `PUT` or `DELETE /api/permissions/{vhost}/{user}`.
  *
  * @param vhosts the names of virtual hosts that do not exist yet
  * @param create sends the request that creates the virtual hosts, which must not modify the authenticated user. It
@@ -43,13 +43,14 @@ export async function withoutCreatorPermissions(
   client: HttpClient,
   vhosts: readonly string[],
   create: (outcomeIfLost: () => Promise<ChangeOutcome>) => Promise<unknown>,
+  keepsGrant = client.account.keepsCreatorPermissions,
 ): Promise<void> {
   const {name: caller} = await session.whoami(client)
   const outcomeIfLost = async (): Promise<ChangeOutcome> => {
     await waitForCreatorPermissions(client, vhosts, caller)
     return 'undone'
   }
-  if (client.account.keepsCreatorPermissions) {
+  if (keepsGrant) {
     await create(outcomeIfLost)
     return
   }
@@ -84,7 +85,7 @@ async function resetPermissions(
       const permissions = defaults?.(vhost)
       // Anything but the automatic grant was set by another client in the meantime.
       const guard = await runCheck(client, async () => {
-        if (!isFullAccess(await client.get<UserPermissions>(permissionsPath))) throw new AlreadyApplied()
+        if (!isFullAccess(await client.get<Grant>(permissionsPath))) throw new AlreadyApplied()
       })
       const guarded = client.withGuard(guard)
       await (permissions ? guarded.put(permissionsPath, permissions) : guarded.delete(permissionsPath))
@@ -104,8 +105,6 @@ async function resetPermissions(
     )
 }
 
-type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
-
 /**
  * How long to wait for the broker to grant permissions to the creator of a virtual host. The wait must be limited, because a
  * user outside the internal database, as with LDAP or OAuth 2, never gets them.
@@ -123,7 +122,7 @@ async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly st
   const hasAllGrants = async () => {
     const existing = await client.list<{name: string}>('/vhosts', {columns: 'name', ...noStatistics})
     const created = existing.filter(({name}) => vhosts.includes(name))
-    const grants = await client.list<UserPermissions>('/permissions')
+    const grants = await client.list<Grant>('/permissions')
     const grantedVhosts = new Set(
       grants.filter((grant) => grant.user === caller && isFullAccess(grant)).map(({vhost}) => vhost),
     )
@@ -132,15 +131,11 @@ async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly st
   await poll(hasAllGrants, {until: Boolean, intervalMs: 100, timeoutMs: grantTimeoutMs})
 }
 
-/** Whether permissions are those that the API grants the creator of a virtual host. */
-export const isFullAccess = ({configure, write, read}: UserPermissions) =>
-  [configure, write, read].every((pattern) => pattern === '.*')
-
 /**
  * A function that returns the permissions that `default_users` in rabbitmq.conf grants one user in a new virtual host, or
  * `undefined` if it grants none. If that cannot be determined, the function warns and returns `undefined`.
  */
-type DefaultPermissions = (vhost: string) => Record<'configure' | 'write' | 'read', string> | undefined
+type DefaultPermissions = (vhost: string) => Permissions | undefined
 
 /**
  * Reads the permissions that `default_users.NAME.*` in rabbitmq.conf grants a user in new virtual hosts:

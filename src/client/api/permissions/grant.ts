@@ -23,3 +23,7 @@ export type Grant = Permissions & Grantee
  */
 export const find = async (client: HttpClient, vhost: string, username: string) =>
   client.get<Grant>(path`/permissions/${vhost}/${username}`, {}, {configure: 'string'}).catch(ignoreStatus(404))
+
+/** Whether permissions allow everything, like those that the API grants the creator of a virtual host. */
+export const isFullAccess = ({configure, write, read}: Permissions) =>
+  [configure, write, read].every((pattern) => pattern === '.*')

@@ -64,8 +64,8 @@ export const listForUser = (client: HttpClient, username: string) =>
  *   permissions
  */
 export async function findOwn(client: HttpClient, vhostNames?: readonly string[]): Promise<Grant[] | undefined> {
-  const {name, is_internal_user: isInternal = true} = await session.whoami(client)
-  if (!isInternal) return undefined
+  if (await session.isExternal(client)) return undefined
+  const {name} = await session.whoami(client)
   const listAll = () => listForUser(client, name)
   const findInVhosts = async (names: readonly string[]) => {
     const grants = await findOrList(names, (vhost) => find(client, vhost, name), listAll)

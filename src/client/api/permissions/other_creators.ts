@@ -1,7 +1,8 @@
 import {poll} from '../../../lib/poll.js'
 import type {HttpClient} from '../../http/client.js'
 import {findOrList, listNamedVhosts} from '../lookup.js'
-import {grantTimeoutMs, isFullAccess} from './creators.js'
+import {grantTimeoutMs} from './creators.js'
+import {isFullAccess} from './grant.js'
 import {find, list} from './index.js'
 
 /**
@@ -9,7 +10,7 @@ import {find, list} from './index.js'
  * `GET /api/vhosts/{name}` and `GET /api/permissions/{vhost}/{user}`.
  *
  * A new virtual host is listed before it has started. Once it has started, the broker grants its creator all
- * permissions, and the rmqctl that created it revokes them. If that process also logs in as `caller`, these steps would
+ * permissions, and the rmqctl that created it may revoke them. If that process also logs in as `caller`, these steps would
  * erase any permissions that this process had just given to `caller`.
  */
 export async function waitForOtherCreators(
@@ -21,7 +22,6 @@ export async function waitForOtherCreators(
   const isBusy = async () => {
     const states = await listNamedVhosts(client, vhosts, ['cluster_state'])
     if (states.some(({cluster_state: nodes = {}}) => Object.values(nodes).includes('stopped'))) return true
-    if (client.account.keepsCreatorPermissions) return false
     const grants = await findOrList(
       vhosts,
       (vhost) => find(client, vhost, caller),

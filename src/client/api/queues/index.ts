@@ -146,7 +146,7 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
     if (HttpError.is(error, 404)) throw await explainNotFound(client, vhost, name)
     if (HttpError.is(error, 400) && /^queue\.purge not supported/.test(error.reason))
       throw rejectionError('not_supported')
-    throw await session.withPermissionHint(client, vhost, error)
+    throw error
   }
 }
 
@@ -244,7 +244,7 @@ export async function declare(
     return await client.put(path`/queues/${vhost}/${name}`, queue)
   } catch (error) {
     if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
-    throw toAmqpError(error) ?? (await session.withPermissionHint(client, vhost, error))
+    throw toAmqpError(error) ?? error
   }
 }
 
@@ -287,7 +287,7 @@ export async function remove(
         `RabbitMQ cannot delete queue '${name}' in vhost '${vhost}' until its node is started.`,
         'unavailable',
       )
-    throw toAmqpError(error) ?? (await session.withPermissionHint(client, vhost, error))
+    throw toAmqpError(error) ?? error
   }
 }
 

@@ -16,8 +16,9 @@ import * as session from './index.js'
 export async function describeMissingAccess(client: HttpClient, vhost?: string): Promise<string | undefined> {
   const user = await session.whoami(client)
   if (session.isAdministrator(user) || (await hasAccess(client, vhost))) return undefined
-  const scope = vhost === undefined ? 'any virtual host' : `virtual host '${vhost}'`
-  return `User '${user.name}' has no permissions in ${scope}, so its objects are not visible. Grant them with set_permissions.`
+  if (vhost === undefined)
+    return `User '${user.name}' has no permissions in any virtual host. An administrator can grant them with set_permissions.`
+  return `User '${user.name}' has no permissions in virtual host '${vhost}'. ${await session.describeGrant(client, vhost)}`
 }
 
 /**

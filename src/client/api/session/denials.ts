@@ -1,6 +1,8 @@
 import {type Denial, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {HttpClient} from '../../http/client.js'
-import {parseTags, whoami} from './index.js'
+import type {MissingPermission} from '../../http/missing_permission.js'
+import {find as findGrant, isFullAccess} from '../permissions/grant.js'
+import {describeGrant, parseTags, whoami} from './index.js'
 
 /**
  * Tells whether an error means that the broker has refused the login (`login`) or that the user lacks a permission
@@ -18,4 +20,17 @@ export async function findDenial(
   const user = await whoami(client).catch(ignoreError(ToolError))
   const hasTag = parseTags(user?.tags ?? []).some((tag) => tag === 'policymaker' || tag === 'administrator')
   return hasTag ? 'permission' : undefined
+}
+
+/**
+ * Lists what cures a refusal, one line each: `GET /api/whoami`, and `GET /api/permissions/{vhost}/{user}` if the cause may be a
+ * connection limit instead. The API carries out requests such as publishing over an AMQP connection of the user.
+ */
+export async function listRemedies(client: HttpClient, {vhost, mayBeConnectionLimit}: MissingPermission) {
+  const {name} = await whoami(client)
+  const grant = mayBeConnectionLimit && (await findGrant(client, vhost, name).catch(ignoreError(ToolError)))
+  if (!grant) return [await describeGrant(client, vhost)]
+  const limitAdvice = 'check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.'
+  if (isFullAccess(grant)) return [`The user has permissions, but each such request opens a connection: ${limitAdvice}`]
+  return [await describeGrant(client, vhost), `If the user's permissions already match the name, ${limitAdvice}`]
 }

@@ -1,7 +1,6 @@
 import {getOrCompute} from '../../../lib/collections.js'
-import {HttpError, InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
+import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {HttpClient} from '../../http/client.js'
-import {find as findGrant} from '../permissions/grant.js'
 
 export interface CurrentUser {
   name: string
@@ -68,34 +67,23 @@ export function parseTags(tags: string[] | string): string[] {
 }
 
 /**
- * Adds advice to an "access refused" error, usually the `set_permissions` command that would give the authenticated user
- * (`GET /api/whoami`) access to `vhost`. Other errors are returned unchanged. Even an administrator can be refused, because
- * the API carries out some requests, such as publishing, over an AMQP connection of that user.
+ * Whether a backend such as OAuth 2 or LDAP is known to supply the user's permissions: `GET /api/whoami`. On 3.x, that is
+ * known only for a token.
  */
-export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
-  if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
-  const {name} = await whoami(client)
-  // The reason is the same whether a pattern does not match or the connection is refused.
-  const grant =
-    error.reason === 'Access refused.' && (await findGrant(client, vhost, name).catch(ignoreError(ToolError)))
-  if (grant) {
-    const hint = [grant.configure, grant.write, grant.read].every((pattern) => pattern === '.*')
-      ? 'The user has permissions, but each such request opens a connection: check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.'
-      : "The user's permissions may not match the name: check them with list_permissions. If they do, check max-connections with list_vhost_limits and list_user_limits."
-    return new ToolError(`${error.message} ${hint}`, 'noPermission', {cause: error})
-  }
-  const explained = new ToolError(
-    `${error.message} Even an administrator needs permissions in the virtual host for this. ${formatPermissionAdvice(client, vhost, name)}`,
-    'noPermission',
-    {cause: error},
-  )
-  explained.suggestsGrant = true
-  return explained
-}
+export const isExternal = async (client: HttpClient): Promise<boolean> =>
+  (await whoami(client)).is_internal_user === false || 'token' in (await client.login.getCredentials())
 
-/** Returns advice on how to get permissions in a virtual host, as a sentence without its full stop. */
-export const formatPermissionAdvice = (client: HttpClient, vhost: string, username: string): string =>
-  `Grant them with: rmqctl ${formatGrantCommand(client, vhost, username)}`
+/**
+ * Says how the user gets permissions in a virtual host: `GET /api/whoami`. The sentence usually ends in a command, and then
+ * has no full stop.
+ */
+export async function describeGrant(client: HttpClient, vhost: string): Promise<string> {
+  const user = await whoami(client)
+  if (await isExternal(client))
+    return `Give user '${user.name}' permissions in vhost '${vhost}' in its authorisation backend, such as OAuth 2 scopes or LDAP.`
+  const action = isAdministrator(user) ? 'run' : 'an administrator can run'
+  return `To grant all permissions in the virtual host, ${action}: rmqctl ${formatGrantCommand(client, vhost, user.name)}`
+}
 
 /** Formats the command that gives a user all permissions in a virtual host, without the leading `rmqctl`. */
 export const formatGrantCommand = (client: HttpClient, vhost: string, username: string): string =>

@@ -2,6 +2,7 @@ import {HttpError, InvalidName, onStatus, ToolError} from '../../../lib/errors.j
 import {findClosestMatch} from '../../../lib/suggestion.js'
 import {VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
+import {MissingPermission} from '../../http/missing_permission.js'
 import {path} from '../../http/path.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
@@ -79,11 +80,8 @@ export async function assertNotHidden(client: HttpClient, name: string): Promise
 }
 
 /** Creates the error (77) for a virtual host that exists, but in which the user has no permissions. */
-export const noAccessError = (username: string, name: string) =>
-  denyAccess(name, `user '${username}' has no access to virtual host '${name}'.`)
-
-const denyAccess = (name: string, message: string) =>
-  Object.assign(new ToolError(message, 'noPermission', {denial: 'permission'}), {deniesDefaultVhost: name === '/'})
+export const noAccessError = (client: HttpClient, username: string, name: string) =>
+  new MissingPermission(client.url, name, `user '${username}' has no access to virtual host '${name}'.`)
 
 /**
  * Determines whether a 404 means that a virtual host is missing, or that the user has no access to it (4.3.6). Only
@@ -97,7 +95,8 @@ export async function explainNotFound(client: HttpClient, name: string): Promise
   if (session.isAdministrator(user)) return new VhostNotFound(name)
   if (session.canMonitor(user)) {
     if (!(await isListed(client, name))) return new VhostNotFound(name)
-    return noAccessError(user.name, name)
+    return noAccessError(client, user.name, name)
   }
-  return denyAccess(name, `virtual host '${name}' does not exist, or user '${user.name}' has no access to it.`)
+  const message = `virtual host '${name}' does not exist, or user '${user.name}' has no access to it.`
+  return new MissingPermission(client.url, name, message)
 }

@@ -6,6 +6,7 @@ import type {HttpClient} from '../../http/client.js'
 import {AlreadyApplied} from '../../http/guards.js'
 import {path} from '../../http/path.js'
 import {repeatAfterDelay} from '../../http/revalidation.js'
+import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import {withoutCreatorPermissions} from '../permissions/creators.js'
 import {readModifyWrite} from '../read_modify_write.js'
 import * as session from '../session/index.js'
@@ -24,12 +25,18 @@ export {list, listDownOn, listNames, type Vhost} from './listing.js'
  * built-in exchanges (3.10.8 to 4.3.6). The PUT is used only if the import does not create the virtual host, or on
  * versions such as 3.8.19, whose import would lose the description.
  *
+ * @param keepsGrant whether the creator keeps the permissions that the API grants; default: `keep_creator_permissions`
  * @throws ToolError (65) if the API would trim or corrupt a tag or the broker rejects the virtual host, (64) if the
  *   limit `vhost_max` has been reached
  * @throws UnsupportedFeature (69) for metadata that the RabbitMQ version would ignore
  * @throws PermissionCleanupError (3) if the full permissions that the API grants the creator could not be reset
  */
-export async function create(client: HttpClient, name: string, metadata: VhostMetadata): Promise<void> {
+export async function create(
+  client: HttpClient,
+  name: string,
+  metadata: VhostMetadata,
+  keepsGrant?: boolean,
+): Promise<void> {
   const vhostPath = path`/vhosts/${name}`
   // The later steps find these responses in the cache, or repeat a request that has failed.
   const prefetched = Promise.allSettled([session.whoami(client), client.getServingNode()])
@@ -48,7 +55,7 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
     if (await exists(client, name)) throw new AlreadyApplied()
   }
   const guarded = client.withGuard(repeatAfterDelay(client, assertAbsent, checkedAt))
-  await withoutCreatorPermissions(client, [name], async (outcomeIfLost) => {
+  const send = async (outcomeIfLost: () => Promise<ChangeOutcome>) => {
     if (!isImportable) return guarded.put(vhostPath, body, {outcomeIfLost})
     const importError = await guarded.post('/definitions', {vhosts: [definition]}, {outcomeIfLost}).then(
       () => undefined,
@@ -62,7 +69,8 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
     if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
     return isCreated || client.put(vhostPath, body, {outcomeIfLost}).catch(explainVhostLimit)
-  }).catch(ignoreError(AlreadyApplied))
+  }
+  await withoutCreatorPermissions(client, [name], send, keepsGrant).catch(ignoreError(AlreadyApplied))
 }
 
 function explainVhostLimit(error: unknown): never {

@@ -55,6 +55,6 @@ const toComparablePlan = ({cluster, changes, recoveries = []}: JsonObject): Json
   recoveries,
   cluster: cluster ?? '',
   changes: (changes as JsonObject[]).map((change) =>
-    omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour']),
+    omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour', 'grantee']),
   ),
 })

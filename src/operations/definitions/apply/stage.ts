@@ -278,7 +278,7 @@ async function applyChange({client, outcomes, isAdministrator}: Execution, chang
   // An administrator uses an import, which needs no permissions in the virtual host.
   if (action === 'create' && isAdministrator && kind.isImportable)
     return bulk.create(client, kind.category, [toDefinition(kind, item)])
-  if (action === 'create') return kind.create(client, item)
+  if (action === 'create') return kind.create(client, item, effects.grantee !== undefined)
   if (action === 'delete') return kind.remove(client, item, effects.hasRisk === true)
   return (kind.update as NonNullable<Kind['update']>)(
     client,

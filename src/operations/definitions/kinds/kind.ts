@@ -101,7 +101,8 @@ export interface Kind {
    * the user is an administrator.
    */
   isImportable?: true
-  create: (client: HttpClient, item: JsonObject) => Promise<unknown>
+  /** @param keepsGrant for a virtual host, whether its creator keeps the permissions that the API grants */
+  create: (client: HttpClient, item: JsonObject, keepsGrant?: boolean) => Promise<unknown>
   /** Changes an existing object. Absent if the broker cannot do that, so that the object must be replaced. */
   update?: (client: HttpClient, item: JsonObject, live: JsonObject) => Promise<unknown>
   remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>

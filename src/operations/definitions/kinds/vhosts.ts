@@ -53,12 +53,14 @@ export const vhost: Kind = {
   isExemptFromPrune: ({name, protected_from_deletion}) => name === '/' || protected_from_deletion === true,
   listFeatures: (item, live) =>
     live ? listVhostFeatures(pickChangedFields(item, live), 'update') : listVhostFeatures(item, 'create'),
-  async create(client, {name, description = '', tags = [], default_queue_type: type, protected_from_deletion}) {
-    await vhosts.create(client, String(name), {
+  async create(client, item, keepsGrant) {
+    const {name, description = '', tags = [], default_queue_type: type, protected_from_deletion} = item
+    const metadata = {
       description: String(description),
       tags: tags as string[],
       ...(type !== undefined && {default_queue_type: String(type)}),
-    })
+    }
+    await vhosts.create(client, String(name), metadata, keepsGrant)
     if (protected_from_deletion === true) await vhosts.setDeletionProtection(client, String(name), true)
   },
   async update(client, item, live) {

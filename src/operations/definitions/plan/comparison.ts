@@ -1,7 +1,9 @@
 import * as overview from '../../../client/api/overview.js'
+import {findOwn} from '../../../client/api/permissions/index.js'
 import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import * as session from '../../../client/api/session/index.js'
 import * as versions from '../../../client/api/versions.js'
+import {explainNotFound} from '../../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
 import {countBy, groupValues} from '../../../lib/collections.js'
@@ -19,7 +21,7 @@ import {describeUnmanagedShovel, listShovels, mustStop, type ShovelParameter, us
 import {listAmqp10Notes} from '../../state/amqp10.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
-import {exchange, kinds, parameter, queue, vhost as vhostKind} from '../kinds/index.js'
+import {exchange, kinds, parameter, permission, queue, vhost as vhostKind} from '../kinds/index.js'
 import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
@@ -118,7 +120,7 @@ export async function compareWithBroker(
   const risks = [analysis, shovels, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
   const complete = (change: Change, index: number) =>
     withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
-  const completed = withVhostBehaviour(changes.map(complete), migrated)
+  const completed = await withCreatorGrants(client, desired, withVhostBehaviour(changes.map(complete), migrated))
   const plan = withoutSecrets({...draft, changes: completed, recoveries, risks}, desired.secrets)
   const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
   const unusableQueues = await findUnusableQueues(client, draft.unchangedQuorumQueues)
@@ -127,6 +129,24 @@ export async function compareWithBroker(
     ...unusableQueues.map(({description}) => description),
   ]
   return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}
+}
+
+/**
+ * Marks the new virtual hosts in which the current user keeps the permissions that the API grants their creator. If the files
+ * define or remove that user's permissions there, they decide instead.
+ */
+async function withCreatorGrants(client: HttpClient, {present, absent}: DesiredState, changes: Change[]) {
+  const caller = await session.whoami(client)
+  const keepsGrant = ({kind, action, item}: Change) => {
+    if (kind !== vhostKind || action !== 'create') return false
+    const key = itemKeyOf(permission, {vhost: String(item.name), user: caller.name})
+    return !present.has(key) && !absent.has(key)
+  }
+  if (!client.account.keepsCreatorPermissions || !session.isAdministrator(caller) || !changes.some(keepsGrant))
+    return changes
+  // The API grants nothing on 3.6, nor to a user of another backend.
+  if (!(await versions.nodeSupports(client, 'administratorAccess')) || !(await findOwn(client, []))) return changes
+  return changes.map((change) => (keepsGrant(change) ? withEffects(change, {grantee: caller.name}) : change))
 }
 
 /**
@@ -212,6 +232,9 @@ async function fetchPlan(
     session.whoami(client),
     versions.list(client),
   ])
+  // The API hides virtual hosts from a user without the monitoring tag.
+  const unseen = dependencies.find(({kind, item}) => kind === vhostKind && !live.find(kind, item))
+  if (unseen && !session.canMonitor(caller)) throw await explainNotFound(client, String(unseen.item.name))
   return createPlan(withLiveNulls(desired, live), live, {
     ...options,
     isComplete: listedKinds.length === comparedKinds.length,

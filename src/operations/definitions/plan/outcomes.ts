@@ -1,3 +1,4 @@
+import {MissingPermission} from '../../../client/http/missing_permission.js'
 import {HttpError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {PendingCount, ResourceRef} from '../../state/counts.js'
@@ -22,6 +23,8 @@ export class Outcomes {
    * back from the temporary queue.
    */
   readonly pendingCounts = new Map<ResourceRef, PendingCount>()
+  /** The first refusal of a change for a missing permission. */
+  missingPermission: MissingPermission | undefined
   readonly #outcomes = new Map<Change, Outcome>()
 
   get = (change: Change): Outcome => this.#outcomes.get(change) ?? {result: 'skipped'}
@@ -43,6 +46,7 @@ export class Outcomes {
    */
   failWith(change: Change, error: unknown): void {
     if (!(error instanceof ToolError)) throw error
+    this.missingPermission ??= MissingPermission.findInCauses(error)
     // The broker's reason is more specific than the request, which may have included other objects.
     this.fail(change, error instanceof HttpError && error.reason !== '' ? error.reason : error.message)
   }

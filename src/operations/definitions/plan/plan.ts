@@ -70,6 +70,8 @@ export type Effects = Readonly<{
    * as. An empty array means that only that user's clients are interrupted, which still needs `--disconnect`.
    */
   blockedUsers?: string[]
+  /** The user who gets all permissions in a new virtual host by creating it. */
+  grantee?: string
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
   /**
@@ -310,12 +312,16 @@ function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
   return listDifferences(Object.fromEntries(fields), Object.fromEntries(emptyMaps))
 }
 
-/** Finds the objects on the broker that no file mentions, among the types and virtual hosts that the files manage. */
+/**
+ * Finds the objects on the broker that no file mentions, among the types and virtual hosts that the files manage. The current
+ * user's permissions do not count, since creating a virtual host grants them.
+ */
 function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveState, options: PlanOptions) {
   const scopeKeys = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
   const unmanaged = live.list().filter(({kind, item}) => {
     const key = itemKeyOf(kind, item)
     if (!scopeKeys.has(`${kind.category} ${item.vhost}`) || present.has(key) || absent.has(key)) return false
+    if (kind === permission && item.user === options.username) return false
     return !kind.isBuiltIn?.(item) && options.isSelected(kind, item)
   })
   if (unmanaged.length === 0) return []
@@ -341,13 +347,12 @@ const isProtectedFromPrune = ({kind, item}: DefinitionItem, options: PlanOptions
 
 function shouldPrune({kind, item}: DefinitionItem, {scopes}: DesiredState, live: LiveState, options: PlanOptions) {
   if (kind.isLeftover?.(item)) return true
-  const {username} = options
-  const belongsToCurrentUser = username === (kind === user ? item.name : kind === permission ? item.user : undefined)
+  const isCurrentUser = kind === user && item.name === options.username
   const isInScope = scopes.some(
     ({category, vhost: name, owns}) =>
       category === kind.category && name === item.vhost && (!owns || (isInVhost(kind) && owns(nameOf(item)))),
   )
-  return isPruneRequested(kind, options) && isInScope && !belongsToCurrentUser && !isExemptFromPrune(kind, item, live)
+  return isPruneRequested(kind, options) && isInScope && !isCurrentUser && !isExemptFromPrune(kind, item, live)
 }
 
 /**

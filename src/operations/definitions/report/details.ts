@@ -57,12 +57,13 @@ const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 
 /** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {
   const {action, kind} = change
-  const {queues = 0, outage, bindings = [], blockedUsers = [], shovels = []} = change.effects
+  const {queues = 0, outage, bindings = [], blockedUsers = [], shovels = [], grantee} = change.effects
   const losses = describeUsage(change)
   const effects: string[] = []
   if (queues > 0) effects.push(`${kind.name === 'vhost' ? 'deletes' : 'in effect on'} ${pluralize(queues, 'queue')}`)
   if (losses.length > 0) effects.push(losses.join(', '))
   if (outage) effects.push(outage)
+  if (grantee !== undefined) effects.push(`grants ${grantee} all permissions`)
   if (bindings.length > 0)
     effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
   if (blockedUsers.length > 0) effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')}`)

@@ -259,7 +259,7 @@ const toRecoveryJson = ({run, steps}: Recovery, outcomes: Outcomes | undefined):
 
 function toChangeJson(change: Change): JsonObject {
   const {action, kind, differences, blocker} = change
-  const {messages, consumers, outage, queues, bindings, shovels, behaviour} = change.effects
+  const {messages, consumers, outage, queues, bindings, shovels, behaviour, grantee} = change.effects
   const fields = differences.map((difference): JsonObject => {
     const redacted = redactDifference(change, difference)
     return 'from' in redacted || 'to' in redacted ? {...redacted} : {...redacted, changed: true}
@@ -272,7 +272,7 @@ function toChangeJson(change: Change): JsonObject {
     needs: listNeeds(change),
     ...(shovels && {shovels: shovels.map((each) => ({...each}))}),
     ...(behaviour && {behaviour: behaviour.map((each) => ({...each}))}),
-    ...omitUndefined({messages, consumers, outage, queues, bindings: bindings?.length, objection: blocker}),
+    ...omitUndefined({messages, consumers, outage, queues, bindings: bindings?.length, grantee, objection: blocker}),
   }
 }
 

@@ -172,7 +172,7 @@ describe('a list on a terminal', () => {
     api.get('/api/exchanges').query(true).reply(200, [])
     const {stdout} = await runAs('rmqctl', plain, 'list_connections')
     expect(stdout).toContain(
-      "No connections. User 'watcher' has no permissions in any virtual host, so its objects are not visible. Grant them with set_permissions.\n",
+      "No connections. User 'watcher' has no permissions in any virtual host. An administrator can grant them with set_permissions.\n",
     )
   })
 

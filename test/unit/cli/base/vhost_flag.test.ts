@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, mockWhoami} from '../../../helpers/management.js'
+import {grantAdvice, management, mockOverview, mockWhoami} from '../../../helpers/management.js'
 import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 
@@ -65,7 +65,10 @@ describe.each([
   ['shovel_status', '/api/shovels'],
   ['federation_status', '/api/federation-links'],
 ])('%s with --vhost', (command, path) => {
-  const refusal = {exitCode: 77, stderr: "Error: user 'guest' has no access to virtual host 'orders'.\n"}
+  const refusal = {
+    exitCode: 77,
+    stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice('an administrator can run')}`,
+  }
 
   it.each([
     ['refuses a forbidden virtual host', 401, [{name: 'orders'}], refusal],

@@ -94,7 +94,7 @@ describe('the help of a command', () => {
       stderr: '',
       stdout: `Usage: rmqctl add_vhost <vhost> [--description <description> --tags "<tag1>,<tag2>,<...>" --default-queue-type <quorum|classic|stream>]
 
-Create a virtual host. An existing one is left unchanged. As with rabbitmqctl, no user has permissions in it, unless RMQCTL_KEEP_CREATOR_PERMISSIONS is set.
+Create a virtual host. An existing one is left unchanged. Your user gets all permissions in a new one, except in compatibility mode or with RMQCTL_KEEP_CREATOR_PERMISSIONS=false.
 
 Arguments
   <vhost>  Name of the virtual host

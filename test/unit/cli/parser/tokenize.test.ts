@@ -4,7 +4,7 @@ import {parse} from '@oclif/core/parser'
 import {describe, expect, it} from 'vitest'
 import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
 import {toParserInput, withAbsentBooleans} from '../../../../src/cli/parser/values.js'
-import {interceptGrantRemoval, management, mockVhostCreationChecks, notFound} from '../../../helpers/management.js'
+import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
@@ -195,12 +195,10 @@ describe('a command line', () => {
   ]) {
     it(`creates the vhost v with the description text, written as ${typed.join(' ')}`, async () => {
       management().get('/api/vhosts/v').query({disable_stats: 'true'}).reply(404, notFound)
-      mockVhostCreationChecks()
       management()
         .post('/api/definitions', /"name":"v","description":"text"/)
         .reply(204)
       management().get('/api/vhosts/v').query({disable_stats: 'true'}).reply(200, {name: 'v'})
-      interceptGrantRemoval('v').reply(204)
       expect(await run(...typed)).toEqual({exitCode: 0, stdout: 'Adding vhost "v" ...\n', stderr: ''})
     })
   }

@@ -277,9 +277,9 @@ describe("the permissions of a virtual host's creator", () => {
     expect(broker.writes).toHaveLength(1)
   })
 
-  it('are kept with keep_creator_permissions', async () => {
+  it('are kept under the name rmqctl', async () => {
     broker.on(/^POST/, () => void broker.addVhost('new'))
-    await runAs('rmqctl', {RMQCTL_KEEP_CREATOR_PERMISSIONS: '1'}, 'add_vhost', 'new')
+    await runAs('rmqctl', {}, 'add_vhost', 'new')
     expect(broker.writes).toEqual(['POST /definitions'])
   })
 
