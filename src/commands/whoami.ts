@@ -1,12 +1,9 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {findPermittedVhosts} from '../client/api/session/access.js'
 import * as session from '../client/api/session/index.js'
 import * as vhosts from '../client/api/vhosts/index.js'
 import {readExpiry} from '../client/http/auth.js'
 import {compareBytes} from '../lib/byte_order.js'
-import {ignoreError, ToolError} from '../lib/errors.js'
 import {formatApproximateDuration, formatDateTime} from '../lib/numbers.js'
-import {formatList} from '../lib/text.js'
 import {fromJson} from '../output/columns.js'
 
 /** The maximum number of virtual hosts that the text output names. JSON has all of them. */
@@ -55,40 +52,7 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
       object: fromJson(result),
       rows: [Object.entries(result).map(([key, value]) => [key, [value].flat().join(', ')])],
     })
-    const limitation = await this.#findLimitation(names)
-    if (limitation) this.io.warn(`Note: user '${user.name}' can see all virtual hosts, but ${limitation}.`)
   }
-
-  /**
-   * Returns a clause such as `has no permissions in 'b'` about the user's access to the virtual hosts in `names`.
-   * Returns `undefined` if the user is known to have permissions in all of them.
-   */
-  async #findLimitation(names: string[]): Promise<string | undefined> {
-    const permitted = await findPermittedVhosts(this.client, names).catch(ignoreError(ToolError))
-    if (!permitted) return 'its permissions in them are unknown'
-    if (names.every((name) => permitted.has(name))) return undefined
-    // A virtual host that has been deleted meanwhile has no permissions either.
-    const remaining = new Set((await vhosts.listNames(this.client).catch(ignoreError(ToolError))) ?? names)
-    return describeLimitedAccess(
-      names.filter((name) => remaining.has(name)),
-      permitted,
-    )
-  }
-}
-
-/**
- * Returns a clause such as `has permissions only in 'a'` or `has no permissions in 'b'`, whichever names fewer virtual
- * hosts. Returns `undefined` if the user has permissions in all of `names`.
- */
-function describeLimitedAccess(names: string[], permitted: Set<string>): string | undefined {
-  const quote = (name: string) => `'${name}'`
-  const granted = names.filter((name) => permitted.has(name)).map(quote)
-  const denied = names.filter((name) => !permitted.has(name)).map(quote)
-  if (denied.length === 0) return undefined
-  if (granted.length === 0) return 'has no permissions in any of them'
-  return granted.length < denied.length
-    ? `has permissions only in ${formatList(granted, maxShownVhosts)}`
-    : `has no permissions in ${formatList(denied, maxShownVhosts)}`
 }
 
 const describeExpiry = (expiry: number) =>

@@ -9,7 +9,7 @@ export const field = (...labelAndValue: Field): Line => [labelAndValue]
 
 export const isUnknown = ([, value]: Field): boolean => (value ?? '') === ''
 
-export const formatLine = (line: Line): string =>
+const formatLine = (line: Line): string =>
   typeof line === 'string'
     ? line
     : line.map(([label, value]) => `${label}: ${isUnknown([label, value]) ? 'unknown' : value}`).join(', ')

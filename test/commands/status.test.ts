@@ -201,15 +201,13 @@ describe('status', () => {
     })
   }
 
-  it('omits lines without a value on a terminal, and names them in one line', async () => {
+  it('omits lines without a value on a terminal, without a note', async () => {
     mockOverview('3.10.8')
     arrange(supported())
     const {stdout, stderr} = await withStreams({stdout: {isTTY: true}}).run('status')
     expect(stdout).not.toMatch(/: $|: ,/m)
     expect(stdout).toContain('\nTotal: unknown, limit: 19903\n')
-    expect(stderr).toBe(
-      '\nNot reported by the management API: OS, Crypto library, Enabled plugin file, Raft data directory. Use --via to query the node directly.\n',
-    )
+    expect(stderr).toBe('')
   })
 
   it('prints the JSON keys of 3.10.8', async () => {

@@ -5,22 +5,11 @@ import {management, origin} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 import {createToken} from '../helpers/tokens.js'
 
-function mockUser(vhosts: string[], tags: string[] | string = ['management', 'policymaker'], fields = {}) {
-  management()
-    .get('/api/whoami')
-    .reply(200, {name: 'alice', tags, ...fields})
+function mockUser(vhosts: string[], tags: string[] | string = ['management', 'policymaker']) {
+  management().get('/api/whoami').reply(200, {name: 'alice', tags})
   const list = vhosts.map((name) => ({name}))
   management().get('/api/vhosts').query(true).reply(200, list)
 }
-
-const grantsPath = '/api/users/alice/permissions'
-
-function mockPermitted(path: string, vhosts: string[]) {
-  const items = vhosts.map((vhost) => ({vhost, user: 'alice', configure: '', write: '', read: '.*'}))
-  management().get(path).query(true).reply(200, items)
-}
-
-const toNote = (clause: string) => `Note: user 'alice' can see all virtual hosts, but ${clause}.\n`
 
 const refuse = (reason: string, path = '/api/whoami') =>
   management().get(path).query(true).reply(401, {error: 'not_authorised', reason})
@@ -52,14 +41,6 @@ Credentials:   RMQCTL_PASSWORD
     mockUser(names)
     expect((await run('whoami')).stdout).toContain('v28, v29 and 5 more\n')
     mockUser(names, 'administrator')
-    mockPermitted(grantsPath, ['v10'])
-    management()
-      .get('/api/vhosts')
-      .query(true)
-      .reply(
-        200,
-        names.map((name) => ({name})),
-      )
     expect(JSON.parse((await run('whoami', '--formatter', 'json')).stdout)).toEqual({
       url: origin,
       tunnel: '',
@@ -70,48 +51,6 @@ Credentials:   RMQCTL_PASSWORD
       credentials: 'built in',
       token_expiry: '',
     })
-  })
-
-  describe.each([
-    ['administrator', grantsPath],
-    ['monitoring', '/api/exchanges'],
-  ])('with the %s tag', (tag, path) => {
-    it.each([
-      [['a', 'b', 'c'], ''],
-      [['a', 'b'], toNote("has no permissions in 'c'")],
-      [['a'], toNote("has permissions only in 'a'")],
-      [[], toNote('has no permissions in any of them')],
-    ])('tells permissions in %j from visibility', async (permitted, stderr) => {
-      mockUser(['a', 'b', 'c'], tag)
-      mockPermitted(path, permitted)
-      if (stderr)
-        management()
-          .get('/api/vhosts')
-          .query(true)
-          .reply(200, [{name: 'a'}, {name: 'b'}, {name: 'c'}])
-      expect(await run('whoami')).toEqual({exitCode: 0, stdout: expect.stringContaining('hosts: a, b, c\n'), stderr})
-    })
-
-    it('does not take a deleted virtual host for one without permissions', async () => {
-      mockUser(['a', 'b'], tag)
-      mockPermitted(path, ['a'])
-      management()
-        .get('/api/vhosts')
-        .query(true)
-        .reply(200, [{name: 'a'}])
-      expect(await run('whoami')).toMatchObject({exitCode: 0, stderr: ''})
-    })
-
-    it('reports permissions that cannot be read as unknown', async () => {
-      mockUser(['a'], tag)
-      management().get(path).query(true).reply(403, 'Forbidden')
-      expect(await run('whoami')).toMatchObject({exitCode: 0, stderr: toNote('its permissions in them are unknown')})
-    })
-  })
-
-  it('reports the permissions of an administrator from another backend as unknown', async () => {
-    mockUser(['a'], 'administrator', {is_internal_user: false})
-    expect((await run('whoami')).stderr).toBe(toNote('its permissions in them are unknown'))
   })
 
   it('escapes a name that would forge a line', async () => {

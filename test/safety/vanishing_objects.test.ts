@@ -188,8 +188,6 @@ it('each read command ends as usual while queues, connections and virtual hosts 
       const outcome = await runRmqctl(broker, argv, asRmqctl)
       // The health checks of the broker fail for a quorum queue or a virtual host that is starting or stopping.
       if (/ check_| await_/.test(argv.join(' ')) && outcome.stderr.includes('churn') && !isFailure(outcome)) continue
-      // The broker lists a virtual host without permissions while it creates or deletes it.
-      if (argv[0] === 'whoami' && /^Note: .* no permissions in 'churn\d+'\.\n$/.test(outcome.stderr)) continue
       if (!isAmong(outcome, expected))
         failures.push(`${argv.join(' ')}: ${outcome.exitCode} ${outcome.stderr}${outcome.stdout}`)
     }

@@ -26,7 +26,7 @@ export const exceptions: readonly Exception[] = [
   {
     commands: ['whoami'],
     growth: 'cluster',
-    reason: 'it lists the names of the virtual hosts that the user can see, and its permissions in them',
+    reason: 'it lists the names of the virtual hosts that the user can see',
   },
   {
     commands: ['list_consumers'],

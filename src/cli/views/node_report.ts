@@ -1,7 +1,7 @@
 import type {Term} from '../../lib/erlang/term.js'
 import {bold, type Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
-import {formatLine, formatSections, isUnknown, type Line, type Section} from '../../output/sections.js'
+import {formatSections, isUnknown, type Line, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
 
 /** The status of a node or a cluster, in its three output forms. */
@@ -27,12 +27,11 @@ export const describeUnreported = ({unreported}: Pick<NodeReport, 'unreported'>)
 export async function printReport({io, printer}: {io: Io; printer: Printer}, report: NodeReport): Promise<void> {
   const format = printer.formatterName
   const isText = format === 'string' || format === 'table'
-  if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
   const unreported = io.options.isCompatibilityMode ? report.unreported : (report.unreportedHealth ?? report.unreported)
   if (unreported.length > 0) io.warn(`Warning: the management API ${describeUnreported({unreported})}.`)
   if (printer.isObjectFormat) await printer.printValue(report.object)
   else if (format === 'erlang') await printer.printValue(report.term)
-  else if (isText) printSections(io, report.sections)
+  else if (isText) printSections(io, io.stdout.isInteractive ? report.sections.map(omitUnknown) : report.sections)
   else await printer.printValue(formatSections(report.sections))
 }
 
@@ -41,25 +40,10 @@ function printSections(io: Io, sections: readonly Section[]): void {
   io.print(`${formatSections(sections, bold(io.stdout), line)}\n`)
 }
 
-/** Prints a report on a terminal. Lines without a value, such as `OS: unknown`, are omitted and named in one note. */
-function printInteractive(io: Io, sections: readonly Section[]): void {
-  const omitEmpty = (lines: readonly Line[]) => lines.filter((line) => findMissingLabel(line) === undefined)
-  const missing = sections.flatMap(({lines}) => lines).flatMap((line) => findMissingLabel(line) ?? [])
-  printSections(
-    io,
-    sections.map(({heading, lines}) => ({heading, lines: omitEmpty(lines)})),
-  )
-  if (missing.length > 0)
-    io.warn('', `Not reported by the management API: ${missing.join(', ')}. Use --via to query the node directly.`)
-}
+/** Omits the lines without a value, such as `OS: unknown`. */
+const omitUnknown = ({heading, lines}: Section): Section => ({heading, lines: lines.filter(hasValue)})
 
-/**
- * Returns the label of a status line whose last value is unknown, such as `OS` for `OS: unknown`; `undefined` for other
- * lines.
- */
-function findMissingLabel(line: Line): string | undefined {
-  if (typeof line === 'string') return undefined
-  const last = line.at(-1)
-  if (!last || !isUnknown(last)) return undefined
-  return line.length > 1 ? `${formatLine(line.slice(0, -1))}, ${last[0]}` : last[0]
+function hasValue(line: Line): boolean {
+  const last = typeof line === 'string' ? undefined : line.at(-1)
+  return !last || !isUnknown(last)
 }

@@ -100,9 +100,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     const host = node.slice(node.indexOf('@') + 1)
     const hasTunnel = this.connection.settings.targets.some(({tunnel}) => tunnel)
     if (hasTunnel || (await checkDns(host)).addresses.length > 0 || !(await this.#isSingleNode())) return host
-    const urlHost = getHost(new URL(this.client.url))
-    if (!this.printer.isNagios) this.io.warn(`Note: ${host} does not resolve, so the host of the URL is used.`)
-    return urlHost
+    return getHost(new URL(this.client.url))
   }
 
   async #isSingleNode(): Promise<boolean> {
