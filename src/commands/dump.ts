@@ -10,13 +10,17 @@ import {ToolError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {dump} from '../operations/definitions/export/dump.js'
 import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
-import {describeItem} from '../operations/definitions/load/naming.js'
+
+const passwordComment = `\
+# Passwords are omitted: existing users keep theirs, and new users get none. To set one:
+#   - {name: billing, password: '\${env:DEFINITIONS_BILLING_PASSWORD}', tags: []}
+`
 
 export default class Dump extends ApiCommand<typeof Dump> {
   static override isExtension = true
   static override summary = 'Export an editable definitions file for apply'
   static override description =
-    "Export the broker's definitions as an editable file for apply, without built-in objects or default values, and with variable references instead of passwords. For a backup, use export_definitions"
+    'Export the definitions as an editable file for apply. It has no passwords, default values, or built-in or temporary objects. For a backup, use export_definitions'
   static override usage = 'dump [<file>] [--vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> definitions.yaml',
@@ -55,25 +59,17 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {file = '-'} = this.args
     const vhostName = this.explicitVhost
     const isJson = this.printer.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, omitted, unreadable, variables, hasUserPasswords} = await dump(this.client, vhostName)
+    const {definitions, unreadable, variables} = await dump(this.client, vhostName)
     warnOfUnwritable(this.client, definitions)
-    const text = await serializeDefinitions(definitions, isJson)
+    const comment = isJson || !definitions.users ? '' : passwordComment
+    const text = comment + (await serializeDefinitions(definitions, isJson))
     if (file === '-') this.io.print(text)
     else await writeDefinitionsText(this.context, file, text)
-    const names = omitted.slice(0, 5).map(describeItem)
-    const more = omitted.length > names.length ? [`${omitted.length - names.length} more`] : []
-    if (names.length > 0)
-      this.io.warn(
-        `Note: temporary objects and their bindings were omitted, because they delete themselves: ${[...names, ...more].join(', ')}.`,
-      )
     if (unreadable.length > 0)
       this.io.warn(
-        `Note: ${formatList(unreadable.map(({plural}) => plural))} were omitted, because reading them needs the administrator tag. The file has no lists for them, so apply --prune keeps them.`,
+        `Note: ${formatList(unreadable.map(({plural}) => plural))} were omitted, because reading them needs the administrator tag.`,
       )
-    const advice = " To keep the current password of a user, remove that user's password field instead."
     if (variables.length > 0)
-      this.io.warn(
-        `Note: passwords were replaced with environment variables. Set them before you apply the file: ${variables.join(', ')}.${hasUserPasswords ? advice : ''}`,
-      )
+      this.io.warn(`Note: parameters contain secrets. Before diff or apply, set them in ${variables.join(', ')}.`)
   }
 }

@@ -134,6 +134,18 @@ To apply this, add --replace --allow-data-loss.
     })
   }
 
+  it.each([
+    [{}, true],
+    [{password_hash: ''}, true],
+    [{password: 's3cret'}, false],
+    [{password_hash: 'A'.repeat(48)}, false],
+  ])('says whether a new user with %j has no password', async (fields, isSaid) => {
+    new FakeBroker().on(/^GET \/users\/app$/, () => [404, notFound])
+    const {stdout} = await run('diff', writeDefinitionsFile(JSON.stringify({users: [{name: 'app', ...fields}]})))
+    expect(stdout).toMatch(/\+ user +app/)
+    expect(stdout.includes('no password')).toBe(isSaid)
+  })
+
   it('reads only the objects of a small file, and does not count the others', async () => {
     const broker = new FakeBroker()
     for (const name of ['a', 'other']) broker.addQueue(name)

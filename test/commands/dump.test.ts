@@ -6,6 +6,8 @@ import {FakeDirectory} from '../helpers/fake_directory.js'
 import {toFile} from '../helpers/plans.js'
 import {run, runAs} from '../helpers/run.js'
 
+const app = {name: 'app', password_hash: 'A'.repeat(48), hashing_algorithm: 'rabbit_password_hashing_sha256', tags: []}
+
 let broker: FakeBroker
 beforeEach(() => {
   broker = new FakeBroker()
@@ -39,30 +41,36 @@ describe('dump', () => {
   })
 
   it.each(['src-delete-after', 'delete-after', 'src-delete-after-duration'])(
-    'reports and omits a shovel with %s',
+    'omits a shovel with %s, without a note',
     async (key) => {
       broker.shovels.set('once', {[key]: 60})
       expect(await run('dump')).toMatchObject({
         stdout: expect.not.stringContaining('once'),
-        stderr: expect.stringContaining('shovel once'),
+        stderr: '',
       })
     },
   )
 
-  it.each([
-    [['-p', '/'], false],
-    [[], true],
-  ])('with %j advises removing a password only for users', async (args, hasUsers) => {
+  it('names the variables that stand for the secrets of parameters', async () => {
     broker.shovels.set('relay', {'src-uri': 'amqp://app:s3cret@old', 'src-queue': 'a', 'dest-uri': 'amqp://'})
-    broker.on(/^GET \/users$/, () => [
-      200,
-      [{name: 'app', password_hash: 'A'.repeat(48), hashing_algorithm: 'rabbit_password_hashing_sha256', tags: []}],
-    ])
-    const {stderr} = await run('dump', ...args)
-    expect(stderr).toContain('DEFINITIONS_RELAY_SRC_URI_PASSWORD')
-    expect(stderr.match(/To keep.*/)?.[0]).toBe(
-      hasUsers ? "To keep the current password of a user, remove that user's password field instead." : undefined,
-    )
+    const {stdout, stderr} = await run('dump')
+    const [variable] = stdout.match(/DEFINITIONS_RELAY_SRC_URI_PASSWORD_\w+/) ?? []
+    expect(stderr).toBe(`Note: parameters contain secrets. Before diff or apply, set them in ${variable}.\n`)
+  })
+
+  it.each(['yaml', 'json'])('omits passwords, so that diff finds no change in its %s', async (extension) => {
+    broker.on(/^GET \/users$/, () => [200, [app]])
+    broker.on(/^GET \/users\/app$/, () => [200, app])
+    const file = `${toFile({})}.${extension}`
+    expect(await run('dump', file)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(parse(readFileSync(file, 'utf8')).users).toEqual([{name: 'app', tags: [], limits: {}}])
+    expect(await run('diff', '--prune', '--exit-code', file)).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it('shows in a YAML comment how to add a password, if it dumps users', async () => {
+    const [, example = ''] = /^# (.*password: .*)$/m.exec((await run('dump')).stdout) ?? []
+    expect(parse(example)).toMatchObject([{password: '${env:DEFINITIONS_BILLING_PASSWORD}'}])
+    expect((await run('dump', '-p', '/')).stdout).not.toContain('#')
   })
 
   it('does not cover a virtual host that is created while it runs', async () => {

@@ -11,11 +11,7 @@ const send = (method: string, path: string, body?: unknown) => sendRequest(broke
 const addPolicy = (vhost: string) =>
   send('PUT', `/policies/${vhost}/limit`, {pattern: 'a', definition: {'max-length': 1}})
 
-/** Returns the path of a dump without passwords. */
-async function dump(...args: string[]): Promise<string> {
-  const definitions = JSON.parse((await rmqctl('dump', '--formatter', 'json', ...args)).stdout)
-  return writeDefinitionsFile(JSON.stringify(definitions, (key, value) => (key === 'password' ? undefined : value)))
-}
+const dump = async (...args: string[]) => writeDefinitionsFile((await rmqctl('dump', ...args)).stdout)
 
 const listChanges = async (...args: string[]) =>
   JSON.parse((await rmqctl('diff', '--prune', '--formatter', 'json', ...args)).stdout).changes
@@ -64,6 +60,17 @@ describe('diff --prune of a dump', () => {
       await channel.bindQueue((await channel.assertQueue(name, options)).queue, 'events', '')
     expect(await listChanges(await dump('-p', 'dumped'))).toEqual([])
   })
+})
+
+it('applying a dump keeps the password of a user whose tags differ', async () => {
+  const runAsUser = await addUser('management')
+  const file = await dump()
+  await send('PUT', '/users/dumper', {password: 's3cret', tags: ''})
+  expect(await rmqctl('apply', '--prune', file)).toMatchObject({
+    stdout: expect.stringContaining('1 changed'),
+    stderr: '',
+  })
+  expect(await runAsUser('list_vhosts')).toMatchObject({exitCode: 0})
 })
 
 it.each(['management', 'policymaker', 'monitoring', 'monitoring,policymaker', 'administrator'])(

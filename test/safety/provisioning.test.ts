@@ -425,7 +425,7 @@ queues: [{name: plain, type: classic, arguments: {x-max-length: '\${env:TEST_MAX
 })
 
 describe('dump', () => {
-  it('sorts by virtual host and name, keeps the type of classic queues, and reports what it omits', async () => {
+  it('sorts by virtual host and name, keeps the type of classic queues, and omits temporary objects', async () => {
     await send('PUT', `/vhosts/${v}`, {})
     for (const name of ['z', 'a', 'm'])
       await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {'x-queue-type': 'classic'}})
@@ -435,8 +435,8 @@ describe('dump', () => {
     expect(stdout).toContain(
       ['a', 'm', 'z'].map((name) => `  - {name: ${name}, arguments: {x-queue-type: classic}}\n`).join(''),
     )
-    expect(stderr).toContain('temporary objects and their bindings were omitted')
-    expect(stderr).toContain('exchange "brief"')
+    expect(stdout).not.toContain('brief')
+    expect(stderr).toBe('')
   })
 
   it('omits the bindings of server-named queues', async () => {
@@ -459,12 +459,7 @@ describe('dump', () => {
     expect((await rmqctl('dump', file)).exitCode).toBe(0)
     const text = readFileSync(file, 'utf8')
     expect(text).not.toMatch(/pw-of-upstream|s3cret|amq\.direct|auto_delete/)
-    const variable = (name: string) => String(text.match(`DEFINITIONS_${name}\\w*`))
-    const env = {
-      [variable('CLERK_PASSWORD')]: 's3cret',
-      DEFINITIONS_GUEST_PASSWORD: broker.password,
-      [variable('UP_URI_PASSWORD')]: 'pw-of-upstream',
-    }
+    const env = {[String(text.match(/DEFINITIONS_UP_URI_PASSWORD\w*/))]: 'pw-of-upstream'}
     const same = await runRmqctl(broker, ['diff', '--exit-code', '--prune', file], {...asRmqctl, env})
     expect(same).toMatchObject({stdout: expect.stringMatching(/^There is nothing to change/), exitCode: 0})
     const dumpFile = join(directory, 'own.yaml')

@@ -102,7 +102,7 @@ describe('if the API does not list password hashes', () => {
     )
   })
 
-  it('dump detects which users have a password', async () => {
+  it('dump writes the same file', async () => {
     expect(await runRmqctl(await redacting(omitHash), ['dump'], asRmqctl)).toEqual(
       await runRmqctl(broker, ['dump'], asRmqctl),
     )

@@ -351,7 +351,8 @@ describe('the output', () => {
 
 describe('dump', () => {
   const setParameter = (name: string, value: Json) => run('set_global_parameter', '-q', name, JSON.stringify(value))
-  const listVariables = async () => (await run('dump')).stdout.match(/(?<=[^$]\$\{env:)\w+/g) ?? []
+  const listVariables = async () =>
+    (await run('dump')).stdout.replace(/^#.*/gm, '').match(/(?<=[^$]\$\{env:)\w+/g) ?? []
 
   it('generates variables with a fixed prefix', async () => {
     await setParameter('rmqctl_password', 'bunny')

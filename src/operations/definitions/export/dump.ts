@@ -3,11 +3,11 @@ import {assertAllBindingsListed} from '../../../client/api/queues/unavailable.js
 import {nodeSupports} from '../../../client/api/versions.js'
 import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, sortByKindAndName, topicPermission, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
+import {isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
 import {mapScalars} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
 import {fetchLiveState, type LiveState} from '../plan/live_state.js'
@@ -17,28 +17,18 @@ import {escapeReferences, InterpolatedString, type Template} from './serialize.j
 export interface DumpResult {
   definitions: Template
   /**
-   * The objects that the dump omits because they are temporary: auto-delete or expiring queues and exchanges, and shovels
-   * that delete themselves when they finish.
-   */
-  omitted: DefinitionItem[]
-  /**
    * The object types, such as users, that the current user cannot read. The dump has no list for them, so `--prune` skips
    * them.
    */
   unreadable: Kind[]
-  /** The names of the environment variables that the dump refers to in place of secrets. */
+  /** The names of the environment variables that the dump refers to in place of secrets in parameters. */
   variables: string[]
-  /**
-   * Whether some of the `variables` stand for passwords of users. Unlike other secrets, these can be deleted from the dump,
-   * because `apply` leaves an omitted password unchanged.
-   */
-  hasUserPasswords: boolean
 }
 
 /**
- * Reads the broker's definitions as a starting point for a definitions file: without built-in objects and default
- * values, and with `${env:NAME}` references in place of secrets. The top-level list of a dumped object type, such as
- * `queues`, is present even if it is empty.
+ * Reads the broker's definitions as a starting point for a definitions file: without built-in and temporary objects,
+ * default values and the passwords of users, and with `${env:NAME}` references in place of other secrets. The top-level
+ * list of a dumped object type, such as `queues`, is present even if it is empty.
  *
  * @param onlyVhost the only virtual host to dump. The dump then has no cluster-wide objects, such as users, and its
  *   objects have no `vhost` field.
@@ -58,8 +48,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
   await assertAllBindingsListed(client, vhosts)
   const dumpedKinds = selectedKinds.filter((kind) => kind !== topicPermission || hasTopicPermissions)
   const references = new ReferenceFactory()
-  const liveItems = sortByKindAndName(allItems.filter(({kind}) => dumpedKinds.includes(kind)))
-  const items = liveItems
+  const items = sortByKindAndName(allItems.filter(({kind}) => dumpedKinds.includes(kind)))
     .filter(({kind, item}) => isUserDefined(kind, item, live))
     .map(({kind, item}) => {
       const liveVhost = onlyVhost === undefined ? live.find(vhost, {name: item.vhost as Json}) : undefined
@@ -74,19 +63,8 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
     },
     unreadable: scopeKinds.filter((kind) => !readableKinds.includes(kind)),
     variables: references.variables,
-    hasUserPasswords: items.some(([category, fields]) => category === user.category && 'password' in fields),
-    omitted: liveItems.filter(({kind, item}) =>
-      kind.isBuiltIn?.(item) ? item.component === 'shovel' : isSelfDeleting(item),
-    ),
   }
 }
-
-/**
- * Whether a queue or an exchange is auto-delete or has `x-expires`, so that `dump` reports it as omitted. Exclusive queues
- * are omitted without a report, because they belong to one connection.
- */
-const isSelfDeleting = ({auto_delete, exclusive, arguments: args}: JsonObject) =>
-  exclusive !== true && (auto_delete === true || (isObject(args) && 'x-expires' in args))
 
 /**
  * Whether an object belongs in a dump. Objects that RabbitMQ or a plugin creates do not, nor do temporary ones such as
@@ -114,10 +92,8 @@ function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
  * @param liveVhost the definition of the object's virtual host, if it is part of the dump
  */
 function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFactory, liveVhost?: JsonObject) {
-  if (kind === user) {
-    const {password_hash: hash, hashing_algorithm: _, ...fields} = item
-    return hash === '' ? fields : {...fields, password: references.createPassword(String(item.name))}
-  }
+  // `apply` leaves an omitted password unchanged. A parameter, however, can only be written as a whole.
+  if (kind === user) return omitFields(item, ['password_hash', 'hashing_algorithm'])
   if (kind === queue) {
     // RabbitMQ's import reads the type only from the arguments.
     const {type, ...fields} = toDefinition(kind, item)
@@ -151,11 +127,6 @@ function withoutDefaults(kind: Kind, item: Template): Template {
  */
 class ReferenceFactory {
   readonly variables: string[] = []
-
-  createPassword(username: string): InterpolatedString {
-    const isUnambiguous = /^[a-z\d]+(?:_[a-z\d]+)*$/.test(username)
-    return new InterpolatedString(this.#create(`${username}_password`, isUnambiguous ? undefined : username))
-  }
 
   /**
    * Replaces the secrets in a definition, such as passwords in URIs, with `${env:NAME}` references.
@@ -193,13 +164,12 @@ class ReferenceFactory {
   /**
    * Names an environment variable for a secret, adds it to `variables`, and returns its `${env:NAME}` reference.
    *
-   * @param purpose the readable part of the name: `billing_password` gives `DEFINITIONS_BILLING_PASSWORD`
-   * @param position identifies the object and field of the secret. If given, its 64-bit hash is appended to make the name
-   *   unique.
+   * @param purpose the readable part of the name: `east_uri_password` gives `DEFINITIONS_EAST_URI_PASSWORD_…`
+   * @param position identifies the object and field of the secret. Its 64-bit hash is appended to make the name unique.
    */
-  #create(purpose: string, position: string | undefined): string {
-    const suffix = position === undefined ? '' : `_${createHash('sha256').update(position).digest('hex').slice(0, 16)}`
-    const name = `DEFINITIONS_${purpose}${suffix}`.toUpperCase().replace(/[^A-Z0-9]+/g, '_')
+  #create(purpose: string, position: string): string {
+    const hash = createHash('sha256').update(position).digest('hex').slice(0, 16)
+    const name = `DEFINITIONS_${purpose}_${hash}`.toUpperCase().replace(/[^A-Z0-9]+/g, '_')
     this.variables.push(name)
     return `\${env:${name}}`
   }

@@ -21,6 +21,7 @@ export const user: Kind = {
   category: 'users',
   identity: ['name'],
   access: 'administrator',
+  detail: ({password, password_hash: hash}) => (password || hash ? '' : 'no password'),
   schema: itemSchema(['name'], {
     name: {type: 'string', minLength: 1},
     password: {
