@@ -13,17 +13,19 @@ import * as definitions from '../client/api/definitions/import.js'
 import {selectVhost} from '../client/api/definitions/items.js'
 import {parseTags} from '../client/api/session/index.js'
 import {nodeSupports} from '../client/api/versions.js'
+import * as vhosts from '../client/api/vhosts/index.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
 import {isObject, type JsonObject} from '../lib/json.js'
 import {pluralize} from '../lib/text.js'
 import {describeMistakenTags} from '../model/user_tags.js'
 import {assertNoForeignUri} from '../operations/state/link_uris.js'
+import {renameOnlyVhost} from '../operations/state/vhost_export.js'
 
 export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {
   static override summary = 'Import definitions from a file'
   static override description =
-    'Import definitions from a file. With --vhost, import only those of one virtual host, without users and permissions'
+    'Import definitions from a file. With --vhost, import only those of that virtual host, without users and permissions. A file with a single virtual host goes into that of --vhost'
   static override usage = 'import_definitions <file_path> [--format <json | erlang>] [--skip-if-unchanged]'
   static override examples = ['<%= config.bin %> <%= command.id %> definitions.json']
   static override section = 'Definitions'
@@ -78,12 +80,12 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   protected override async preview() {
     const {file_path: path} = this.args
     if (this.invocation.tool.isCompatibilityMode) return
-    this.#selectDefinitions(await parseDefinitions(await readDefinitionsText(this.io, path)))
+    await this.#selectDefinitions(await parseDefinitions(await readDefinitionsText(this.io, path)))
   }
 
   protected override async work() {
     const text = await readDefinitionsText(this.io, this.args.file_path)
-    const selected = this.#selectDefinitions(await parseDefinitions(text))
+    const selected = await this.#selectDefinitions(await parseDefinitions(text))
     this.#size = Object.values(selected).flat().length
     const isUnchanged =
       this.flags['skip-if-unchanged'] &&
@@ -113,11 +115,14 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     }
   }
 
-  #selectDefinitions(all: JsonObject): JsonObject {
+  async #selectDefinitions(all: JsonObject): Promise<JsonObject> {
     const {explicitVhost: name} = this
     if (name === undefined) return all
-    const inVhost = selectVhost(all, name)
+    const renamed = this.invocation.tool.isCompatibilityMode ? undefined : renameOnlyVhost(all, name)
+    const inVhost = selectVhost(renamed ?? all, name)
     assertNoForeignUri(inVhost.parameters ?? [], name)
+    // An existing virtual host keeps its own settings, such as its default queue type.
+    if (renamed && (await vhosts.exists(this.client, name))) return {...inVhost, vhosts: []}
     if (Object.values(inVhost).some((items) => items.length > 0)) return inVhost
     throw new ToolError(`The file has no definitions for virtual host '${name}'.`, 'dataError')
   }

@@ -106,9 +106,42 @@ describe('import_definitions', () => {
     )
   })
 
-  it('refuses a file without the virtual host of -p', async () => {
-    const stderr = "Error: The file has no definitions for virtual host 'nope'.\n"
-    expect(await run('import_definitions', '-q', '-p', 'nope', file)).toEqual({exitCode: 65, stdout: '', stderr})
+  describe('with -p of another virtual host than that of the file', () => {
+    const metadata = {default_queue_type: 'quorum'}
+    const exported = {vhosts: [{name: 'a', metadata}], queues: [{name: 'q', vhost: 'a'}]}
+    const argv = (definitions: object) => ['import_definitions', '-q', '-p', 'b', holding(JSON.stringify(definitions))]
+    const copy = {vhosts: [], ...none, queues: [{name: 'q', vhost: 'b'}]}
+    const stderr = "Error: The file has no definitions for virtual host 'b'.\n"
+
+    it('imports into it, and keeps its settings', async () => {
+      vhosts('a', 'b')
+      post(copy).reply(204)
+      expect(await run(...argv({...exported, users: [{name: 'u'}]}))).toEqual(silent)
+    })
+
+    it('creates it with the settings of the file', async () => {
+      const broker = new FakeDirectory()
+      broker.responses.set('/vhosts/b', undefined)
+      const bodies: unknown[] = []
+      broker.accept(/^DELETE \/permissions\/b/)
+      broker.on(/^POST \/definitions/, (body) => {
+        bodies.push(body)
+        return [204]
+      })
+      expect(await run(...argv(exported))).toMatchObject({exitCode: 0})
+      expect(bodies).toEqual([{vhosts: [{name: 'b', metadata}]}, copy])
+    })
+
+    it.each([{vhosts: [{name: 'a'}, {name: 'c'}]}, {policies: [{name: 'p', vhost: 'c'}]}])(
+      'refuses a file with several virtual hosts: %j',
+      async (fields) => {
+        expect(await run(...argv({...exported, ...fields}))).toEqual({exitCode: 65, stdout: '', stderr})
+      },
+    )
+
+    it('refuses it as rabbitmqctl', async () => {
+      expect(await runAs('rabbitmqctl', {}, ...argv(exported))).toMatchObject({exitCode: 65})
+    })
   })
 
   for (const [options, stdout] of Object.entries({'-q': '', '-s': ''})) {

@@ -73,6 +73,16 @@ it('applying a dump keeps the password of a user whose tags differ', async () =>
   expect(await runAsUser('list_vhosts')).toMatchObject({exitCode: 0})
 })
 
+it('an export of one virtual host is imported into a new one, where diff finds no change', async () => {
+  await addPolicy('dumped')
+  await send('PUT', '/queues/dumped/jobs', {durable: true})
+  const file = writeDefinitionsFile((await rmqctl('export_definitions', '-p', 'dumped', '-')).stdout)
+  onTestFinished(() => send('DELETE', '/vhosts/copied'))
+  expect(await rmqctl('import_definitions', '-p', 'copied', file)).toMatchObject({exitCode: 0})
+  for (const vhost of ['copied', 'dumped']) expect(await listChanges('-p', vhost, file)).toEqual([])
+  expect(await send('GET', '/policies/copied')).toMatchObject([{name: 'limit'}])
+})
+
 it.each(['management', 'policymaker', 'monitoring', 'monitoring,policymaker', 'administrator'])(
   'a dump with the %s tag is complete, lacks only the permissions, or is refused',
   async (tag) => {

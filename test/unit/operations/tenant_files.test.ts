@@ -41,6 +41,48 @@ describe.each(['validate', 'diff', 'apply', 'import_definitions'])('%s --vhost',
   })
 })
 
+describe('an export of another virtual host', () => {
+  const exported = {
+    rabbit_version: '4.2.5',
+    vhosts: [{name: 'old', description: 'x'}],
+    queues: [{name: 'q', vhost: 'old'}],
+  }
+  const withLink = (component: string, value: object) =>
+    write({...exported, parameters: [{vhost: 'old', component, name: 'link', value}]})
+
+  it('is compared with, and prunes, only the virtual host of --vhost', async () => {
+    new FakeBroker().addQueue('other')
+    const {stdout} = await run('diff', '--prune', '--prune-vhosts', '--formatter', 'json', '-p', '/', write(exported))
+    expect(JSON.parse(stdout).changes).toMatchObject([
+      {action: 'delete', vhost: '/', name: 'other'},
+      {action: 'create', vhost: '/', name: 'q'},
+    ])
+  })
+
+  it.each([
+    ['with users', [{...exported, users: [{name: 'u', tags: []}]}]],
+    ['with a second virtual host', [{...exported, vhosts: [{name: 'old'}, {name: 'c'}]}]],
+    ['next to another file', [exported, {queues: [{name: 'r'}]}]],
+    ['without a version', [{...exported, rabbit_version: undefined}]],
+  ])('is refused %s', async (_, files) => {
+    expect(await run('validate', '-p', '/', ...files.map(write))).toMatchObject(refusal('does not belong to vhost "/"'))
+  })
+
+  it.each(['apply', 'import_definitions'])('is refused by %s if a link may use the old one', async (command) => {
+    const runWith = (component: string, value: object) => run(command, '-p', '/', withLink(component, value))
+    for (const uri of ['amqp:///old', 'amqp://a:s3cret@localhost/old'])
+      expect(await runWith('shovel', {'src-uri': uri})).toMatchObject(refusal('would still use vhost "old"'))
+    expect(await runWith('federation-upstream', {uri: 'amqp:///old'})).toMatchObject(refusal('leads to another'))
+  })
+
+  it.each([
+    ['shovel', {'src-uri': 'amqp://east/a', 'dest-uri': 'amqp:///new'}],
+    ['federation-upstream', {uri: 'amqp://east/old'}],
+  ])('may have the %s %j', async (component, value) => {
+    expect(await run('validate', '-p', 'new', withLink(component, value))).toMatchObject({exitCode: 0})
+  })
+})
+
 it('takes a shovel URI without a path for the default virtual host', async () => {
   expect(await run('validate', '-p', 'mine', write(shovel({})))).toMatchObject(refusal('leads to another virtual host'))
 })

@@ -1,4 +1,5 @@
 import type {JsonObject} from '../../../lib/json.js'
+import {renameOnlyVhost} from '../../state/vhost_export.js'
 import {Access, type AccessOptions} from './access.js'
 import {DesiredStateBuilder} from './builder.js'
 import type {DesiredState} from './desired_state.js'
@@ -8,13 +9,17 @@ import type {LoadOptions} from './options.js'
 import {DocumentResolver} from './resolver.js'
 
 /**
- * Loads definitions files and merges them into one desired state.
+ * Loads definitions files and merges them into one desired state. If the only file is an export of one virtual host, its
+ * objects go into `options.vhost`, without the settings of that virtual host.
  *
  * @throws ToolError (65) that lists the problems in the files, each with its location
  */
 export async function loadDesiredState(paths: readonly string[], options: LoadOptions): Promise<DesiredState> {
   const access = new Access([...paths, ...(options.overrides ?? [])], options.access)
   const documents = await readDocuments(options.context.io, paths, access)
+  const [only] = documents.length === 1 ? documents : []
+  const renamed = only?.value.rabbit_version && options.vhost && renameOnlyVhost(only.value, options.vhost)
+  if (renamed) only.value = {...renamed, vhosts: []}
   return buildDesiredState(documents, {...options, onlyVhost: options.vhost}, access)
 }
 

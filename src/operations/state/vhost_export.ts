@@ -1,0 +1,26 @@
+import {getItems, mapItems, vhostCategories} from '../../client/api/definitions/items.js'
+import {parseUri} from '../../client/api/shovels.js'
+import {ToolError} from '../../lib/errors.js'
+import type {JsonObject} from '../../lib/json.js'
+import {listUris} from './link_uris.js'
+
+/**
+ * Renames the only virtual host of an export to `vhost`, under `vhosts` and in the objects of `vhostCategories`.
+ *
+ * @returns `undefined` unless the definitions list exactly one virtual host, other than `vhost`, and have no objects in another
+ * @throws ToolError (65) if the URI of a shovel names the old virtual host. Its host may be this cluster, where the copy
+ *   would move the messages of that virtual host.
+ */
+export function renameOnlyVhost(definitions: JsonObject, vhost: string): JsonObject | undefined {
+  const [old, ...others] = getItems(definitions, 'vhosts')
+  const items = vhostCategories.flatMap((category) => getItems(definitions, category))
+  if (!old || old.name === vhost || others.length > 0 || items.some((item) => item.vhost !== old.name)) return undefined
+  for (const {component, name, value} of items)
+    if (component === 'shovel' && listUris(value).some(({uri}) => parseUri(uri)?.vhost === old.name))
+      throw new ToolError(
+        `the shovel ${JSON.stringify(name)} would still use vhost ${JSON.stringify(old.name)}: change its URIs, or remove it from the file.`,
+        'dataError',
+      )
+  const maps = vhostCategories.map((category) => [category, (item: JsonObject) => ({...item, vhost})])
+  return {...mapItems(definitions, Object.fromEntries(maps)), vhosts: [{...old, name: vhost}]}
+}
