@@ -113,9 +113,8 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const report = {...comparison, missingFlags, failure: failure?.reason}
     await this.printer.printResult(renderPlan(this.io.stdout, report, this.printer.isQuiet))
     // A drift check that passes must say what it has not compared.
-    const isPassingCheck = flags['exit-code'] && !hasWrites(plan)
-    if (plan.isPrunable && (this.io.stdout.isInteractive || isPassingCheck) && !this.printer.isQuiet)
-      this.io.warn('Note: add --prune to show objects that exist only on the broker.')
+    if (flags['exit-code'] && !hasWrites(plan) && plan.isPrunable)
+      this.printer.printNotes(['add --prune to show objects that exist only on the broker'])
     if (failure) throw new ToolError(`apply would fail: ${failure.reason}`, failure.error.exit)
     if (flags['exit-code'] && hasWrites(plan)) throw ToolError.bare('', 'differs')
   }

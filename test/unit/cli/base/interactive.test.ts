@@ -78,15 +78,18 @@ it('suggests a similar virtual host, but not in compatibility mode', async () =>
   expect(await deletedAs('rmqctl')).toBe("Virtual host 'dmeo' does not exist\nDid you mean 'demo'?\n")
 })
 
-it('diff explains how to list unmanaged objects that --prune would delete', async () => {
+it('diff mentions --prune only if a check with --exit-code passes without seeing all objects', async () => {
   const broker = new FakeBroker()
-  const noteFor = async (count: number) => {
-    const queues = Array.from({length: count}, (_, index) => ({name: `q${index}`}))
-    return (await run('diff', writeDefinitionsFile(JSON.stringify({queues})))).stderr
+  const names = Array.from({length: 21}, (_, index) => `q${index}`)
+  for (const name of names) broker.addQueue(name)
+  const noteFor = async (count: number, options = ['--exit-code']) => {
+    const queues = names.slice(0, count).map((name) => ({name}))
+    return (await run('diff', ...options, writeDefinitionsFile(JSON.stringify({queues})))).stderr
   }
   const note = 'Note: add --prune to show objects that exist only on the broker.\n'
   const other = broker.addQueue('other')
   expect(await noteFor(21)).toBe(note)
+  expect(await noteFor(21, [])).toBe('')
   other.overrides = {auto_delete: true}
   expect(await noteFor(21)).toBe('')
   // For a small file, the other queues are not read.
