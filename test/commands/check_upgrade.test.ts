@@ -132,6 +132,7 @@ describe('check_upgrade', () => {
       policies: [],
       vhosts: [{name: '/', metadata: {default_queue_type: 'undefined'}}],
       queues: [{...exported.queues[0], type: 'classic', arguments: {'x-queue-type': 'undefined'}}],
+      exchanges: [{name: 'events', vhost: '/', type: 'topic'}],
       permissions: [{user: 'web', vhost: '/', configure: '', write: '^events$', read: ''}],
     }
     const {exitCode, stdout} = await run(

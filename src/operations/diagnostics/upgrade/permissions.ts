@@ -118,7 +118,9 @@ function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
     if (!assessment) return []
     const {example, hasNoPermission = false} = assessment
     const connections = listConnections(toKey(grant))
-    const isCertain = hasNoPermission && connections.length > 0 && usersWithChannels.has(toKey(grant))
+    // Monitoring users have such an entry only to see the virtual host in the management API.
+    if (hasNoPermission && connections.length === 0) return []
+    const isCertain = hasNoPermission && usersWithChannels.has(toKey(grant))
     return [{user: grant.user, vhost: grant.vhost, connections, example, isCertain}]
   })
   // OAuth 2, LDAP and the HTTP backend keep their permissions outside the broker.

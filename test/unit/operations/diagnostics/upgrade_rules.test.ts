@@ -666,7 +666,7 @@ const found: Record<string, Case[]> = {
         connections: [client('one'), client('two', {user: 'ldap'})],
         channels: [channelOf('web')],
       },
-      extra: {grants: [grant('web', {read: '^own$'}), grant('nightly')]},
+      extra: {grants: [grant('web', {read: '^own$'}), grant('nightly', {write: '^own$'}), grant('monitor')]},
       message: /^whether clients of users "ldap", "nightly" and "web" passively declare .* such as queue "q"/,
       clients: ['app of one', 'app of two'],
       command: 'list_permissions -p /',
@@ -797,7 +797,8 @@ describe('the upgrade rules', () => {
     ['4.2.7', '4.3.0', {write: '.*'}, true],
     ['4.2.5', '4.3', {read: '^(?R)'}, true],
   ])('determine whether passive declares may fail from %s to %s with %j', (from, to, patterns, mayFail) => {
-    const rules = listRules(from, to, {queues: [queue('q')]}, {grants: [grant('web', patterns)]})
+    const now = {queues: [queue('q')], connections: [client('one')]}
+    const rules = listRules(from, to, now, {grants: [grant('web', patterns)]})
     expect(rules.includes('possible-passive-declares')).toBe(mayFail)
   })
 
@@ -807,6 +808,11 @@ describe('the upgrade rules', () => {
   ])('report the permission %s on a non-ASCII name under %s', (prefix, rule) => {
     const now = {queues: [queue('ärzte')], connections: [client('one')], channels: [channelOf('web')]}
     expect(listRules('4.2.5', '4.3', now, {grants: [grant('web', {read: `${prefix}.*rzte`})]})).toContain(rule)
+  })
+
+  it('ignore a user with neither a permission nor a connection', () => {
+    const extra = {grants: [grant('monitor')]}
+    expect(listRules('4.2.5', '4.3', {queues: [queue('q')]}, extra)).not.toContain('possible-passive-declares')
   })
 
   it('do not block for a restricted client that has no channel or may declare its own queues', () => {
