@@ -247,7 +247,7 @@ describe('apply --replace of an exchange', () => {
   it.each([
     ['has had publishers (its statistics have publish_in)', idle, 'basic'],
     ['has no publish statistics (rates_mode is none)', {}, 'none'],
-  ])('states in the plan and in the error that it %s', async (trigger, fields, mode) => {
+  ])('states in the plan that it %s', async (trigger, fields, mode) => {
     const broker = new FakeBroker()
     broker.addExchange('a', 'fanout', fields)
     const overview = {rates_mode: mode, rabbitmq_version: broker.version, cluster_name: 'c', node: 'rabbit@host'}
@@ -256,7 +256,7 @@ describe('apply --replace of an exchange', () => {
     expect(await replace()).toMatchObject({
       exitCode: 2,
       stdout: expect.stringContaining(`the exchange ${reason}`),
-      stderr: expect.stringContaining(`the plan needs --allow-data-loss. The exchange 'a' ${reason}`),
+      stderr: expect.stringContaining('the plan needs --allow-data-loss.'),
     })
     expect(broker.writes).toEqual([])
   })
@@ -264,7 +264,7 @@ describe('apply --replace of an exchange', () => {
   it('names an exchange whose risk is not accepted', async () => {
     const broker = new FakeBroker()
     for (const name of ['a', 'b']) broker.addExchange(name, 'fanout', idle)
-    expect((await replace('--allow-data-loss-for', 'a')).stderr).toContain("The exchange 'b' has had publishers")
+    expect((await replace('--allow-data-loss-for', 'a')).stderr).toContain('the plan needs --allow-data-loss-for=b.')
   })
 
   it('keeps it if it becomes a dead-letter exchange while its deletion waits for a retry', async () => {

@@ -81,9 +81,10 @@ describe('update_policy', () => {
 
   it('needs --allow-data-loss to drop messages, and reports it in a dry run', async () => {
     broker.addQueue('orders', createMessages(10))
-    const stdout = expect.stringMatching(/Risk of message loss:.* queue orders: loses .*add --allow-data-loss/s)
-    expect(await update('max-length=3', '--dry-run')).toMatchObject({exitCode: 2, stdout})
-    expect(await update('max-length=3')).toMatchObject({exitCode: 2, stdout})
+    const stdout = expect.stringMatching(/Risk of message loss:.* queue orders: loses /s)
+    const stderr = expect.stringContaining('the plan needs --allow-data-loss')
+    expect(await update('max-length=3', '--dry-run')).toMatchObject({exitCode: 2, stdout, stderr})
+    expect(await update('max-length=3')).toMatchObject({exitCode: 2, stdout, stderr})
     expect(broker.writes).toEqual([])
     expect(await update('max-length=3', '--allow-data-loss')).toMatchObject({exitCode: 0})
   })

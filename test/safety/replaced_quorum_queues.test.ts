@@ -64,12 +64,12 @@ describe('a quorum queue whose messages are at its delivery limit', () => {
     const copy = {...policy, priority: 1, definition: {'delivery-limit': 1_000_000}}
     await sendRequest(broker, 'PUT', `/policies/${vhost}/${generateMoveName({vhost, name: 'orders'})}`, copy)
     const policies = [{...policy, vhost, name: 'limit', definition: {...policy.definition, 'max-length': 1}}]
-    const {exitCode, stdout} = await runRmqctl(
+    const {exitCode, stderr} = await runRmqctl(
       broker,
       ['apply', writeDefinitionsFile(JSON.stringify({policies}))],
       asRmqctl,
     )
-    expect([exitCode, stdout]).toEqual([2, expect.stringContaining('--allow-data-loss')])
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--allow-data-loss')])
   })
 
   it('is replaced if an argument sets the limit, and a dead-letter queue keeps them', async () => {

@@ -7,7 +7,7 @@ import {NothingChanged, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {formatList, pluralize, selectPlural} from '../../lib/text.js'
-import {type Risk, riskCauses, riskRemedies} from '../../model/risks/risk.js'
+import {type Risk, riskRemedies} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan, parseReviewedPlan} from '../../operations/definitions/apply/expected_plan.js'
 import {applyRecovery, continuePlan, withRecoveries} from '../../operations/definitions/apply/recovery.js'
@@ -92,14 +92,10 @@ function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | unde
   return outage && `${outage}, so its message count is unknown: if you can, start or restart the node first.`
 }
 
-/**
- * Describes a plan's first risk of message loss, and its remedy. The sentence goes into the error message, because a CI log
- * may show the error without the printed plan.
- */
+/** Returns the remedy for a plan's first risk of message loss, as a sentence. The printed plan describes the risk itself. */
 function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
-  if (!risk) return undefined
-  const {kind, name, cause, detail = `is at risk, because ${riskCauses[cause]}`, remedy = riskRemedies[cause]} = risk
-  return escapeLineForTerminal(`${kind} '${name}' ${detail}${remedy ? `: ${remedy}` : ''}.`)
+  const remedy = risk && (risk.remedy ?? riskRemedies[risk.cause])
+  return remedy && escapeLineForTerminal(`To avoid the risk to ${risk.kind} '${risk.name}', ${remedy}.`)
 }
 
 /**
@@ -148,28 +144,25 @@ export class PlanRunner {
    */
   async preview(): Promise<void> {
     const reviewed = await this.#readReviewedPlan()
-    const comparison = await this.show()
-    if (!hasWrites(comparison.plan)) return
-    const refusal = this.#findRefusal(comparison)
-    if (refusal) throw refusal
-    this.#assertFilesFit(comparison, reviewed)
+    const comparison = await this.plan()
+    await this.#assertAllowed(comparison)
+    await this.show(comparison)
+    if (hasWrites(comparison.plan)) this.#assertFilesFit(comparison, reviewed)
   }
 
   /**
-   * Computes and prints the plan, without requiring flags such as --allow-data-loss that applying it would need.
+   * Prints the plan, without requiring flags such as --allow-data-loss that applying it would need.
    *
    * @throws ToolError if `predictFailure` finds that applying the plan would fail on this broker, or if an interrupted
    *   replacement needs --trust-journal
    */
-  async show(): Promise<Comparison> {
-    const comparison = await this.plan()
+  async show(comparison: Comparison): Promise<void> {
     const failure = await predictFailure(this.#command.client, comparison.plan, this.#command.io.redactor)
     await this.print(comparison, {failure: failure?.reason})
     this.#assertTrusted(comparison)
     if (failure) throw failure.error
     const advice = formatOutageAdvice(comparison)
     if (advice) this.#command.io.warn(`Note: ${advice}`)
-    return comparison
   }
 
   /**
@@ -264,7 +257,10 @@ export class PlanRunner {
     this.#assertDone(result.plan.changes, result.isTokenExpiring)
   }
 
-  async print(comparison: Comparison, result: Pick<PlanReport, 'failure' | 'outcomes'> = {}): Promise<void> {
+  async print(
+    comparison: Comparison,
+    result: Pick<PlanReport, 'failure' | 'outcomes' | 'isRefused'> = {},
+  ): Promise<void> {
     const {io, printer} = this.#command
     const report = {...comparison, ...result, missingFlags: this.#listMissingFlags(comparison)}
     if (report.missingFlags.length === 0) printer.printNotes(describeReturns(report))
@@ -363,7 +359,7 @@ export class PlanRunner {
     if (!refusal && !this.#findTrustProblem(comparison)) return
     const {client, io} = this.#command
     const failure = await predictFailure(client, comparison.plan, io.redactor)
-    await this.print(comparison, {failure: failure?.reason})
+    await this.print(comparison, {failure: failure?.reason, isRefused: !failure && !this.#findTrustProblem(comparison)})
     this.#assertTrusted(comparison)
     // No flag would help if the broker cannot do it.
     if (failure) await preflightPlan(client, comparison.plan)
@@ -379,8 +375,9 @@ export class PlanRunner {
     const blocker = comparison.plan.changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker === undefined && missingFlags.length === 0) return undefined
     const reason = blocker ?? `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
-    const advice = formatOutageAdvice(comparison) ?? formatRiskAdvice(this.#listRefusedRisks(comparison.plan))
-    return new NothingChanged(`${reason}.${advice ? ` The ${advice}` : ''}`)
+    const outage = formatOutageAdvice(comparison)
+    const advice = outage ? `The ${outage}` : formatRiskAdvice(this.#listRefusedRisks(comparison.plan))
+    return new NothingChanged(`${reason}.${advice ? ` ${advice}` : ''}`)
   }
 
   #assertDone(changes: readonly Change[], isTokenExpiring: boolean): void {

@@ -26,7 +26,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   }
 
   protected override async work() {
-    await this.planRunner.show()
+    await this.planRunner.show(await this.planRunner.plan())
     for (const {application, queues} of await listQueueUsage(this.old.client, this.explicitVhost)) {
       const subjects = groupValues(queues, ({vhost}) => vhost).map((group) =>
         formatSubjects(group.map((queue) => ({kind: 'queue', ...queue}))),

@@ -84,7 +84,7 @@ function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   if (messages !== 0) return [{...hazard, messages}]
   if (state.consumers(name) === 'unknown')
     return [{...hazard, detail: 'may have consumers', remedy: 'check yourself that it is unused'}]
-  if (state.consumers(name) !== 0) return [{...hazard, detail: 'has consumers', remedy: 'stop them'}]
+  if (state.consumers(name) !== 0) return [{...hazard, detail: 'has consumers', remedy: 'stop its consumers'}]
   if (activity === 'active')
     return [{...hazard, detail: 'was used during the check, so it may hold messages', remedy: 'stop its clients'}]
   if (activity === 'unchecked') return [{...hazard, detail: 'was not checked, so it may hold messages'}]

@@ -38,9 +38,9 @@ type Refusals = Record<'messages' | 'consumers' | 'activity' | 'raftState', [num
 
 const planRefusals: Refusals = {
   messages: [2, /queue q: loses 1 message/],
-  consumers: [2, /'q' has consumers/],
-  activity: [2, /'q' was used during the check/],
-  raftState: [2, /'q' cannot be proven empty/],
+  consumers: [2, /the queue has consumers/],
+  activity: [2, /the queue was used during the check/],
+  raftState: [2, /the queue cannot be proven empty/],
 }
 const bulkRefusals: Refusals = {
   messages: [0, /it no longer matches|No queues match/],
@@ -154,14 +154,18 @@ describe('a plan', () => {
     expect(await apply({policies, ...absent({queues: [{name: 'q'}]})})).toMatchObject({exitCode: 0})
   })
 
-  it.each<[string, () => unknown]>([
-    ['is at risk, because messages are deleted with their queue: empty it with move_messages', () => publish()],
-    ['was used during the check, so it may hold messages: stop its clients', () => clock.setTimer(publish, 3000)],
-    ['has consumers: stop them', () => broker.consumedQueues.add('q')],
-    ['cannot be proven empty', () => new FakeBroker('3.12.13').addQueue('q', [], quorum)],
-  ])('is refused with the reason that the queue %s', async (reason, arrange) => {
+  it.each<[string, string, () => unknown]>([
+    ['messages are deleted with their queue', 'empty it with move_messages', () => publish()],
+    ['was used during the check, so it may hold messages', 'stop its clients', () => clock.setTimer(publish, 3000)],
+    ['has consumers', 'stop its consumers', () => broker.consumedQueues.add('q')],
+    ['cannot be proven empty', 'check yourself', () => new FakeBroker('3.12.13').addQueue('q', [], quorum)],
+  ])('is refused with the reason "%s"', async (reason, remedy, arrange) => {
     arrange()
-    expect(await prune()).toMatchObject({exitCode: 2, stderr: expect.stringContaining(`The queue 'q' ${reason}`)})
+    expect(await prune()).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining(reason),
+      stderr: expect.stringContaining(`queue 'q', ${remedy}`),
+    })
   })
 
   const byteLimit = {policies: [createPolicy({'max-length-bytes': 2})]}

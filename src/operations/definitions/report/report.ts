@@ -57,6 +57,8 @@ export interface PlanReport {
   plan: Plan
   /** The options still required to apply the plan, without their dashes, such as `replace` or `allow-data-loss-for=orders`. */
   missingFlags: readonly string[]
+  /** Whether an error follows that names `missingFlags`, so that the summary omits them. */
+  isRefused?: boolean
   /** Why the plan cannot be applied, as redacted sentences. */
   failure?: string | undefined
   /** The results of the changes. Set once the plan has been applied. */
@@ -187,7 +189,7 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
  * Formats the summary lines of a plan: the numbers of planned or applied changes and of ignored objects, the changes made by
  * `--override` files, and the options that must be added to apply it.
  */
-export function formatSummary({plan, missingFlags, failure, outcomes}: PlanReport): string[] {
+export function formatSummary({plan, missingFlags, isRefused, failure, outcomes}: PlanReport): string[] {
   const {recoveries, changes, unchanged, unmanaged, builtIn, dangling} = plan
   const isApplied = outcomes !== undefined
   const countedChanges = isApplied ? changes.filter(outcomes.isDone) : changes
@@ -213,9 +215,7 @@ export function formatSummary({plan, missingFlags, failure, outcomes}: PlanRepor
   lines.push(...formatOverrides(plan.overrides))
   const options = missingFlags.map((flag) => `--${flag}`)
   const advice = failure === undefined ? 'To apply this, add' : 'Once the plan can be applied, add'
-  // A full stop after a name could be taken for a part of it.
-  if (options.some((option) => option.includes('='))) lines.push(`${advice}:`, ...options.map((each) => `  ${each}`))
-  else if (options.length > 0) lines.push(`${advice} ${options.join(' ')}.`)
+  if (options.length > 0 && !isRefused) lines.push(`${advice} ${options.join(' ')}.`)
   if (missingFlags.includes('allow-data-loss') && new Set(plan.risks.map(({name}) => name)).size > 1)
     lines.push('To accept the risks of one queue or exchange, use --allow-data-loss-for <name>.')
   return lines.map(escapeLineForTerminal)

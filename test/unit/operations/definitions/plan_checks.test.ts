@@ -235,7 +235,8 @@ it.each<Case>([
 
 it.each(['diff', 'apply'])('%s does not promise that an option helps if the plan would fail', async (command) => {
   const file = toFile(queueReplacement)
-  expect((await run(command, file)).stdout).toContain('To apply this, add --replace.')
+  const {stdout, stderr} = await run(command, file)
+  expect(stdout + stderr).toMatch(/(To apply this, add|the plan needs) --replace\./)
   broker.responses.set('/permissions/guest', {vhost: '/', user: 'guest', ...fullAccess, configure: '^q$'})
   expect((await run(command, file)).stdout).toContain(
     'Once the plan can be applied, add --replace.\nApplying this plan would fail',

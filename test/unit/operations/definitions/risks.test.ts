@@ -56,9 +56,18 @@ Risk of message loss:
       queue ${b}: holds 5 messages
 
 2 to replace.
-To apply this, add --replace --allow-data-loss.
 To accept the risks of one queue or exchange, use --allow-data-loss-for <name>.
 `)
+})
+
+it.each([[[]], [['--dry-run']]])('a refusal with %j states its option and its risk once', async (options) => {
+  broker.addQueue('a', createMessages(3))
+  const {stdout, stderr} = await apply('rmqctl: {absent: {queues: [{name: a}]}}', ...options)
+  expect(stdout).toContain('messages are deleted with their queue')
+  expect(stdout).not.toContain('--allow-data-loss')
+  expect(stderr).toBe(
+    "Error: nothing was changed: the plan needs --allow-data-loss. To avoid the risk to queue 'a', empty it with move_messages or purge_queue.\n",
+  )
 })
 
 describe('--allow-data-loss-for', () => {
@@ -72,7 +81,9 @@ describe('--allow-data-loss-for', () => {
     broker.addQueue('b', createMessages(3))
     expect(await apply(limit, '--allow-data-loss-for', 'a')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining("the plan needs --allow-data-loss-for=b. The queue 'b' is at risk"),
+      stderr: expect.stringContaining(
+        "the plan needs --allow-data-loss-for=b. To avoid the risk to queue 'b', raise the limit",
+      ),
     })
     expect(broker.writes).toEqual([])
     expect(await apply(limit, '--allow-data-loss-for', 'a', '--allow-data-loss-for', 'b')).toMatchObject({exitCode: 0})
@@ -90,7 +101,7 @@ describe('--allow-data-loss-for', () => {
   it('notes a name without a risk, and escapes the names that are missing', async () => {
     broker.addQueue('\x1b[2J', createMessages(3))
     const {stdout, stderr} = await apply(limit, '--allow-data-loss-for', 'typo')
-    expect(stdout).toContain('To apply this, add:\n  --allow-data-loss-for=a\n  --allow-data-loss-for=')
+    expect(stderr).toContain('the plan needs --allow-data-loss-for=a and --allow-data-loss-for=')
     expect(stderr).toContain("Note: --allow-data-loss-for 'typo' matches no name")
     expect(stdout + stderr).not.toContain('\x1b')
   })
