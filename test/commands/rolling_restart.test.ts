@@ -108,7 +108,6 @@ Non-durable queues, which are deleted with their bindings:
   rabbit@mq3, vhost '/': 'cache'
 
 Notes:
-  rabbit@mq2 goes last, because it serves the only URL.
   The API shows no replication lag for streams. rmqctl relies on membership, the quorum check and a settling time of 10 seconds.
   Nodes are not drained before they stop, because --via is not set.
 `,

@@ -77,15 +77,13 @@ const formatQueuesByNode = (queues: readonly ObservedQueue[]): string[] =>
     .sort()
 
 function listNotes(
-  {nodes, apiNode, withUnknownLag, progress, dropsPublishes, singleCopyQueues}: RestartPlan,
+  {nodes, withUnknownLag, dropsPublishes, singleCopyQueues}: RestartPlan,
   {enablesFeatureFlags}: RestartOptions,
 ): string[] {
   return [
     dropsPublishes &&
       singleCopyQueues.length > 0 &&
       'Before 3.13, RabbitMQ can confirm and drop messages for a non-replicated queue whose node is down: stop its publishers first.',
-    progress.current && `An interrupted run stopped at ${progress.current.name}, so that node goes first.`,
-    nodes.at(-1)?.name === apiNode && `${apiNode} goes last, because it serves the only URL.`,
     withUnknownLag.length > 0 &&
       `The API shows no replication lag for ${formatList(withUnknownLag)}. rmqctl relies on membership, the quorum check and a settling time of ${formatDuration(settlingTimeMs)}.`,
     nodes.some(({commands}) => !commands.drain) && 'Nodes are not drained before they stop, because --via is not set.',
