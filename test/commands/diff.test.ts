@@ -107,6 +107,13 @@ To apply this, add --replace --allow-data-loss.
     expect(stdout).toMatch(/\+ queue +a +quorum\n.*\+ queue +b +quorum\n/)
   })
 
+  it('mentions a built-in object of a file once', async () => {
+    new FakeBroker()
+    const {stdout, stderr} = await run('diff', writeDefinitionsFile('exchanges: [{name: amq.topic, type: topic}]'))
+    expect(stderr).toContain('has no effect: it is built in')
+    expect(stdout).toBe('There is nothing to change.\n')
+  })
+
   it('colours all lines of a change', async () => {
     mockBroker([createClassicQueue('b', {durable: false})])
     mockQueueUsage([createClassicQueue('b', {messages: 1})])

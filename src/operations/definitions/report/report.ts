@@ -190,7 +190,7 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
  * `--override` files, and the options that must be added to apply it.
  */
 export function formatSummary({plan, missingFlags, isRefused, failure, outcomes}: PlanReport): string[] {
-  const {recoveries, changes, unchanged, unmanaged, builtIn, dangling} = plan
+  const {recoveries, changes, unchanged, unmanaged, dangling} = plan
   const isApplied = outcomes !== undefined
   const countedChanges = isApplied ? changes.filter(outcomes.isDone) : changes
   const formatCount = (label: string, count?: number) => (count ? [`${count} ${label}`] : [])
@@ -210,7 +210,6 @@ export function formatSummary({plan, missingFlags, isRefused, failure, outcomes}
 
   const lines = [`${totals.filter(Boolean).join('; ')}.`]
   for (const item of plan.protectedItems) lines.push(`The ${describeItem(item)} is protected and was not pruned.`)
-  if (builtIn > 0) lines.push(`${pluralize(builtIn, 'object')} in the files ignored (managed by RabbitMQ or rmqctl).`)
   if (dangling > 0) lines.push(`${pluralize(dangling, 'binding')} in the export ignored (queue or exchange missing).`)
   lines.push(...formatOverrides(plan.overrides))
   const options = missingFlags.map((flag) => `--${flag}`)
