@@ -32,6 +32,7 @@ const programs = [
   'fish',
   'hyperfine',
   'icinga2-bin',
+  'jq',
   'less',
   'lintian',
   'openssl',

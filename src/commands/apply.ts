@@ -45,7 +45,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
     ...recoveryFlags(...Object.keys(scopeFlags), 'replace', 'expect'),
     expect: Flags.string({
       helpValue: '<plan.json>',
-      summary: 'Apply only if the plan matches this file, the output of diff --formatter json',
+      summary: 'Apply only if the plan matches this file, the output of diff --json',
     }),
   }
   static override verifyWith = 'diff'

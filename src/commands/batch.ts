@@ -15,7 +15,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
   static override description =
     'Run the commands in a file, one per line, over shared connections. Lines use shell quoting. All lines are validated first, and only independent ones run in parallel. In a terminal, successful changes are summarised'
   static override usage = 'batch <file | -> [--parallel <count>] [--keep-going]'
-  static override examples = ['<%= config.bin %> <%= command.id %> --keep-going --formatter json grants.txt']
+  static override examples = ['<%= config.bin %> <%= command.id %> --keep-going --json grants.txt']
   static override access = 'the permissions that each command needs'
   static override singleClusterReason = 'it can contain any change'
   static override section = 'Operations'

@@ -9,7 +9,7 @@ export default class ClusterStatus extends StatusCommand<typeof ClusterStatus> {
   static override description =
     'Show cluster members, versions, alarms, partitions, listeners and feature flags, as one node sees them'
   static override aliases = ['diagnostics:cluster_status']
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
   static override limitation =
@@ -23,7 +23,11 @@ export default class ClusterStatus extends StatusCommand<typeof ClusterStatus> {
   }
 
   protected override async work() {
-    const report = new ClusterReport(await cluster.getStatus(this.client), this.io.stdout.isInteractive)
+    const report = new ClusterReport(
+      await cluster.getStatus(this.client),
+      this.io.stdout.isInteractive,
+      this.printer.isPlain,
+    )
     if (report.unreported.length > 0) await this.via.prefer(describeUnreported(report))
     await printReport(this, report)
   }

@@ -1,6 +1,6 @@
 import {CipherCommand, encryption} from '../cli/base/cipher.js'
 import {printLocalResult} from '../cli/views/local_result.js'
-import {atom, Tuple} from '../lib/erlang/term.js'
+import {atom, Tuple, termMap} from '../lib/erlang/term.js'
 
 export default class Encode extends CipherCommand {
   static override summary = 'Encrypt a value for advanced.config'
@@ -16,6 +16,7 @@ export default class Encode extends CipherCommand {
 
   protected override async work() {
     const result = await this.convert()
-    await printLocalResult(this, new Tuple([atom('encrypted'), result]))
+    const value = this.printer.isPlain ? termMap({encrypted: result}) : new Tuple([atom('encrypted'), result])
+    await printLocalResult(this, value)
   }
 }

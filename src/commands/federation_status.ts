@@ -12,7 +12,7 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
   static override summary = 'List the federation links of a node'
   static override aliases = ['diagnostics:federation_status']
   static override usage = 'federation_status [--only-down]'
-  static override examples = ['<%= config.bin %> <%= command.id %> --only-down --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --only-down --json']
   static override section = 'Federation plugin'
   static override guides = ['federation']
   static override limitation = 'an error of more than one word is shown as text, not as an Erlang term'
@@ -52,7 +52,8 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) this.io.warn(formatPermissionNote(user.name, 'links'))
     if (this.io.stdout.isInteractive) this.printer.defaultFormatter = 'aligned'
-    await this.printer.printRows(toLinkRows(links.map(toFederationLinkRecord), this.printer.formatterName))
+    const records = links.map((link) => toFederationLinkRecord(link, this.printer.isPlain ? null : ''))
+    await this.printer.printRows(toLinkRows(records, this.printer.formatterName))
   }
 }
 

@@ -1,9 +1,9 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as bindings from '../client/api/bindings/index.js'
-import {amqpTable, atom} from '../lib/erlang/term.js'
+import {atom} from '../lib/erlang/term.js'
 import type {Binding} from '../model/topology.js'
-import {type Columns, column, fromAtoms} from '../output/columns.js'
+import {type Columns, column, fromAtoms, tableColumn} from '../output/columns.js'
 
 export default class ListBindings extends ListCommand<typeof ListBindings, Binding> {
   static override summary = 'List bindings, including those of the default exchange'
@@ -24,7 +24,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
     destination_name: column<Binding>(['destination'], ({destination}) => destination),
     destination_kind: column<Binding>(['destination_type'], (binding) => fromAtoms(binding.destination_type)),
     routing_key: column<Binding>(['routing_key'], (binding) => binding.routing_key),
-    arguments: column<Binding>(['arguments'], (binding) => amqpTable(binding.arguments)),
+    arguments: tableColumn('arguments'),
   } satisfies Columns<Binding>
   static override interactiveColumns = 'source_name destination_name destination_kind routing_key arguments'.split(' ')
   static override key = ['source', 'destination', 'destination_type', 'routing_key', 'properties_key']

@@ -10,6 +10,7 @@ import {
   extension,
   fields,
   fromAtoms,
+  mayBeUndefined,
   paths,
   pidColumn,
   pidSubstitute,
@@ -37,8 +38,10 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     ...fields<Channel>()('acks_uncommitted', 'prefetch_count', 'global_prefetch_count'),
     ...extension(fields<Channel>()('idle_since', 'user_provided_name')),
     ...extension(fields<Channel>(fromAtoms)('state', 'node')),
-    ...extension(paths('connection_details.name', 'connection_details.peer_host')),
-    ...extension(displayAs('exact', paths('connection_details.peer_port'))),
+    ...extension(paths('connection_details.name')),
+    // The connection of a local shovel or federation link has no address.
+    ...extension(mayBeUndefined(paths('connection_details.peer_host'))),
+    ...extension(displayAs('exact', mayBeUndefined(paths('connection_details.peer_port')))),
     ...extension(
       displayAs('rate', paths('message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate')),
     ),

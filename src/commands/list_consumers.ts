@@ -3,8 +3,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {withClientNames} from '../client/api/connections/index.js'
 import type {Consumer} from '../client/api/consumers.js'
 import * as consumers from '../client/api/consumers.js'
-import {amqpTable} from '../lib/erlang/term.js'
-import {type Columns, column, extension, fields, fromAtoms, paths, pidColumn} from '../output/columns.js'
+import {type Columns, column, extension, fields, fromAtoms, paths, pidColumn, tableColumn} from '../output/columns.js'
 
 /** The columns, in the same order as in rabbitmqctl. */
 const consumerColumns = {
@@ -12,7 +11,7 @@ const consumerColumns = {
   channel_pid: pidColumn<Consumer>(['channel_details.node'], ({channel_details: channel}) => channel.node),
   ...fields<Consumer>()('consumer_tag', 'ack_required', 'prefetch_count', 'active'),
   ...fields<Consumer>(fromAtoms)('activity_status'),
-  arguments: column<Consumer>(['arguments'], (consumer) => amqpTable(consumer.arguments)),
+  arguments: tableColumn('arguments'),
   ...extension(fields<Consumer>()('exclusive')),
   ...extension(paths('channel_details.name', 'channel_details.connection_name', 'channel_details.user')),
   // The client side of the connection name, such as `10.0.0.5:50123`.

@@ -1,22 +1,19 @@
 import {ListCommand} from '../cli/base/list.js'
-import {type Stringified, stringifyField} from '../cli/views/stringified.js'
+import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
-import {type Columns, fields, fromAtoms} from '../output/columns.js'
+import {fields, fromAtoms} from '../output/columns.js'
 
-type Parameter = Stringified<parameters.GlobalParameter, 'value'>
+type Parameter = Stringified<parameters.GlobalParameter>
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters, Parameter> {
   static override summary = 'List global runtime parameters'
   static override aliases = ['diagnostics:list_global_parameters']
   static override usage = 'list_global_parameters [--no-table-headers]'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override section = 'Parameters'
   static override guides = ['parameters']
   static override access = 'the policymaker tag'
-  static override columns = {
-    ...fields<Parameter>(fromAtoms)('name'),
-    ...fields<Parameter>()('value'),
-  } satisfies Columns<Parameter>
+  static override columns = {...fields<Parameter>(fromAtoms)('name'), value: stringifiedColumn('value')}
 
   protected readonly listing = {subject: 'global runtime parameters'}
 

@@ -1,6 +1,6 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import * as nodeSummaries from '../client/api/nodes/summaries.js'
-import {type Columns, displayAs, fields, fromAtoms, fromJson} from '../output/columns.js'
+import {type Columns, displayAs, fields, fromAtoms, fromJson, reshapedFields} from '../output/columns.js'
 
 type Node = nodeSummaries.NodeSummary
 
@@ -20,8 +20,8 @@ export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
   static override args = columnArgs
   // An empty cell would look like a node without alarms.
   static override columns = {
-    ...fields<Node>((value) => fromJson(value ?? 'unknown'))('name', 'version', 'state', 'maintenance'),
-    ...fields<Node>((value) => fromAtoms(value ?? 'unknown'))('alarms'),
+    ...reshapedFields<Node>((value) => fromJson(value ?? 'unknown'))('name', 'version', 'state', 'maintenance'),
+    ...reshapedFields<Node>((value) => fromAtoms(value ?? 'unknown'))('alarms'),
     ...displayAs('duration', fields<Node>()('uptime')),
   } satisfies Columns<Node>
 

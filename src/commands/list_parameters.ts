@@ -1,10 +1,10 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {type Stringified, stringifyField} from '../cli/views/stringified.js'
+import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
 import {fields} from '../output/columns.js'
 
-type Parameter = Stringified<parameters.Parameter, 'value'>
+type Parameter = Stringified<parameters.Parameter>
 
 export default class ListParameters extends ListCommand<typeof ListParameters, Parameter> {
   static override summary = 'List the runtime parameters of a virtual host'
@@ -15,7 +15,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   static override guides = ['parameters']
   static override access = 'the policymaker tag and access to the virtual host'
   static override flags = {...vhost, ...timeout}
-  static override columns = fields<Parameter>()('component', 'name', 'value')
+  static override columns = {...fields<Parameter>()('component', 'name'), value: stringifiedColumn('value')}
   static override key = ['component', 'name']
 
   protected get listing() {

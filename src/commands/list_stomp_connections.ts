@@ -2,7 +2,6 @@ import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cl
 import {protocolColumns, unavailableColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import {toAddressTerm} from '../lib/erlang/address.js'
 import {type Columns, column, fields, splitNames, unavailable} from '../output/columns.js'
 
 type Connection = connections.Connection
@@ -30,7 +29,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
     ...fields<Connection>()('channels'),
     version: column<Connection>(['protocol'], ({protocol}) => protocol?.split(' ').at(-1) ?? null),
     auth_login: column<Connection>(['user'], ({user}) => user),
-    peer_addr: column<Connection>(['peer_host'], ({peer_host: host}) => toAddressTerm(host)),
+    peer_addr: protocolColumns.peer_host,
     ...unavailable({session_id: 'conn_name', channel: 'conn_name', auth_mechanism: 'auth_login'}),
     ...unavailableColumns('implicit_connect'),
   } satisfies Columns<Connection>

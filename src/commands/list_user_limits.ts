@@ -1,11 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
-import {type Stringified, stringifyField} from '../cli/views/stringified.js'
+import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
 import * as limits from '../client/api/limits.js'
+import {propertyList} from '../lib/erlang/term.js'
 import {stringify} from '../lib/json.js'
 import {fields} from '../output/columns.js'
 
-type Item = Stringified<limits.UserLimits, 'limits'>
+type Item = Stringified<limits.UserLimits>
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits, Item> {
   static override summary = 'Print the limits of one user, or list those of all users'
@@ -26,7 +27,7 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
     }),
     global: Flags.boolean({summary: 'List the limits of all users'}),
   }
-  static override columns = fields<Item>()('user', 'limits')
+  static override columns = {...fields<Item>()('user'), limits: stringifiedColumn('limits')}
   static override key = 'user'
 
   protected get listing() {
@@ -37,7 +38,9 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
 
   protected override async work() {
     if (this.flags.global) return super.work()
-    await this.printer.printValue(await stringify(await limits.getForUser(this.client, this.flags.user)))
+    const userLimits = await limits.getForUser(this.client, this.flags.user)
+    if (this.printer.isPlain) return this.printer.printValue(await this.node.wrapResult(propertyList(userLimits)))
+    await this.printer.printValue(await stringify(userLimits))
   }
 
   protected override async items() {

@@ -6,7 +6,7 @@ export default class ListUsers extends ListCommand<typeof ListUsers, users.User>
   static override summary = 'List users and their tags'
   static override aliases = ['diagnostics:list_users']
   static override usage = 'list_users [--no-table-headers]'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override section = 'Users'
   static override guides = ['access-control']
   static override access = 'the administrator tag'

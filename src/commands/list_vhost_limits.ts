@@ -1,12 +1,13 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
 import {vhost} from '../cli/parser/flags.js'
-import {type Stringified, stringifyField} from '../cli/views/stringified.js'
+import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
 import * as limits from '../client/api/limits.js'
+import {propertyList} from '../lib/erlang/term.js'
 import {stringify} from '../lib/json.js'
 import {fields} from '../output/columns.js'
 
-type Item = Stringified<limits.VhostLimits, 'limits'>
+type Item = Stringified<limits.VhostLimits>
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits, Item> {
   static override summary = 'Print the limits of one virtual host, or list those of all virtual hosts'
@@ -20,7 +21,7 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   static override guides = ['vhosts']
   static override access = 'the management tag and access to the virtual host'
   static override flags = {...vhost, global: Flags.boolean({summary: 'List the limits of all virtual hosts'})}
-  static override columns = fields<Item>()('vhost', 'limits')
+  static override columns = {...fields<Item>()('vhost'), limits: stringifiedColumn('limits')}
   static override key = 'vhost'
 
   protected get listing() {
@@ -32,6 +33,8 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   protected override async work() {
     if (this.flags.global || this.query.isAllVhosts) return super.work()
     const vhostLimits = await limits.getForVhost(this.client, this.flags.vhost)
+    if (this.printer.isPlain)
+      return this.printer.printValue(await this.node.wrapResult(propertyList(vhostLimits ?? {})))
     await this.printer.printValue(vhostLimits ? await this.node.wrapResult(await stringify(vhostLimits)) : [])
   }
 

@@ -27,6 +27,6 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
    * header.
    */
   protected override row(names: readonly string[], vhost: Vhost) {
-    return super.row(names, vhost).filter(([, value]) => value !== null)
+    return super.row(names, vhost).filter(([, value]) => value !== null || this.printer.isPlain)
   }
 }

@@ -12,7 +12,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   static override summary = 'List shovels with their states, sources and destinations'
   static override aliases = ['diagnostics:shovel_status']
   static override usage = 'shovel_status'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
   static override access = 'the monitoring tag and permissions on the virtual hosts of the shovels'
@@ -39,7 +39,8 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
     await this.#reportHiddenShovels()
-    await this.printer.printRows(toLinkRows(links.map(toShovelRecord), this.printer.formatterName))
+    const records = links.map((link) => toShovelRecord(link, this.printer.isPlain ? null : ''))
+    await this.printer.printRows(toLinkRows(records, this.printer.formatterName))
   }
 
   async #reportHiddenShovels() {

@@ -52,7 +52,7 @@ export default class Status extends StatusCommand<typeof Status> {
     const values = toStatusValues(await status.get(this.client, this.flags.node))
     const report = {
       sections: toStatusSections(values, this.flags.unit),
-      object: toStatusObject(values),
+      object: toStatusObject(values, this.printer.isPlain),
       term: toStatusTerm(values),
       unreported: listUnreported(values),
       unreportedHealth: isHealthUnknown(values) ? listUnreported(values) : [],

@@ -40,7 +40,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override usage = 'trace_tail [--published [<exchange>]] [--delivered [<queue>]] [--exchange <exchange[:key]>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events:invoice.#',
-    '<%= config.bin %> <%= command.id %> --vhost orders --enable --delivered invoices --count 10 --formatter json',
+    '<%= config.bin %> <%= command.id %> --vhost orders --enable --delivered invoices --count 10 --json',
   ]
   static override singleClusterReason = 'it streams its output'
   static override section = 'Messages'
@@ -77,7 +77,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   protected override validate() {
     const {formatter} = this.flags
     if (formatter !== undefined && !/^(string|json|json_stream)$/i.test(formatter))
-      throw new UsageError('trace_tail does not support this formatter: omit it, or use --formatter json')
+      throw new UsageError('trace_tail does not support this formatter: omit it, or use --json')
   }
 
   protected override banner() {

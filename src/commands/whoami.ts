@@ -30,13 +30,13 @@ export default class Whoami extends ApiCommand<typeof Whoami> {
     const isDefault = 'username' in credentials && credentials.username === 'guest'
     const result = {
       url: client.url,
-      tunnel: client.tunnel?.label ?? '',
-      profile: connection.settings.profile ?? '',
+      tunnel: client.tunnel?.label ?? null,
+      profile: connection.settings.profile ?? null,
       user: user.name,
       tags: session.parseTags(user.tags),
       vhosts: names,
       credentials: credentials.source ?? (isDefault ? 'built in' : 'interactive prompt'),
-      token_expiry: Number.isFinite(expiry) ? new Date(expiry).toISOString() : '',
+      token_expiry: Number.isFinite(expiry) ? new Date(expiry).toISOString() : null,
     }
     const more = names.length > maxShownVhosts ? ` and ${names.length - maxShownVhosts} more` : ''
     const lines: Array<[string, string]> = [

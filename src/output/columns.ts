@@ -1,12 +1,16 @@
 import {compareBytes} from '../lib/byte_order.js'
-import {atom, atoms, type Row, type Term, TermMap} from '../lib/erlang/term.js'
+import {amqpTable, atom, atoms, jsonToTerm, propertyList, type Row, type Term, TermMap} from '../lib/erlang/term.js'
 import {UnknownColumns} from '../lib/errors.js'
+import type {Json, JsonObject} from '../lib/json.js'
+import {formatCell} from './cell.js'
 
 /** A column of a list: the response fields that it requires, and how to convert them to a term. */
 export interface Column<R> {
   /** Field paths for the API's `columns` query parameter, such as `message_stats.publish`. */
   readonly requiredFields: readonly string[]
   readonly read: (item: R) => Term
+  /** Replaces `read` in --json and YAML, if that gives an Erlang shape. Filters and --sort always use `read`. */
+  readonly readPlain?: (item: R) => Term
   /** The name of the column to suggest instead. Set only if the API cannot provide this one. */
   readonly nearest?: string
   /**
@@ -43,6 +47,30 @@ export const fields =
   <R>(convert: (value: unknown, item: R) => Term = fromJson, ...extraFields: string[]) =>
   <K extends keyof R & string>(...names: K[]): Record<K, Column<R>> =>
     buildRecord(names, (name) => column<R>([name, ...extraFields], (item) => convert(item[name], item)))
+
+/** Defines columns like `fields`, for values that rabbitmqctl reshapes. --json and YAML print the value of the API. */
+export const reshapedFields =
+  <R>(convert: (value: unknown, item: R) => Term) =>
+  <K extends keyof R & string>(...names: K[]): Record<K, Column<R>> =>
+    buildRecord(names, (name) => ({
+      ...fields(convert)(name)[name],
+      readPlain: (item: R) => jsonToTerm((item[name] ?? null) as Json),
+    }))
+
+/** Defines a column for an AMQP table, such as `arguments`. */
+export const tableColumn = <K extends string>(name: K): Column<{[key in K]?: JsonObject | undefined}> => ({
+  requiredFields: [name],
+  read: ({[name]: table}) => (table ? amqpTable(table) : null),
+  // Some versions report an empty table as `[]`.
+  readPlain: ({[name]: table}) => (table ? propertyList(table) : null),
+})
+
+/** Marks columns for which the API reports a missing value as `undefined`, so that --json and YAML print `null`. */
+export const mayBeUndefined = <K extends string, R>(columns: Record<K, Column<R>>): Record<K, Column<R>> =>
+  buildRecord(Object.keys(columns) as K[], (name) => {
+    const {read} = columns[name]
+    return {...columns[name], readPlain: (item: R) => (formatCell(read(item)) === 'undefined' ? null : read(item))}
+  })
 
 /** Defines columns for nested fields, such as `connection_details.name`. */
 export const paths = <K extends string>(...names: K[]): Record<K, Column<unknown>> =>
@@ -99,8 +127,12 @@ export const splitNames = (...lines: string[]): string[] => lines.flatMap((line)
  */
 export const readCell = (column: Column<never> | undefined, item: unknown): Term => column?.read(item as never) ?? null
 
-export const toRow = (columns: Columns<never>, names: readonly string[], item: unknown): Row =>
-  names.map((name) => [name, readCell(columns[name], item)])
+/** @param isPlain see `Printer.isPlain` */
+export const toRow = (columns: Columns<never>, names: readonly string[], item: unknown, isPlain = false): Row =>
+  names.map((name) => {
+    const readPlain = isPlain && columns[name]?.readPlain
+    return [name, readPlain ? readPlain(item as never) : readCell(columns[name], item)]
+  })
 
 /** Converts a string or a list of strings to Erlang atoms, for values such as a node name, a type or a state. */
 export const fromAtoms = (value: unknown): Term =>

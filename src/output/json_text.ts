@@ -6,6 +6,7 @@ import {escapeControlCharacters} from './terminal.js'
 /** Formats a term as JSON on one line, as rabbitmqctl does. A list of pairs becomes an object. */
 export function formatJson(term: Term, options: FormatOptions): string {
   if (typeof term === 'string') return formatString(term, options)
+  if (term === null && options.isPlain) return 'null'
   if (isNumber(term)) return formatNumberTerm(term)
   const entries = toObjectEntries(term)
   if (entries) return formatJsonRow(entries, options)

@@ -15,6 +15,11 @@ interface OutputFlags {
   'pad-to-header': boolean
 }
 
+interface PrintingCommand {
+  readonly io: Io
+  readonly invocation?: {readonly hasFormatterAlias?: boolean}
+}
+
 /** The result of a command as text, as an object and as rows. `printResult` picks the form that --formatter needs. */
 interface Result {
   /** The human-readable text. A newline within a line is escaped. */
@@ -36,7 +41,7 @@ export class Printer {
     hasExplicitColumns: false,
     emptyText: undefined,
   }
-  readonly #command: {readonly io: Io}
+  readonly #command: PrintingCommand
   readonly #flags: OutputFlags
 
   /**
@@ -44,7 +49,7 @@ export class Printer {
    * @param isExtension whether the command's messages are rmqctl's own prose, which need not match rabbitmqctl
    */
   constructor(
-    command: {readonly io: Io},
+    command: PrintingCommand,
     flags: OutputFlags,
     public defaultFormatter: FormatterName,
     readonly isExtension = false,
@@ -72,6 +77,15 @@ export class Printer {
     return this.formatterName === 'json' || this.formatterName === 'yaml'
   }
 
+  /**
+   * Whether JSON or YAML has plain values: objects, strings and `null`. `--formatter json` and compatibility mode keep the
+   * Erlang shapes of rabbitmqctl, such as `[127,0,0,1]` for an address and `""` for a missing value.
+   */
+  get isPlain(): boolean {
+    if (this.formatterName === 'json') return this.#command.invocation?.hasFormatterAlias === true
+    return this.formatterName === 'yaml' && !this.#io.options.isCompatibilityMode
+  }
+
   /** Whether -q or -s was given. */
   get isQuiet(): boolean {
     return this.#flags.quiet || this.#flags.silent
@@ -89,6 +103,7 @@ export class Printer {
       padToHeader: this.#flags['pad-to-header'],
       terminal: stdout.isTTY || hasUntrustedInput,
       color: stdout.hasColor,
+      isPlain: this.isPlain,
       list: this.formatterName === 'aligned' ? list : undefined,
     }
   }

@@ -360,6 +360,15 @@ describe('cluster_status', () => {
       })
     })
 
+    it('prints tags as an object with --json', async () => {
+      mockOverview('4.0.5')
+      arrange(newer, nodes)
+      expect(JSON.parse((await run('cluster_status', '--json')).stdout).cluster_tags).toEqual({
+        region: 'eu',
+        zone: 'a-1',
+      })
+    })
+
     it('prints no RAM nodes from 4.3 on', async () => {
       for (const [version, has] of Object.entries({'4.0.5': true, '4.2.11': true, '4.3.0': false, '5.0.0': false})) {
         mockOverview(version)
@@ -400,6 +409,16 @@ describe('cluster_status', () => {
     expect(exitCode).toBe(0)
     expect(stdout).toMatch(/\n\nFeature flags\n\n?$/)
     expect(stderr).toBe('Warning: the management API does not report the feature flags.\n')
+  })
+
+  it('prints null for what is unknown with --json', async () => {
+    mockOverview()
+    arrange(old, [node(one), node(two)], 401)
+    expect(JSON.parse((await run('cluster_status', '--json')).stdout)).toMatchObject({
+      feature_flags: null,
+      maintenance_status: {[two]: null},
+      versions: {[two]: {erlang_version: null}},
+    })
   })
 
   it('exits with 77 if the user may not see the nodes', async () => {

@@ -33,6 +33,10 @@ describe('encode', () => {
     })
   }
 
+  it('prints an object with --json', async () => {
+    expect(JSON.parse((await run('encode', 'abc', '', '--json')).stdout).value).toEqual({encrypted: expect.any(String)})
+  })
+
   it('prints JSON as rabbitmqctl does', async () => {
     const {stdout} = await run('-n', 'rabbit@one', 'encode', 'abc', '', '--formatter', 'json')
     expect(stdout).toMatch(/^\{"node":"rabbit@one","result":"ok","value":\["encrypted","[\w+/]{64}"\]\}\n$/)

@@ -62,6 +62,11 @@ const arrange = () => {
 }
 
 describe('export_definitions', () => {
+  it('does not wrap the definitions in a string with --json', async () => {
+    arrange()
+    expect((await run('export_definitions', '-', '--json')).stdout).toBe(`${text}\n`)
+  })
+
   testBrokerCommand({
     argv,
     banner,

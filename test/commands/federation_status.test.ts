@@ -47,6 +47,12 @@ const brokenTerm = `[#{consumer_tag => <<"federation-link-down">>,error => econn
    uri => <<"amqp://127.0.0.1:1">>,vhost => <<"/">>}]\n`
 
 describe('federation_status', () => {
+  it('prints null for missing values with --json', async () => {
+    mockOverview()
+    mockLinks([link])
+    expect(JSON.parse((await run('federation_status', '--json')).stdout)).toMatchObject([{queue: null, error: null}])
+  })
+
   it('prints the links as Erlang', async () => {
     mockOverview()
     mockLinks([broken, link])

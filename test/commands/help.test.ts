@@ -16,6 +16,11 @@ describe('help', () => {
   const commands: {id: string; aliases: string[]; hidden?: boolean}[] = Object.values(JSON.parse(manifest).commands)
   const ids = commands.filter(({hidden}) => !hidden).flatMap(({id, aliases}) => [id, ...aliases])
 
+  it('shows --json in an example only if the tool has that option', async () => {
+    expect((await run('help', 'list_users')).stdout).toContain(' rmqctl list_users --json\n')
+    expect((await runAs('rabbitmqctl', {}, 'help', 'list_users')).stdout).toContain(' list_users --formatter json\n')
+  })
+
   it('fits two screens, and names every group, topic and page', async () => {
     const {exitCode, stdout, stderr} = await run('help')
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})

@@ -157,6 +157,14 @@ describe('shovel_status', () => {
     })
   }
 
+  it('prints null for missing values with --json, but keeps an empty routing key', async () => {
+    arrange([starting, running])
+    expect(JSON.parse((await run('shovel_status', '--json')).stdout)).toMatchObject([
+      {source: null, destination: null},
+      {termination_reason: null, destination_exchange_key: ''},
+    ])
+  })
+
   it('reports which shovels are hidden, also to an administrator', async () => {
     mockOverview()
     get().reply(200, [starting])

@@ -280,6 +280,13 @@ describe('status', () => {
   })
 
   describe('of later versions', () => {
+    it('prints plain values with --json', async () => {
+      mockOverview('4.0.5')
+      arrange(cluster('4.0.5', {node_tags: {}}), node({sockets_total: 0}), environment)
+      const {tags, os, product_name} = JSON.parse((await run('status', '--json')).stdout)
+      expect({tags, os, product_name}).toEqual({tags: {}, os: null, product_name: null})
+    })
+
     it('prints tags and the environment, and counts all client connections', async () => {
       mockOverview('4.0.5')
       arrange(cluster('4.0.5', {node_tags: {zone: 'a'}}), node({being_drained: true, sockets_total: 0}), environment)

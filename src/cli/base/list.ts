@@ -193,7 +193,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     this.#printedColumns = names
     Object.assign(printer.listOptions, {columns, keyFields: [statics.key].flat(), hasExplicitColumns})
     const limitation = query.findLimitation(names)
-    if (limitation) await this.via.prefer(limitation)
+    // The node's CLI tool cannot print plain values.
+    if (limitation && !printer.isPlain) await this.via.prefer(limitation)
 
     const fields = query.getRequiredFields(names)
     // Load the formatter while the request is in flight.
@@ -263,7 +264,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   protected row(names: readonly string[], item: R): Row {
-    return toRow(this.query.columns, names, item)
+    return toRow(this.query.columns, names, item, this.printer.isPlain)
   }
 
   /**

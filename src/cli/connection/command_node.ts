@@ -51,14 +51,14 @@ export class CommandNode {
   }
 
   /**
-   * Returns the node name for a JSON or YAML result. If the name cannot be fetched, it warns and returns '', so that a
+   * Returns the node name for a JSON or YAML result. If the name cannot be fetched, it warns and returns `null`, so that a
    * command that has already done its work does not fail.
    */
-  getNameForResult(): Promise<string> {
+  getNameForResult(): Promise<string | null> {
     return this.getName().catch((error) => {
       if (!(error instanceof ToolError)) throw error
       this.#command.io.warn(`Warning: the command succeeded, but the name of the node is unknown: ${error.message}`)
-      return ''
+      return null
     })
   }
 

@@ -10,7 +10,7 @@ import {type Columns, displayAs, fields} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'
 import type {JsonSource} from '../parser/json_source.js'
-import {type Stringified, stringifyField} from '../views/stringified.js'
+import {type Stringified, stringifiedColumn, stringifyField} from '../views/stringified.js'
 import {jsonArg, parseObjectArgument} from './json_argument.js'
 
 export const policyArgs = {
@@ -72,10 +72,13 @@ function findMistakes({pattern, definition}: Policy): string[] {
 }
 
 /** A policy as lists print it, with its definition as a JSON string. */
-export type ListedPolicy = Stringified<NamedPolicy, 'definition'>
+export type ListedPolicy = Stringified<NamedPolicy>
 
-const policyFields = ['vhost', 'name', 'pattern', 'apply-to', 'definition', 'priority'] as const
-export const policyColumns = displayAs('exact', fields<ListedPolicy>()(...policyFields))
+export const policyColumns = displayAs<string, ListedPolicy>('exact', {
+  ...fields<ListedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
+  definition: stringifiedColumn('definition'),
+  ...fields<ListedPolicy>()('priority'),
+})
 
 /**
  * The columns of a policy in `list_policies_that_match` and in the diagnostics commands for classic queue mirroring.

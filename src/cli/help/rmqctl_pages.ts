@@ -172,8 +172,8 @@ function formatDocIndex(pages: readonly DocPage[], stream: Output): string {
 
 const shortForms: DescriptionListItem[] = [
   ['-A', '--all-vhosts, in the commands that have it'],
-  ['-o <name>', '--formatter <name>'],
-  ['--json', '--formatter json'],
+  ['-o <name>', '--formatter <name>, except that -o json is --json'],
+  ['--json', 'JSON with plain values, for jq; --formatter json keeps the Erlang shapes of rabbitmqctl'],
   ['-h', '--help'],
 ]
 

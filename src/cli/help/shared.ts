@@ -49,8 +49,12 @@ export const describeFlag = ({name, summary = ''}: ManifestFlag, {args, columns}
 /** Returns the examples of a command, with the name under which the tool was invoked. */
 export function formatExamples(tool: Tool, {entry, topic, name}: Command): string[] {
   const commandName = topic === tool.topic ? name : `${topic} ${name}`
+  const jsonFlag = tool.isCompatibilityMode ? '--formatter json' : '--json'
   return entry.examples.map((example) =>
-    adaptQuotes(example).replace('<%= config.bin %>', tool.name).replace('<%= command.id %>', commandName),
+    adaptQuotes(example)
+      .replace(/--json$/, jsonFlag)
+      .replace('<%= config.bin %>', tool.name)
+      .replace('<%= command.id %>', commandName),
   )
 }
 

@@ -29,7 +29,7 @@ export async function parseCommandFlags(
   if (isNagios) assertRunsCheck(invocation, Class)
   if (Class.wrapsCommand && invocation.args.length > 0) return {...invocation, options: new Map()}
   const {isCompatibilityMode} = invocation.tool
-  const {tokens, formatter, definitions} = await resolveSyntax(invocation)
+  const {tokens, formatter, hasFormatterAlias, definitions} = await resolveSyntax(invocation)
   const parsed = await parseTokens(tokens, definitions)
   const {args, options: all, invalid} = parsed
   if (invalid.length > 0) throw createInvalidFlagsError(invocation, parsed, definitions)
@@ -49,6 +49,7 @@ export async function parseCommandFlags(
     ...invocation,
     args: Class.strict ? commandArgs : commandArgs.slice(0, Object.keys(Class.args).length),
     options,
+    hasFormatterAlias,
   }
 }
 
@@ -65,7 +66,9 @@ async function resolveSyntax(invocation: CommandInvocation) {
   const definitions = isCompatibilityMode
     ? getCompatibleFlagDefinitions(Class, isTable)
     : getFlagDefinitions(Class, isTable)
-  return {tokens, formatter, definitions}
+  const formatterToken = tokens.findLast((token) => token.type === 'flag' && token.name === '--formatter')
+  const hasFormatterAlias = formatterToken !== undefined && !invocation.tokens.includes(formatterToken)
+  return {tokens, formatter, hasFormatterAlias, definitions}
 }
 
 function assertKnownFormatter(formatter: string | undefined): void {

@@ -42,6 +42,8 @@ export interface Invocation {
    * still strings or booleans, which oclif has not converted yet.
    */
   readonly options: Options
+  /** Whether --json or -o has chosen the formatter, rather than rabbitmqctl's --formatter. Set by `parseCommandFlags`. */
+  readonly hasFormatterAlias?: boolean
 }
 
 /** An invocation that names a command. */

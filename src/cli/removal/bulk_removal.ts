@@ -140,7 +140,7 @@ export class BulkRemoval<R> {
     const names = [...new Set([...defaultColumns, ...selection.conditions.map(({column}) => column)])]
     const rows = [...selected]
       .sort(([one], [other]) => (one < other ? -1 : 1))
-      .map(([, item]) => toRow(columns, names, item))
+      .map(([, item]) => toRow(columns, names, item, this.#options.printer.isPlain))
     const {one, many} = wording
     const number = selected.size === 0 ? 'No' : formatCount(selected.size)
     const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}`
@@ -158,7 +158,7 @@ export class BulkRemoval<R> {
       const remaining = outcomes.filter((outcome) => outcome.reason === reason)
       lines.push(`Not ${done} (${reason}):`, ...remaining.map(({name}) => `  ${name}`))
     }
-    const rows = outcomes.map(({name, result, reason = ''}): Row => Object.entries({name, result, reason}))
+    const rows = outcomes.map(({name, result, reason = null}): Row => Object.entries({name, result, reason}))
     await this.#print([...lines, ...formatExclusionNote(protectedCount)], rows)
   }
 

@@ -23,10 +23,12 @@ export class ClusterReport {
   /**
    * @param isInteractive whether the report is for a person at a terminal, so that its version lines need not match those of
    *   rabbitmqctl
+   * @param isPlain see `Printer.isPlain`
    */
   constructor(
     status: ClusterStatus,
     readonly isInteractive = false,
+    readonly isPlain = false,
   ) {
     this.#status = status
     const nodes = status.nodes.toSorted((a, b) => compareBytes(a.name, b.name))
@@ -111,22 +113,23 @@ export class ClusterReport {
 
   /** The status for JSON and YAML. The keys depend on the RabbitMQ version. */
   get object(): Term {
-    const {cluster_name, cluster_tags, feature_flags = [], rabbitmq_version} = this.#status
+    const {cluster_name, cluster_tags, feature_flags, rabbitmq_version} = this.#status
+    const {isPlain} = this
     const mapNodes = (getValue: (node: RunningNode) => Term) =>
       new TermMap(this.#runningNodes.map((node) => [node.name, getValue(node)]))
     return toSortedMap({
       alarms: this.#runningNodes.flatMap(({alarms}) => alarms.map(toAlarmMap)),
       cluster_name,
-      ...(cluster_tags && {cluster_tags: Object.entries(cluster_tags)}),
+      ...(cluster_tags && {cluster_tags: isPlain ? fromJson(cluster_tags) : Object.entries(cluster_tags)}),
       ...(this.#reportsCpuCores && {cpu_cores: mapNodes(({processors}) => processors ?? null)}),
       disk_nodes: this.#nodeNames.disc,
-      feature_flags: feature_flags.map((flag) => toSortedMap({...flag})),
+      feature_flags: feature_flags?.map((flag) => toSortedMap({...flag})) ?? (isPlain ? null : []),
       listeners: this.#hasStatistics ? mapNodes(({listeners}) => listeners.map(toListenerMap)) : null,
-      maintenance_status: mapNodes(({maintenance}) => maintenance),
+      maintenance_status: mapNodes(({maintenance}) => (isPlain && maintenance === unknownStatus ? null : maintenance)),
       partitions: this.#hasStatistics ? new TermMap(this.#partitions) : null,
       ...(supports(rabbitmq_version, 'cliRamNodes') && {ram_nodes: this.#nodeNames.ram}),
       running_nodes: this.#nodeNames.running,
-      versions: mapNodes(({versions}) => toSortedMap(versions)),
+      versions: mapNodes(({versions}) => termMap(mapValues(versions, (version) => version || null))),
     })
   }
 

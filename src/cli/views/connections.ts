@@ -1,6 +1,6 @@
 import type {Connection} from '../../client/api/connections/index.js'
 import {toAddressTerm} from '../../lib/erlang/address.js'
-import {amqpTable, type Term, Tuple} from '../../lib/erlang/term.js'
+import {type Term, Tuple} from '../../lib/erlang/term.js'
 import {
   type Column,
   type Columns,
@@ -11,6 +11,8 @@ import {
   fromAtoms,
   paths,
   pidSubstitute,
+  reshapedFields,
+  tableColumn,
   unavailable,
 } from '../../output/columns.js'
 import {encodeConnectionName} from './connection_names.js'
@@ -28,12 +30,10 @@ export const connectionColumns = {
   ...displayAs('exact', fields<Connection>()('port', 'peer_port')),
   ...fields<Connection>()('user', 'vhost', 'ssl', 'frame_max'),
   ...fields<Connection>(fromAtoms)('node', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
-  ...fields<Connection>(toAddressTerm)('host', 'peer_host'),
+  ...reshapedFields<Connection>(toAddressTerm)('host', 'peer_host'),
   conn_name: column<Connection>(['name'], ({name}) => name),
   connection_state: column<Connection>(['state'], ({state}) => fromAtoms(state)),
-  client_properties: column<Connection>(['client_properties'], ({client_properties: table}) =>
-    table ? amqpTable(table) : null,
-  ),
+  client_properties: tableColumn('client_properties'),
   pid: connectionPidColumn,
 }
 
@@ -63,8 +63,8 @@ export const amqpConnectionColumns = {
   ...fields<Connection>()('peer_cert_subject', 'peer_cert_issuer', 'peer_cert_validity', 'peer_cert_serial_number'),
   ...fields<Connection>(fromAtoms)('state', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
   ...extension(fields<Connection>(fromAtoms)('node')),
-  ...fields<Connection>(toAddressTerm)('host', 'peer_host'),
-  ...fields<Connection>(fromProtocol)('protocol'),
+  ...reshapedFields<Connection>(toAddressTerm)('host', 'peer_host'),
+  ...reshapedFields<Connection>(fromProtocol)('protocol'),
   ...extension(displayAs('size', paths('recv_oct_details.rate', 'send_oct_details.rate'))),
   pid: connectionPidColumn,
   client_properties: connectionColumns.client_properties,

@@ -1,9 +1,8 @@
-import {amqpTable} from '../../lib/erlang/term.js'
 import type {Exchange} from '../../model/topology.js'
-import {type Columns, column, fields, fromAtoms} from '../../output/columns.js'
+import {type Columns, fields, fromAtoms, tableColumn} from '../../output/columns.js'
 
 export const exchangeColumns = {
   ...fields<Exchange>()('name', 'durable', 'auto_delete', 'internal', 'policy'),
   ...fields<Exchange>(fromAtoms)('type'),
-  arguments: column<Exchange>(['arguments'], (exchange) => amqpTable(exchange.arguments)),
+  arguments: tableColumn('arguments'),
 } satisfies Columns<Exchange>

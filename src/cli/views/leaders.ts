@@ -1,6 +1,6 @@
 import * as overview from '../../client/api/overview.js'
 import {type LeaderCounts, rebalance} from '../../client/api/queues/leaders.js'
-import {atom, type Row, type Term, TermMap} from '../../lib/erlang/term.js'
+import {atom, type Row, TermMap} from '../../lib/erlang/term.js'
 import {supports} from '../../model/capabilities.js'
 import type {CommandNode} from '../connection/command_node.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
@@ -15,7 +15,10 @@ const headings: Record<string, string> = {
 export async function rebalanceAndPrint({client, printer, node}: ConnectedCommand & {node: CommandNode}, type: string) {
   if (!printer.isObjectFormat) return printer.printSummary(toLeaderRows(await rebalance(client, type)))
   const {rabbitmq_version: version} = await overview.get(client)
-  await printer.printValue(await node.wrapResult(toLeaderTerms(toLeaderRows(await rebalance(client, type)), version)))
+  const rows = toLeaderRows(await rebalance(client, type))
+  // Before 4.3, rabbitmqctl prints each row as a list of pairs.
+  const hasObjects = printer.isPlain || supports(version, 'cliLeaderObjects')
+  await printer.printValue(await node.wrapResult(hasObjects ? rows.map((row) => new TermMap(row)) : rows))
 }
 
 /** Returns one row for each node, with its number of queue leaders by queue type. The stream column is omitted if it is all 0. */
@@ -28,10 +31,3 @@ function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
     ...types.map((type) => [headings[type] ?? type, counts[type] ?? 0] as const),
   ])
 }
-
-/**
- * Converts each node's row of queue leader counts for JSON: to an object from RabbitMQ 4.3 on, and to a list of pairs
- * before.
- */
-const toLeaderTerms = (rows: readonly Row[], version: string): Term[] =>
-  rows.map((row) => (supports(version, 'cliLeaderObjects') ? new TermMap([...row]) : row.map((pair) => [...pair])))

@@ -41,9 +41,9 @@ export function toLinkRows(links: readonly LinkRecord[], format: FormatterName):
 export const formatPermissionNote = (user: string, noun: string) =>
   `Note: the list includes only ${noun} of virtual hosts that user '${user}' has permissions on.`
 
-/** Converts a shovel to the field names of rabbitmqctl. If it is not running, most values are empty. */
-export function toShovelRecord(shovel: Shovel): LinkRecord {
-  const {name, vhost, type, state, timestamp, reason = ''} = shovel
+/** Converts a shovel to the field names of rabbitmqctl. If it is not running, most values are `missing`. */
+export function toShovelRecord(shovel: Shovel, missing: '' | null): LinkRecord {
+  const {name, vhost, type, state, timestamp, reason = missing} = shovel
   const isRunning = shovel.src_uri !== undefined || shovel.dest_uri !== undefined
   const record = {
     ...getMessageCounts(shovel),
@@ -53,8 +53,8 @@ export function toShovelRecord(shovel: Shovel): LinkRecord {
     state: atom(state),
     last_changed: padHour(timestamp),
     termination_reason: reason,
-    source: shovel.src_uri ?? '',
-    destination: shovel.dest_uri ?? '',
+    source: shovel.src_uri ?? missing,
+    destination: shovel.dest_uri ?? missing,
   }
   return isRunning ? {...record, ...getEndpointFields(shovel)} : record
 }
@@ -82,8 +82,8 @@ const getEndpointFields = (shovel: Shovel): Record<string, Term> =>
   )
 
 /** Converts a federation link to the field names of rabbitmqctl. */
-export function toFederationLinkRecord(link: federation.FederationLink): LinkRecord {
-  const {id, vhost, type, status, timestamp, upstream, uri, consumer_tag: tag, error = ''} = link
+export function toFederationLinkRecord(link: federation.FederationLink, missing: '' | null): LinkRecord {
+  const {id, vhost, type, status, timestamp, upstream, uri, consumer_tag: tag, error} = link
   return {
     id,
     vhost,
@@ -92,13 +92,13 @@ export function toFederationLinkRecord(link: federation.FederationLink): LinkRec
     last_changed: padHour(timestamp),
     upstream,
     uri,
-    exchange: link.exchange ?? '',
-    upstream_exchange: link.upstream_exchange ?? '',
-    queue: link.queue ?? '',
-    upstream_queue: link.upstream_queue ?? '',
-    local_connection: link.local_connection ?? '',
+    exchange: link.exchange ?? missing,
+    upstream_exchange: link.upstream_exchange ?? missing,
+    queue: link.queue ?? missing,
+    upstream_queue: link.upstream_queue ?? missing,
+    local_connection: link.local_connection ?? missing,
     // The API converts an error term to a string. Only an atom can be recovered from it.
-    error: /^[a-z]\w*$/.test(error) ? atom(error) : error,
+    error: error && /^[a-z]\w*$/.test(error) ? atom(error) : (error ?? missing),
     ...(tag !== undefined && {consumer_tag: tag}),
   }
 }

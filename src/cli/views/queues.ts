@@ -1,5 +1,5 @@
 import type {Queue} from '../../client/api/queues/index.js'
-import {amqpTable, propertyList} from '../../lib/erlang/term.js'
+import {propertyList} from '../../lib/erlang/term.js'
 import {
   type Columns,
   column,
@@ -10,6 +10,7 @@ import {
   fromJson,
   paths,
   pidColumn,
+  tableColumn,
   unavailable,
 } from '../../output/columns.js'
 
@@ -49,12 +50,13 @@ export const queueColumns = {
   synchronised_slave_pids: mirrorPids('synchronised_slave_nodes'),
   mirror_pids: mirrorPids('slave_nodes'),
   synchronised_mirror_pids: mirrorPids('synchronised_slave_nodes'),
-  arguments: column<Queue>(['arguments'], (queue) => amqpTable(queue.arguments)),
+  arguments: tableColumn('arguments'),
   disk_reads: column<Queue>(['message_stats.disk_reads'], (queue) => queue.message_stats?.disk_reads ?? null),
   disk_writes: column<Queue>(['message_stats.disk_writes'], (queue) => queue.message_stats?.disk_writes ?? null),
-  effective_policy_definition: column<Queue>(['effective_policy_definition'], (queue) =>
-    propertyList(queue.effective_policy_definition ?? {}),
-  ),
+  effective_policy_definition: {
+    ...tableColumn('effective_policy_definition'),
+    read: (queue) => propertyList(queue.effective_policy_definition ?? {}),
+  },
   // In 3.10.8 the leader of a stream is its `node`.
   leader: column<Queue>(['leader', 'type', 'node'], ({leader, type, node}) =>
     fromAtoms(leader ?? (type === 'stream' ? node : null)),

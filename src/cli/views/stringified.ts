@@ -1,7 +1,16 @@
-import {stringify} from '../../lib/json.js'
+import {jsonToTerm} from '../../lib/erlang/term.js'
+import {type Json, stringify} from '../../lib/json.js'
+import type {Column} from '../../output/columns.js'
 
-/** An item whose field `K` is printed as a JSON string, even inside a JSON document. */
-export type Stringified<T, K extends keyof T> = Omit<T, K> & Record<K, string>
+/** An item with the JSON text of one of its fields. rabbitmqctl prints that text, even inside a JSON document. */
+export type Stringified<T> = T & {json: string}
 
-export const stringifyField = <T, K extends keyof T>(items: T[], field: K): Promise<Stringified<T, K>[]> =>
-  Promise.all(items.map(async (item) => ({...item, [field]: await stringify(item[field])}) as Stringified<T, K>))
+export const stringifyField = <T>(items: T[], field: keyof T): Promise<Stringified<T>[]> =>
+  Promise.all(items.map(async (item) => ({...item, json: await stringify(item[field])})))
+
+/** Defines the column for the field that was passed to `stringifyField`. */
+export const stringifiedColumn = <K extends string>(field: K): Column<Stringified<Record<K, unknown>>> => ({
+  requiredFields: [field],
+  read: ({json}) => json,
+  readPlain: (item) => jsonToTerm(item[field] as Json),
+})

@@ -7,7 +7,7 @@ import {redactSecrets, stripUserinfo} from '../../lib/redact.js'
 export default class List extends ConfigCommand<typeof List> {
   static override summary = 'List the profiles'
   static override description = 'List the profiles with their URLs and users, and mark the current one'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override effect = 'read' as const
 
   protected override banner() {

@@ -4,7 +4,7 @@ import * as health from '../../client/api/health.js'
 
 export default class Alarms extends StatusCommand<typeof Alarms> {
   static override summary = 'List the resource alarms in effect in the cluster'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag; the monitoring tag to see which node has an alarm'
 

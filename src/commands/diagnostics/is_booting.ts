@@ -4,7 +4,7 @@ import * as nodes from '../../client/api/nodes/index.js'
 
 export default class IsBooting extends StatusCommand<typeof IsBooting> {
   static override summary = 'Show whether RabbitMQ is booting on the node'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override guides = ['monitoring']
   static override limitation =
     'a booting node is recognised only once it runs plugins, and a node that is down looks the same as one that was stopped'

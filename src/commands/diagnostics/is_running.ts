@@ -5,7 +5,7 @@ import * as nodes from '../../client/api/nodes/index.js'
 
 export default class IsRunning extends StatusCommand<typeof IsRunning> {
   static override summary = 'Show whether RabbitMQ is fully booted on the node'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override guides = ['monitoring']
   static override limitation = 'a node that is down looks the same as a node on which only RabbitMQ was stopped'
   static override access = 'the monitoring tag'

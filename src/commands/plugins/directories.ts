@@ -13,7 +13,7 @@ const labels = {
 export default class Directories extends StatusCommand<typeof Directories> {
   static override summary = 'Show the plugin directories and the enabled plugins file'
   static override usage = 'directories [--offline] [--online]'
-  static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override guides = ['plugins']
   static override limitation = 'the API reports the directories only for the serving node, and not with --offline'
   static override access = 'the administrator tag'

@@ -37,7 +37,9 @@ export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
       )
     }
     const rows = replicas.map((replica) =>
-      Object.entries(replica).map(([heading, value]) => [heading, toStatusTerm(value)] as const),
+      Object.entries(replica).map(
+        ([heading, value]) => [heading, value === '' && this.printer.isPlain ? null : toStatusTerm(value)] as const,
+      ),
     )
     await this.printer.printSummary(rows)
   }

@@ -44,7 +44,8 @@ export default class ListStreamTracking extends ApiCommand<typeof ListStreamTrac
     const type = types.find((each) => this.flags[each]) ?? 'all'
     const {offsets, writers} = await streams.getTracking(this.client, this.flags.vhost, this.args.stream, type)
     const all = [...toRows('writer', writers), ...toRows('offset', offsets)]
-    if (all.length > 0 || this.printer.formatterName === 'aligned') await this.printer.printRows(all)
+    const {printer} = this
+    if (all.length > 0 || printer.formatterName === 'aligned' || printer.isPlain) await printer.printRows(all)
   }
 }
 

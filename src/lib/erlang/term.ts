@@ -7,7 +7,7 @@ import type {Json, JsonObject} from '../json.js'
  * An Erlang term. Columns convert the API's JSON to terms, and every formatter prints a term as rabbitmqctl does.
  *
  * Strings are binaries, whole numbers and bigints are integers, other numbers are floats, booleans are atoms and arrays
- * are lists. `null` is the empty atom `''`, which rabbitmqctl prints for a missing value.
+ * are lists. `null` is the empty atom `''`, which rabbitmqctl prints for a missing value, and --json as `null`.
  */
 export type Term = string | number | bigint | boolean | null | Float | Bytes | Atom | Tuple | TermMap | readonly Term[]
 
@@ -83,7 +83,8 @@ function toAmqpValue(value: Json): [type: Atom, value: Term] {
   return [atom('table'), amqpTable(value)]
 }
 
-function jsonToTerm(value: Json): Term {
+/** Converts JSON to a term that the JSON formatter prints as the same value, with sorted keys. */
+export function jsonToTerm(value: Json): Term {
   if (value === null || typeof value !== 'object' || value instanceof Float) return value
   return isArray(value) ? value.map(jsonToTerm) : propertyList(value)
 }

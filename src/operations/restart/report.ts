@@ -59,7 +59,7 @@ export function formatPlan(plan: RestartPlan, options: RestartOptions): string[]
  * lines.
  */
 function formatSection(heading: string, lines: readonly string[], maxLines = maxListed): string[] {
-  const rest = lines.length > maxLines ? [`… and ${lines.length - maxLines} more: --formatter json lists all`] : []
+  const rest = lines.length > maxLines ? [`… and ${lines.length - maxLines} more: --json lists all`] : []
   return lines.length === 0
     ? []
     : ['', `${heading}:`, ...[...lines.slice(0, maxLines), ...rest].map((line) => `  ${line}`)]
@@ -155,7 +155,7 @@ export type RestartStatus = 'planned' | 'refused' | 'completed' | 'failed'
 export const nodeToJson = ({name, status, version, commands, reason, durationMs}: PlannedNode) => ({
   name,
   status,
-  version: version ?? '',
+  version: version ?? null,
   command: commands.restart.text,
   ...(durationMs !== undefined && {seconds: Math.round(durationMs / 1000)}),
   ...(reason !== undefined && {reason}),

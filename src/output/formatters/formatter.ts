@@ -17,6 +17,8 @@ export interface FormatOptions extends ListPart {
   /** Whether to escape control characters, as is needed on a terminal and for untrusted input. */
   terminal: boolean
   color: boolean
+  /** Whether JSON and YAML print a missing value as `null`, instead of rabbitmqctl's `""`. */
+  isPlain?: boolean
   /** The layout options of the `aligned` formatter. */
   list?: AlignedListOptions | undefined
 }

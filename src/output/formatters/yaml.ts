@@ -2,21 +2,23 @@ import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
 import {atomName, Bytes, Float, isList, isNumber, type Row, type Term, Tuple} from '../../lib/erlang/term.js'
 import {toObjectEntries} from '../json_text.js'
 import {escapeControlCharacters} from '../terminal.js'
+import type {FormatOptions} from './formatter.js'
 
 /** Formats one result as YAML, with the same values as the JSON formatter. */
-export const formatValue = (term: Term) =>
-  serialize(typeof term === 'string' ? toMapNode([['message', term]]) : toNode(term))
+export const formatValue = (term: Term, options: FormatOptions) =>
+  serialize(typeof term === 'string' ? toMapNode([['message', term]], options) : toNode(term, options))
 
-export const formatRows = (tableRows: Iterable<Row>) => serialize(toSequenceNode(Array.from(tableRows, toMapNode)))
+export const formatRows = (tableRows: Iterable<Row>, options: FormatOptions) =>
+  serialize(toSequenceNode(Array.from(tableRows, (row) => toMapNode(row, options))))
 
-function toNode(term: Term): Node {
+function toNode(term: Term, options: FormatOptions): Node {
   const entries = toObjectEntries(term)
-  if (entries) return toMapNode(entries)
-  if (term instanceof Tuple) return toTupleNode(term.elements)
-  if (isList(term)) return toSequenceNode(term.map(toNode))
-  if (term instanceof Bytes) return toSequenceNode([...term.bytes].map(toNode))
+  if (entries) return toMapNode(entries, options)
+  if (term instanceof Tuple) return toTupleNode(term.elements, options)
+  if (isList(term)) return toSequenceNode(term.map((item) => toNode(item, options)))
+  if (term instanceof Bytes) return toNode([...term.bytes], options)
   if (term instanceof Float) return Object.assign(new Scalar(term.value), {minFractionDigits: 1})
-  if (isNumber(term)) return new Scalar(term)
+  if (isNumber(term) || (term === null && options.isPlain)) return new Scalar(term)
   const name = atomName(term)
   if (name === 'true' || name === 'false') return new Scalar(name === 'true')
   return name === 'nil' ? new Scalar(null) : toStringNode(name ?? String(term))
@@ -26,17 +28,17 @@ function toNode(term: Term): Node {
  * Converts an Erlang tuple to a YAML sequence. If the tuple holds an AMQP array, each `{Type, Value}` element becomes a
  * sequence too. A map by type, as the JSON formatter prints, could have duplicate keys, which YAML forbids.
  */
-function toTupleNode(elements: readonly Term[]): Node {
+function toTupleNode(elements: readonly Term[], options: FormatOptions): Node {
+  const nodes = (terms: readonly Term[]) => terms.map((term) => toNode(term, options))
   const last = elements.at(-1)
   const isAmqpArray = elements.length > 1 && atomName(elements.at(-2) as Term) === 'array'
-  if (!isAmqpArray || last === undefined || !isList(last)) return toSequenceNode(elements.map(toNode))
-  const items = last.map((item) => (item instanceof Tuple ? toTupleNode(item.elements) : toNode(item)))
-  return toSequenceNode([...elements.slice(0, -1).map(toNode), toSequenceNode(items)])
+  if (!isAmqpArray || last === undefined || !isList(last)) return toSequenceNode(nodes(elements))
+  return toSequenceNode([...nodes(elements.slice(0, -1)), toSequenceNode(nodes(last))])
 }
 
-function toMapNode(entries: ReadonlyArray<readonly [string, Term]>): Node {
+function toMapNode(entries: Row, options: FormatOptions): Node {
   const result = new YAMLMap()
-  result.items = entries.map(([key, item]) => new Pair(toStringNode(key), toNode(item)))
+  result.items = entries.map(([key, item]) => new Pair(toStringNode(key), toNode(item, options)))
   return result
 }
 

@@ -38,6 +38,8 @@ describe('queues quorum_status', () => {
   const outputs = {
     '--formatter json':
       '[\n{"Node Name":"rabbit@one","Raft State":"leader","Term":2,"Snapshot Index":-1}\n,{"Node Name":"rabbit@two","Raft State":"noproc","Term":"","Snapshot Index":""}\n]\n',
+    '--json':
+      '[\n{"Node Name":"rabbit@one","Raft State":"leader","Term":2,"Snapshot Index":-1}\n,{"Node Name":"rabbit@two","Raft State":"noproc","Term":null,"Snapshot Index":null}\n]\n',
     '-q --formatter erlang':
       '[[{<<"Node Name">>,rabbit@one},\n  {<<"Raft State">>,leader},\n  {<<"Term">>,2},\n  {<<"Snapshot Index">>,-1}],\n [{<<"Node Name">>,rabbit@two},\n  {<<"Raft State">>,noproc},\n  {<<"Term">>,<<>>},\n  {<<"Snapshot Index">>,<<>>}]]\n',
     '--formatter string': `${banner}[{"Node Name", :rabbit@one}, {"Raft State", :leader}, {"Term", 2}, {"Snapshot Index", -1}]\n[{"Node Name", :rabbit@two}, {"Raft State", :noproc}, {"Term", ""}, {"Snapshot Index", ""}]\n`,

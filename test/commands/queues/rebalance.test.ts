@@ -19,6 +19,15 @@ const value = (...rows: unknown[]) => `${JSON.stringify({node: 'rabbit@one', res
 beforeEach(() => void useFakeClock())
 
 describe('queues rebalance', () => {
+  it('prints objects with --json on every version', async () => {
+    mockOverview('4.0.5')
+    list().reply(200, [quorum('a')])
+    start().reply(204)
+    nodes('a')
+    const {stdout} = await run('queues', 'rebalance', 'all', '--json')
+    expect(stdout).toBe(value({'Node name': 'a', 'Number of quorum queues': 1}))
+  })
+
   it('waits until the leaders are spread evenly and counts them', async () => {
     mockOverview('4.0.5')
     list().reply(200, [quorum('a'), quorum('a'), quorum('a'), {type: 'classic', node: 'a'}])

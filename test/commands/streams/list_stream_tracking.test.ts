@@ -26,6 +26,11 @@ describe('list_stream_tracking', () => {
     })
   }
 
+  it('prints an empty array with --json if nothing is tracked', async () => {
+    get().reply(200, {offsets: {}, writers: {}})
+    expect(JSON.parse((await run(...argv, '--json')).stdout)).toEqual([])
+  })
+
   for (const [type, response, stdout] of [
     ['offset', {offsets: {a: 7}}, 'offset\ta\t7\n'],
     ['writer', {writers: {b: 3}}, 'writer\tb\t3\n'],

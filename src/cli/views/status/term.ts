@@ -11,10 +11,10 @@ import type {StatusValues} from './values.js'
  * Converts the status of a node for JSON and YAML, with rabbitmqctl's key names. Except for `tags`, the top-level keys
  * are the same for every broker version.
  */
-export function toStatusObject(values: StatusValues): Term {
+export function toStatusObject(values: StatusValues, isPlain: boolean): Term {
   const {os_pid, config_files = null, log_files = null, db_dir, run_queue, net_ticktime, proc_total} = values.node
   const {proc_used, mem_limit, mem_calculation_strategy, disk_free, disk_free_limit, memory} = values.node
-  const {name = '', version = ''} = values.product ?? {}
+  const {name = null, version = null} = values.product ?? {}
   return termMap({
     active_plugins: values.plugins ?? null,
     alarms: values.alarms.map(toAlarmMap),
@@ -36,11 +36,11 @@ export function toStatusObject(values: StatusValues): Term {
     processes: fromJson({limit: proc_total, used: proc_used}),
     product_name: name,
     product_version: version,
-    rabbitmq_version: values.version,
+    rabbitmq_version: values.version || null,
     raft_data_directory: fromJson(values.raftDirectory),
     release_series_support_status: fromJson(values.overview.release_series_support_status),
     run_queue: fromJson(run_queue),
-    ...(values.hasNodeTags && {tags: toTagTuples(values)}),
+    ...(values.hasNodeTags && {tags: isPlain ? fromJson(values.tags) : toTagTuples(values)}),
     totals: fromJson(values.totals),
     uptime: fromJson(values.uptime),
     vm_memory_calculation_strategy: fromJson(mem_calculation_strategy),

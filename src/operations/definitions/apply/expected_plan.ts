@@ -5,7 +5,7 @@ import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
 
 /**
- * Parses the output of `diff --formatter json`.
+ * Parses the output of `diff --json`.
  *
  * @throws ToolError (65) if the text is not a plan
  */
@@ -17,7 +17,7 @@ export async function parseReviewedPlan(json: string): Promise<JsonObject> {
     listRisks(reviewed)
     return reviewed
   } catch {
-    throw new ToolError('the --expect file is not a plan: create one with diff --formatter json.', 'dataError')
+    throw new ToolError('the --expect file is not a plan: create one with diff --json.', 'dataError')
   }
 }
 

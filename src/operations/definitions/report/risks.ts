@@ -80,7 +80,7 @@ function toSection(title: string, isHarmful: boolean, rows: {cause: string; line
     const lines = [...new Set(group.map(({line}) => escapeLineForTerminal(line)))]
     if (!isHarmful && lines.length > maxHarmlessLines) {
       const omitted = lines.splice(maxHarmlessLines - 1)
-      lines.push(`and ${omitted.length} more: --formatter json lists all`)
+      lines.push(`and ${omitted.length} more: --json lists all`)
     }
     return {cause: escapeLineForTerminal(cause), lines}
   })

@@ -293,7 +293,7 @@ describe('a topic', () => {
   it('is part of the name in the help of its commands', async () => {
     const help = await run('help', 'diagnostics', 'list_users')
     expect(help.stdout).toContain('Usage: rmqctl diagnostics list_users [')
-    expect(help.stdout).toContain('\n  rmqctl diagnostics list_users --formatter json\n')
+    expect(help.stdout).toContain('\n  rmqctl diagnostics list_users --json\n')
     expect(await run('diagnostics', 'list_users', '--help')).toEqual(help)
     expect(await run('diagnostics', 'help', 'list_users')).toEqual(help)
   })

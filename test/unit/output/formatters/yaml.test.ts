@@ -1,7 +1,11 @@
 import {describe, expect, it} from 'vitest'
 import {parse} from 'yaml'
-import {formatRows, formatValue} from '../../../../src/output/formatters/yaml.js'
-import {atom, float, longstr, map, pair, row, tuple, unsafeText} from '../terms.js'
+import type {Row, Term} from '../../../../src/lib/erlang/term.js'
+import * as yaml from '../../../../src/output/formatters/yaml.js'
+import {atom, float, longstr, map, pair, pipeOptions, row, tuple, unsafeText} from '../terms.js'
+
+const formatRows = (rows: Row[]) => yaml.formatRows(rows, pipeOptions)
+const formatValue = (term: Term) => yaml.formatValue(term, pipeOptions)
 
 describe('yaml', () => {
   it('prints a sequence of maps, with the values of the JSON formatter', () => {
