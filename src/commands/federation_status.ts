@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {StatusCommand} from '../cli/base/status.js'
+import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
@@ -49,6 +50,7 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
       .filter(({node, vhost}) => node === this.flags.node && (explicitVhost === undefined || vhost === explicitVhost))
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
+    if (links.length === 0) await warnOfMissingVhost(this, explicitVhost)
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) this.io.warn(formatPermissionNote(user.name, 'links'))
     if (this.io.stdout.isInteractive) this.printer.defaultFormatter = 'aligned'

@@ -105,6 +105,7 @@ export default class Report extends StatusCommand<typeof Report> {
     io.print('\n')
     try {
       const command = await this.#createCommand(context, part, argv)
+      if (command instanceof ListCommand) command.isReportPart = true
       if (command instanceof ListCommand && part.itemsByVhost) command.collected = part.itemsByVhost.get(vhost) ?? []
       await command.start()
     } catch (error) {

@@ -1,4 +1,5 @@
 import {StatusCommand} from '../cli/base/status.js'
+import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/links.js'
 import {listInVhostOrAll} from '../client/api/lookup.js'
@@ -39,6 +40,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
     await this.#reportHiddenShovels()
+    if (links.length === 0) await warnOfMissingVhost(this, explicitVhost)
     const records = links.map((link) => toShovelRecord(link, this.printer.isPlain ? null : ''))
     await this.printer.printRows(toLinkRows(records, this.printer.formatterName))
   }

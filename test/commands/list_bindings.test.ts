@@ -1,7 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {
+  hiddenVhostError,
+  management,
+  mockMissingVhost,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const keys = 'source,destination,destination_type,routing_key,properties_key'
@@ -86,9 +93,10 @@ describe('list_bindings', () => {
   for (const [options, stdout] of Object.entries({'': banner, '--formatter json': '[\n]\n', '--formatter csv': ''})) {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get().reply(404, notFound)
+      const stderr = mockMissingVhost()
       mockWhoami(['administrator'])
       const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
-      expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(outcome).toEqual({exitCode: 0, stdout, stderr})
     })
   }
 

@@ -1,7 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {
+  hiddenVhostError,
+  management,
+  mockMissingVhost,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const keys = 'queue.name,consumer_tag,channel_details.name'
@@ -122,9 +129,10 @@ describe('list_consumers', () => {
   })) {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get(keys).reply(404, notFound)
+      const stderr = mockMissingVhost()
       mockWhoami(['administrator'])
       const outcome = await run(...argv, 'queue_name', ...options.split(' ').filter(Boolean))
-      expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(outcome).toEqual({exitCode: 0, stdout, stderr})
     })
   }
 

@@ -1,7 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {
+  hiddenVhostError,
+  management,
+  mockMissingVhost,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name,type', vhost = 'orders') =>
@@ -90,9 +97,10 @@ describe('list_exchanges', () => {
   })) {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get().reply(404, notFound)
+      const stderr = mockMissingVhost()
       mockWhoami(['administrator'])
       const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
-      expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
+      expect(outcome).toEqual({exitCode: 0, stdout, stderr})
     })
   }
 
@@ -119,9 +127,11 @@ describe('list_exchanges', () => {
       management()
         .get('/api/vhosts')
         .query({columns: 'name', disable_stats: 'true'})
+        .times(3)
         .reply(200, [{name: 'orders'}])
       mockWhoami(['administrator'])
-      expect(await run('-s', 'list_exchanges', '-p', '')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+      const stderr = "Virtual host '' does not exist\n"
+      expect(await run('-s', 'list_exchanges', '-p', '')).toEqual({exitCode: 0, stdout: '', stderr})
     })
   })
 })

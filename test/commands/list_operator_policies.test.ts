@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {management, mockExistingVhost, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/operator-policies/${vhost}`)
@@ -44,6 +44,7 @@ describe('list_operator_policies', () => {
 
   it('prints one empty result for no rows', async () => {
     get().reply(200, [])
+    mockExistingVhost()
     mockWhoami(['administrator'])
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })

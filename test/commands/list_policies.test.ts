@@ -85,7 +85,7 @@ describe('list_policies', () => {
     ] as const) {
       it(`exits with ${exitCode} when the vhosts are ${JSON.stringify(vhosts)} and none has a policy`, async () => {
         management().get('/api/policies').reply(200, [policy])
-        management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, vhosts)
+        management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, vhosts).persist()
         mockWhoami(['administrator'])
         expect(await run('-q', 'list_policies', '-p', '..')).toMatchObject({exitCode, stderr})
       })

@@ -8,6 +8,8 @@ import {
   hiddenVhostError,
   management,
   mockDisabledStatistics,
+  mockExistingVhost,
+  mockMissingVhost,
   mockOverview,
   mockWhoami,
   notFound,
@@ -364,6 +366,7 @@ describe('list_queues', () => {
   })) {
     it(`prints nothing for no rows with ${options || 'no option'}, as rabbitmqctl does`, async () => {
       getTotals().reply(200, [])
+      mockExistingVhost()
       mockWhoami(['administrator'])
       const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -373,7 +376,8 @@ describe('list_queues', () => {
   it('prints no queues for an unknown vhost', async () => {
     getTotals().reply(404, notFound)
     mockWhoami(['administrator'])
-    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    const stderr = mockMissingVhost()
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr})
   })
 
   for (const [vhosts, exitCode, stderr] of [
@@ -382,13 +386,14 @@ describe('list_queues', () => {
       77,
       `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice('an administrator can run')}`,
     ],
-    [['invoices'], 0, ''],
+    [['invoices'], 0, "Virtual host 'orders' does not exist\n"],
   ] as const) {
     it(`looks for the vhost in the list ${vhosts[0]} for a user with the monitoring tag`, async () => {
       getTotals().reply(404, notFound)
       mockWhoami(['monitoring'])
       const names = vhosts.map((name) => ({name}))
-      management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, names)
+      management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, names).persist()
+      management().get('/api/vhosts/orders').query(true).optionally().reply(404, notFound)
       expect(await run(...argv)).toEqual({exitCode, stdout: banner, stderr})
     })
   }

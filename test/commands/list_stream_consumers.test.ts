@@ -58,6 +58,10 @@ describe('list_stream_consumers', () => {
   for (const vhost of [specialChars.name, '', '..', 'nosuch']) {
     it(`finds no consumers in the virtual host ${JSON.stringify(vhost)}`, async () => {
       get('queue.name').reply(200, [consumer])
+      management()
+        .get(/^\/api\/vhosts/)
+        .query(true)
+        .reply(200, [{name: vhost}])
       mockWhoami(['administrator'])
       expect(await run('list_stream_consumers', '-p', vhost, 'stream')).toEqual({
         exitCode: 0,

@@ -1,7 +1,16 @@
 import type nock from 'nock'
 import {expect, it, vi} from 'vitest'
 
-import {hiddenVhostError, management, mockNodes, mockOverview, mockWhoami, notFound, origin} from './management.js'
+import {
+  hiddenVhostError,
+  management,
+  mockExistingVhost,
+  mockNodes,
+  mockOverview,
+  mockWhoami,
+  notFound,
+  origin,
+} from './management.js'
 import {run, runAs} from './run.js'
 
 interface CommandSpec {
@@ -134,6 +143,7 @@ export function testEmptyList(spec: Pick<CommandSpec, 'argv' | 'banner'> & Outpu
   for (const [flags, stdout] of selectOutputs(outputs, spec)) {
     it(`prints one empty result for no rows, with ${flags || 'no option'}`, async () => {
       arrange()
+      if (argv.includes('orders')) mockExistingVhost()
       mockWhoami(['administrator'])
       const outcome = await run(...argv, ...flags.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})

@@ -51,6 +51,17 @@ export function interceptGrantRemoval(vhostSegment: string) {
   return management().get(path).reply(200, {configure: '.*', write: '.*', read: '.*'}).delete(path)
 }
 
+/** Mocks the request with which an empty list finds that its virtual host exists. */
+export const mockExistingVhost = (segment = 'orders') =>
+  management().get(`/api/vhosts/${segment}`).query({disable_stats: 'true'}).reply(200, {})
+
+/** Mocks the requests with which an empty list finds that `orders` does not exist. @returns the warning */
+export function mockMissingVhost(): string {
+  management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
+  management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, [])
+  return "Virtual host 'orders' does not exist\n"
+}
+
 /** The body of RabbitMQ's 404. */
 export const notFound = {error: 'Object Not Found', reason: 'Not Found'}
 

@@ -75,7 +75,8 @@ describe('a user of the broker', () => {
       '-p',
       `${namePrefix}_missing`,
     )
-    expect({exitCode, stdout, stderr}).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: ''})
+    expect(stderr).toContain(`Virtual host '${namePrefix}_missing' does not exist\n`)
   })
 
   it('removes the permissions that the API gives the creator of a virtual host', async () => {

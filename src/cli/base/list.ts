@@ -108,6 +108,9 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
    */
   collected?: R[] | undefined
 
+  /** Set by `report`, which lists only virtual hosts that exist, so that an empty list needs no explanation. */
+  isReportPart = false
+
   declare protected flags: ApiFlags<T> & ListFlags
   protected query!: ListQuery
   /** For a list that has the -V flag: the columns to print with and without -V, on current and on older RabbitMQ versions. */
@@ -236,10 +239,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
 
   async #printEmptyList(names: string[], fields: string[]): Promise<void> {
     const {query, statics} = this
-    if (this.collected === undefined) {
+    if (!this.isReportPart) {
       const shouldPrint = await explainEmptyList(this, {
         vhost: statics.flags?.vhost && !query.isAllVhosts ? this.flags.vhost : undefined,
-        explicitVhost: this.explicitVhost,
+        explicitVhost: statics.flags?.vhost || query.columns.vhost ? this.explicitVhost : undefined,
         listIn: async (vhost) => query.filter(await this.items(fields, vhost)),
       })
       if (!shouldPrint) return

@@ -3,6 +3,7 @@ import * as session from '../../client/api/session/index.js'
 import {withNameSuggestion} from '../../client/api/vhosts/access.js'
 import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
 import {mapInOrder} from '../../lib/parallel.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 
@@ -18,20 +19,28 @@ interface EmptyList {
 }
 
 /**
- * Tells the user why a list may be empty, for example because the API omits objects that the user has no access to. On
- * a terminal, it also warns if the virtual host of --vhost does not exist, which rabbitmqctl does not report.
+ * Warns if the virtual host of --vhost does not exist, except in compatibility mode: rabbitmqctl does not report that.
  *
- * @returns whether the caller should print the empty list; false after the warning about the virtual host
+ * @returns whether it has warned
  */
-export async function explainEmptyList({client, io, printer}: ConnectedCommand, list: EmptyList): Promise<boolean> {
-  const {explicitVhost} = list
+export async function warnOfMissingVhost({client, io}: ConnectedCommand, vhost: string | undefined): Promise<boolean> {
+  if (vhost === undefined || io.options.isCompatibilityMode) return false
+  // The list has succeeded, so a failed lookup must not change the exit code.
+  if ((await vhosts.exists(client, vhost).catch(ignoreError(ToolError))) !== false) return false
+  io.warn(...(await withNameSuggestion(client, vhost, await vhosts.explainNotFound(client, vhost))).lines)
+  return true
+}
+
+/**
+ * Tells the user why a list may be empty, for example because the API omits objects that the user has no access to.
+ *
+ * @returns whether the caller should print the empty list; on a terminal, the warning of a missing virtual host replaces it
+ */
+export async function explainEmptyList(command: ConnectedCommand, list: EmptyList): Promise<boolean> {
+  const {client, io, printer} = command
   const {listOptions} = printer
   const isInteractive = printer.formatterName === 'aligned'
-  if (isInteractive && explicitVhost !== undefined && !(await vhosts.exists(client, explicitVhost))) {
-    const error = await vhosts.explainNotFound(client, explicitVhost)
-    io.warn(...(await withNameSuggestion(client, explicitVhost, error)).lines)
-    return false
-  }
+  if (await warnOfMissingVhost(command, list.explicitVhost)) return !isInteractive
   listOptions.hint = isInteractive && listOptions.emptyText !== undefined ? await findHint(client, list) : undefined
   if (listOptions.hint !== undefined) return true
   const user = await session.whoami(client)

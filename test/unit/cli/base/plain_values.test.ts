@@ -21,7 +21,7 @@ const limits = {'max-connections': 5}
 const connection = {name: 'c', type: 'network', protocol: 'AMQP 0-9-1', peer_host: '127.0.0.1', host: '::1'}
 
 function serve(path: string, ...items: object[]) {
-  return new FakeBroker().on(new RegExp(`^GET /${path}(/[^/]+)?$`), () => [200, items])
+  new FakeBroker().on(new RegExp(`^GET /${path}(/[^/]+)?$`), () => [200, items])
 }
 
 const parseOutput = async (...argv: string[]) => JSON.parse((await run(...argv)).stdout)
