@@ -106,7 +106,7 @@ describe('at a terminal', () => {
     await clearState(broker)
     const {screen, exitCode} = await atTerminal(['add_user', `${namePrefix}_typed`], 'new s3crett\x7f\r')
     expect(screen).toBe(
-      `Adding user "${namePrefix}_typed" on ${broker.url} ...\r\nPassword: \r\nDone. Don't forget to grant the user permissions to some virtual hosts! See 'rmqctl help set_permissions' to learn more.\r\n`,
+      `Adding user "${namePrefix}_typed" ...\r\nPassword: \r\nDone. Don't forget to grant the user permissions to some virtual hosts! See 'rmqctl help set_permissions' to learn more.\r\n`,
     )
     expect(exitCode).toBe(0)
     expect((await snapshotState(broker)).users).toMatchObject([{name: `${namePrefix}_typed`, password: '"new s3cret"'}])

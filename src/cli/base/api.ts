@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 import * as nodes from '../../client/api/nodes/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {DryRunEnd} from '../../client/http/guards.js'
-import type {ConnectionLimits} from '../../client/http/options.js'
+import {type ConnectionLimits, isLoopback} from '../../client/http/options.js'
 import {resolveSettings, type Settings, type TargetNode} from '../../config/resolve.js'
 import {ignoreError, ToolError, UsageError} from '../../lib/errors.js'
 import {prefetch} from '../../lib/parallel.js'
@@ -276,14 +276,15 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Prints the banner. On a terminal, a command that sets `verifyWith` adds the broker:
+   * Prints the banner. On a terminal, a command that sets `verifyWith` adds the broker, unless it is local:
    * `Deleting vhost "orders" on prod (https://mq.example:15671) ...`. Other commands add only the profile, unless it is
    * `default`: `Listing vhosts on prod ...`. The banner is held back while the command may still fall back to the
    * node's CLI tool, which prints a banner of its own.
    */
   protected override announce(banner: string): void {
     const profile = this.connection.settings.profile === 'default' ? undefined : this.connection.settings.profile
-    const name = this.statics.verifyWith === undefined ? profile : this.connection.name
+    const isLocal = profile === undefined && !this.client.tunnel && isLoopback(new URL(this.client.url).hostname)
+    const name = this.statics.verifyWith === undefined || isLocal ? profile : this.connection.name
     const isNamed = name !== undefined && this.io.stdout.isInteractive
     const text = isNamed ? `${banner.replace(/ ?\.\.\.$/, '')} on ${name} ...` : banner
     if (this.via.fallbackFor) this.io.deferLine(text)

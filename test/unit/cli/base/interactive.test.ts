@@ -1,4 +1,5 @@
 import {readFileSync, writeFileSync} from 'node:fs'
+import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
@@ -17,19 +18,30 @@ const {run, runAs} = withStreams({stdout: terminal, stderr: terminal})
 
 const config = useConfigFile()
 const deletion = () => management().delete('/api/vhosts/orders').reply(204)
+const remoteDeletion = () => nock('http://mq:15672').delete('/api/vhosts/orders').reply(204, '', {vary: 'origin'})
 
 describe('a change', () => {
   it('names the broker, without credentials', async () => {
+    remoteDeletion()
+    const {stdout} = await run('--url', 'http://bob:s3cret@mq:15672', 'delete_vhost', 'orders')
+    expect(stdout).toBe('Deleting vhost "orders" on http://mq:15672 ...\n')
+  })
+
+  it('does not name a loopback broker', async () => {
     deletion()
-    const {stdout} = await run('--url', 'http://bob:s3cret@localhost:15672', 'delete_vhost', 'orders')
-    expect(stdout).toBe('Deleting vhost "orders" on http://localhost:15672 ...\n')
+    expect((await run('delete_vhost', 'orders')).stdout).toBe('Deleting vhost "orders" ...\n')
+  })
+
+  it('names a loopback broker behind a tunnel', async () => {
+    const {stdout} = await run('--ssh', 'mq1', '--url', 'http://localhost:15672', 'delete_vhost', 'orders', '--dry-run')
+    expect(stdout).toBe('Deleting vhost "orders" on http://localhost:15672 through ssh mq1 ...\n')
   })
 
   it('wraps its banner at word boundaries', async () => {
     const {run} = withStreams({stdout: {isTTY: true, columns: 40}})
-    deletion()
-    const {stdout} = await run('delete_vhost', 'orders')
-    expect(stdout).toBe('Deleting vhost "orders" on\nhttp://localhost:15672 ...\n')
+    remoteDeletion()
+    const {stdout} = await run('--url', 'http://mq:15672', 'delete_vhost', 'orders')
+    expect(stdout).toBe('Deleting vhost "orders" on\nhttp://mq:15672 ...\n')
   })
 
   it('wraps its usage at word boundaries if the command line is invalid', async () => {
