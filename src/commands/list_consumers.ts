@@ -42,6 +42,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     'queue_name channel_pid consumer_tag ack_required prefetch_count active arguments'.split(' ')
   static override interactiveColumns = 'queue_name consumer_tag active client_address user_provided_name'.split(' ')
   static override key = ['queue.name', 'consumer_tag', 'channel_details.name']
+  static override displayKey = ['queue.name', 'user_provided_name']
 
   protected get listing() {
     return {subject: 'consumers', vhost: this.flags.vhost}

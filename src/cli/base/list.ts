@@ -74,6 +74,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   static defaultColumns?: string[]
   /** The response field or fields that give the rows their default order, without --sort. */
   static key: string | string[] = 'name'
+  /** The response fields whose columns a narrow terminal truncates last. By default, those of `key`. */
+  static displayKey?: string[]
   /** Converts the value of a `key` field to the text by which rows are sorted. Lists of connections use `toNaturalSortKey`. */
   static toSortKey = (text: string) => text
   /** The column that --match applies to. */
@@ -194,7 +196,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const names = this.flags['all-vhosts'] && !requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
     const hasExplicitColumns = requestedColumns !== undefined
     this.#printedColumns = names
-    Object.assign(printer.listOptions, {columns, keyFields: [statics.key].flat(), hasExplicitColumns})
+    Object.assign(printer.listOptions, {columns, keyFields: statics.displayKey ?? [statics.key].flat(), hasExplicitColumns})
     const limitation = query.findLimitation(names)
     // The node's CLI tool cannot print plain values.
     if (limitation && !printer.isPlain) await this.via.prefer(limitation)

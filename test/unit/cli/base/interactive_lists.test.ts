@@ -199,6 +199,24 @@ describe('a list on a terminal', () => {
     expect(consumers).toMatchObject({stderr: '', stdout: expect.stringMatching(/10\.0\.0\.5:50123.* billing/)})
   })
 
+  it("truncates the tag of a consumer before its client's name", async () => {
+    const connection = '10.0.0.5:50123 -> 10.0.0.1:5672'
+    const consumer = {queue: {name: 'invoices'}, consumer_tag: 'amq.ctag-ed1mL1uO7QsFTcVAPIPbog', active: true}
+    const api = management()
+    api
+      .get('/api/vhosts/orders/connections')
+      .query(true)
+      .reply(200, [{name: connection, user_provided_name: 'billing-worker-eu-west-1'}])
+    api
+      .get('/api/consumers/orders')
+      .query(true)
+      .reply(200, [{...consumer, channel_details: {connection_name: connection}}])
+    queues({name: 'invoices', type: 'classic', ...known})
+    const {runAs} = withStreams({stdout: {isTTY: true, columns: 80}})
+    const {stdout} = await runAs('rmqctl', plain, '-q', 'list_consumers', '-p', 'orders')
+    expect(stdout).toMatch(/^invoices +amq\.ctag\S*~\S+ +true +10\.0\.0\.5:50123 +billing-worker-eu-west-1$/m)
+  })
+
   it('rounds fractions', async () => {
     const all = [{name: 'a', type: 'classic', consumer_utilisation: 0.9999999999208977, ...known}]
     mockQueueSources(all, all)
