@@ -13,7 +13,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
   static override isExtension = true
   static override summary = 'Run the commands in a file, one per line, in one process'
   static override description =
-    'Run the commands in a file, one per line, over shared connections. Lines use shell quoting. All lines are validated first, and only independent ones run in parallel. In a terminal, successful changes are summarised'
+    'Run the commands in a file, one per line with shell quoting, over shared connections. All lines are validated first, and only independent ones run in parallel'
   static override usage = 'batch <file | -> [--parallel <count>] [--keep-going]'
   static override examples = ['<%= config.bin %> <%= command.id %> --keep-going --json grants.txt']
   static override access = 'the permissions that each command needs'

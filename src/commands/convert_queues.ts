@@ -18,7 +18,7 @@ import {PartitionGuard} from '../operations/state/partitions.js'
 export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'
   static override description =
-    'Convert classic queues, including mirrored ones, to quorum queues with the same names, messages, bindings and supported arguments. Without names, convert all eligible queues in the virtual host, except those with incompatible clients. The default queue type of the virtual host becomes quorum, unless a remaining classic queue needs the old one. After an interruption, run the command again to resume, or with --abort to roll back. Messages can be duplicated if they are published through an exchange during the conversion, or if rmqctl or the broker is killed. An AMQP 1.0 message loses properties such as its subject'
+    "Convert the named classic queues, or all eligible ones, to quorum queues with the same messages and bindings. Messages can be duplicated: see 'rmqctl help reference/definitions'"
   static override usage =
     'convert_queues [<queue> ...] [--match <regexp>] [--dry-run] [--disconnect] [--undo-file <file>] [--abort]'
   static override examples = [

@@ -9,7 +9,7 @@ export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
   static override isExtension = true
   static override summary = 'Create a dynamic shovel'
   static override description =
-    'Create a dynamic shovel. If it exists with the same settings, nothing is changed. A source or destination whose URI has no host is checked first: it must exist, and messages must neither loop nor be unroutable. The shovel connects in the background: see shovel_status'
+    'Create a dynamic shovel, unless it exists with the same settings. It connects in the background: see shovel_status'
   static override usage =
     'declare_shovel <name> [--src-uri <uri>] --src-queue <queue> [--dest-uri <uri>] --dest-queue <queue>'
   static override examples = [

@@ -21,7 +21,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   static override isExtension = true
   static override summary = 'Show configuration drift: the changes that apply would make'
   static override description =
-    'Compare definitions files with the broker and show the changes that apply would make. Objects that exist only on the broker count only with --prune. If apply would fail whatever its options, show why and exit with its code. With --from, compare two clusters. This command is read-only'
+    'Show the changes that apply would make for definitions files or, with --from, for another cluster. Objects that exist only on the broker count only with --prune'
   static override usage = 'diff <file> [<file> ...] [--override <file>] [--prune] [--exit-code]'
   static override aliases = ['plan']
   static override examples = [

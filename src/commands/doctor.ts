@@ -50,7 +50,7 @@ interface Check extends ConnectivityResult {
 export default class Doctor extends ConfigCommand<typeof Doctor> {
   static override summary = 'Diagnose connectivity and cluster problems'
   static override description =
-    'Check the configuration file and each endpoint: DNS, TCP, TLS certificates, HTTP, version, clock skew, encoded slashes, user, tags and permissions. Then check the cluster for alarms, network partitions, nodes and links that are down, stuck consumers, redelivery loops, reached limits, backlogs and unroutable messages. A finding is an error if something is being lost, or is stuck or down, now; otherwise it is a warning. It names the affected applications and suggests a command'
+    "Check the connection to each endpoint, and then the cluster for alarms, network partitions, stuck consumers, backlogs and message loss. Each finding suggests a remedy. For the rules, see 'rmqctl help findings'"
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',

@@ -33,7 +33,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    'Fetch messages from a queue and requeue them, unless --remove or --reject is set. Messages are removed in chunks, after they have been written. In a quorum queue, requeueing can change their order. Each get can count toward the delivery limit, so a temporary policy raises the limit meanwhile if the user has the policymaker tag'
+    "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that can change their order and count towards the delivery limit. For details, see 'rmqctl help reference/messages'"
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',

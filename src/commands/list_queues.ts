@@ -14,7 +14,12 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   static override aliases = ['diagnostics:list_queues']
   static override usage =
     'list_queues [--vhost <vhost>] [--online] [--offline] [--local] [--no-table-headers] [<column>, ...]'
-  static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders name messages consumers']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --vhost orders name messages consumers',
+    "<%= config.bin %> <%= command.id %> --where consumers=0 --where 'messages>0'",
+    '<%= config.bin %> <%= command.id %> --sort messages --reverse --limit 10',
+    '<%= config.bin %> <%= command.id %> name arguments --json',
+  ]
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override limitation =

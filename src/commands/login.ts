@@ -10,7 +10,7 @@ export default class Login extends BaseCommand<typeof Login> {
   static override isExtension = true
   static override summary = 'Log in with single sign-on'
   static override description =
-    'Get OAuth 2 tokens from the oauth_issuer of the profile, and store them for its URL. You approve the login in a browser, on any device. With oauth_client_secret, it uses the client credentials grant instead. Other commands renew the tokens'
+    'Get OAuth 2 tokens from the oauth_issuer of the profile, and store them for its URL. You approve the login in a browser, on any device, unless oauth_client_secret is set'
   static override examples = ['<%= config.bin %> <%= command.id %> --profile prod']
   static override section = 'Configuration and Environment'
   static override guides = ['oauth2']

@@ -23,7 +23,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
   static override summary = 'Move messages from one queue to another'
   static override description =
-    'Move ready messages from a queue to another queue or an exchange, preserving routing keys, headers and AMQP 0-9-1 properties. They arrive in a queue through the exchange QUEUE.rmqctl, which stays, so that consumers can republish them. An AMQP 1.0 message loses properties such as its subject; the command warns if the virtual host has AMQP 1.0 clients. A temporary shovel with publisher confirms moves them, so interrupting rmqctl does not lose messages. Those in flight can be duplicated after a broker failure or, on a cluster, if the source is a classic queue. Unroutable messages remain in the source queue. If they cannot, as for an exchange in another virtual host, the move requires --allow-data-loss'
+    "Move ready messages from a queue to another queue or an exchange. An interruption loses none, but can duplicate some. For details, see 'rmqctl help reference/messages'"
   static override usage =
     'move_messages <source> <destination> [--count <count> | --header <name=value>] [--routing-key <key>] [--to-exchange] [--to-vhost <vhost>]'
   static override examples = [

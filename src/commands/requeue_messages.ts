@@ -21,7 +21,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
   static override isExtension = true
   static override summary = 'Return dead-lettered or failed messages to their original queues'
   static override description =
-    'Return the messages of a dead-letter queue, or of an error queue of MassTransit, NServiceBus or Spring, to the queues that their headers name. Publishers can forge headers, so you must confirm each queue, unless it dead-letters to this one or this one is its QUEUE_error. A message without an origin remains. Each message keeps its dead-letter routing key; the original key is in its x-death header. It arrives through the exchange QUEUE.rmqctl, which stays, so that consumers can republish it. An AMQP 1.0 message loses properties such as its subject'
+    "Return the messages of a dead-letter or error queue to the queues that their headers name. A message without an origin remains. For details, see 'rmqctl help reference/messages'"
   static override usage = 'requeue_messages <queue> [--count <count> | --header <name=value>] [--yes]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders failed',

@@ -29,7 +29,7 @@ const defaultTimeoutSeconds = 600
 export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   static override summary = 'Restart or upgrade the nodes of a cluster, one at a time'
   static override description =
-    'Restart or upgrade the nodes of a cluster, one at a time. rmqctl waits until a node is safe to stop, then runs the --exec command to restart it. With --via, each node is drained first. It stops at the first failure: run the same command again, from any machine, to resume'
+    'Restart or upgrade the nodes of a cluster with the --exec command, each once it is safe to stop. After a failure, run the same command again to resume'
   static override usage =
     'rolling_restart --exec <command> [--upgrade-to <version>] [--enable-feature-flags] [--allow-data-loss] [--timeout <seconds>] [--dry-run] [--yes]'
   static override examples = [

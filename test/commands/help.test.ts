@@ -16,6 +16,10 @@ describe('help', () => {
   const commands: {id: string; aliases: string[]; hidden?: boolean}[] = Object.values(JSON.parse(manifest).commands)
   const ids = commands.filter(({hidden}) => !hidden).flatMap(({id, aliases}) => [id, ...aliases])
 
+  it.each(['--where', '--sort', '--json'])('has an example of list_queues with %s', async (option) => {
+    expect((await run('help', 'list_queues')).stdout).toMatch(new RegExp(`^  rmqctl list_queues .*${option}`, 'm'))
+  })
+
   it('shows --json in an example only if the tool has that option', async () => {
     expect((await run('help', 'list_users')).stdout).toContain(' rmqctl list_users --json\n')
     expect((await runAs('rabbitmqctl', {}, 'help', 'list_users')).stdout).toContain(' list_users --formatter json\n')

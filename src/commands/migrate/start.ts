@@ -24,7 +24,7 @@ import {fetchStoredLinks, type MigrationLink} from '../../operations/migrate/sto
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Start a blue-green migration: copy definitions and connect the queues'
   static override description =
-    'Copy virtual hosts, users, policies, exchanges, queues and bindings from the old cluster to the new one. Until a queue is switched, a shovel forwards its messages from the new cluster to the old one, where its consumers run'
+    'Copy the definitions of the old cluster to the new one. Until a queue is switched, a shovel forwards its messages from the new cluster to the old one, where its consumers run'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green --queue-type quorum']
   static override flags = {
     ...clusterFlags,

@@ -14,7 +14,7 @@ import type {MigrationLink} from '../../operations/migrate/stored_links.js'
 export default class Switch extends MigrationCommand<typeof Switch> {
   static override summary = 'Cut queues over to the new cluster, or roll back'
   static override description =
-    "Cut queues over to the new cluster: their messages are then forwarded from the old cluster to the new one. Stop an application's consumers, switch its queues, and start it on the new cluster. Use --rollback to switch back"
+    "Cut queues over to the new cluster, to which their messages are then forwarded. Stop an application's consumers, switch its queues, and start it on the new cluster"
   static override usage = 'switch --from <cluster> (<queue> ... | --match <regexp> | --all) [--rollback] [--gradual]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --from blue --to green --vhost orders invoices emails',

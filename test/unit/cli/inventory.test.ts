@@ -148,6 +148,11 @@ describe('every command', () => {
     [summary, description ?? summary].every((text) => /^[A-Z][a-z]*(?:[^s\W]|ss) .*[^.]$/.test(text)),
   )
 
+  testRule(
+    'has a description of at most three sentences and 250 characters',
+    ({description = ''}) => description.split('. ').length <= 3 && description.length <= 250,
+  )
+
   testRule('has a usage line that starts with its name', ({name, usage}) => `${usage} `.startsWith(`${name} `))
 
   testRule('has an example', ({examples}) => examples.length > 0)
