@@ -1,8 +1,9 @@
 import * as Flags from '@oclif/core/flags'
 import {StatusCommand} from '../cli/base/status.js'
+import {warnOfHiddenLinks} from '../cli/lists/all_vhosts.js'
 import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
 import {vhost} from '../cli/parser/flags.js'
-import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
+import {toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
 import {listInVhostOrAll} from '../client/api/lookup.js'
 import * as session from '../client/api/session/index.js'
@@ -52,7 +53,8 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
     if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
     if (links.length === 0) await warnOfMissingVhost(this, explicitVhost)
     const user = await session.whoami(this.client)
-    if (!session.isAdministrator(user)) this.io.warn(formatPermissionNote(user.name, 'links'))
+    const mayBeIncomplete = explicitVhost === undefined || links.length === 0
+    if (mayBeIncomplete && !session.isAdministrator(user)) await warnOfHiddenLinks(this, explicitVhost)
     if (this.io.stdout.isInteractive) this.printer.defaultFormatter = 'aligned'
     const records = links.map((link) => toFederationLinkRecord(link, this.printer.isPlain ? null : ''))
     await this.printer.printRows(toLinkRows(records, this.printer.formatterName))

@@ -1,7 +1,8 @@
 import {StatusCommand} from '../cli/base/status.js'
+import {warnOfHiddenLinks, warnOfOmittedVhosts} from '../cli/lists/all_vhosts.js'
 import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
 import {vhost} from '../cli/parser/flags.js'
-import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/links.js'
+import {toLinkRows, toShovelRecord} from '../cli/views/links.js'
 import {listInVhostOrAll} from '../client/api/lookup.js'
 import * as session from '../client/api/session/index.js'
 import * as shovels from '../client/api/shovels.js'
@@ -39,7 +40,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
-    await this.#reportHiddenShovels()
+    if (explicitVhost === undefined || links.length === 0) await this.#reportHiddenShovels()
     if (links.length === 0) await warnOfMissingVhost(this, explicitVhost)
     const records = links.map((link) => toShovelRecord(link, this.printer.isPlain ? null : ''))
     await this.printer.printRows(toLinkRows(records, this.printer.formatterName))
@@ -51,13 +52,12 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
     const hidden = session.isAdministrator(user)
       ? await shovels.listInaccessibleVhosts(client, explicitVhost)
       : undefined
-    if (!hidden) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
+    if (!hidden) return warnOfHiddenLinks(this, explicitVhost)
     if (hidden.length === 0) return
     // Unlike other objects, shovels are hidden even from an administrator.
     if (explicitVhost !== undefined) throw noAccessError(client, user.name, explicitVhost)
     await this.via.prefer('hides the shovels of virtual hosts in which the user has no permissions')
-    const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
-    this.io.warn(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)
+    warnOfOmittedVhosts(this.io, user.name, hidden)
   }
 }
 

@@ -411,6 +411,13 @@ describe('cluster_status', () => {
     expect(stderr).toBe('Warning: the management API does not report the feature flags.\n')
   })
 
+  it('warns on a terminal too of missing values that may hide a problem', async () => {
+    mockOverview()
+    arrange(old, [node(one)], 401)
+    const {stderr} = await withStreams({stdout: {isTTY: true}}).run('cluster_status')
+    expect(stderr).toBe('Warning: the management API does not report the feature flags.\n')
+  })
+
   it('prints null for what is unknown with --json', async () => {
     mockOverview()
     arrange(old, [node(one), node(two)], 401)

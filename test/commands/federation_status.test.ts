@@ -136,11 +136,24 @@ describe('federation_status', () => {
     })
   }
 
-  it('reports that a user with limited permissions sees only some links', async () => {
+  it.each([
+    [['/', 'a'], "Note: the list omits vhost 'a': grant user 'guest' access with set_permissions.\n"],
+    [['/'], ''],
+  ])('tells a monitoring user of / what the list omits of %j', async (names, stderr) => {
     mockOverview()
     get().reply(200, [])
     mockWhoami(['monitoring'])
-    const stderr = "Note: the list includes only links of virtual hosts that user 'guest' has permissions on.\n"
+    management()
+      .get('/api/vhosts')
+      .query(true)
+      .reply(
+        200,
+        names.map((name) => ({name})),
+      )
+    management()
+      .get('/api/exchanges')
+      .query(true)
+      .reply(200, [{vhost: '/'}])
     expect(await run('-q', 'federation_status')).toMatchObject({exitCode: 0, stderr})
   })
 })

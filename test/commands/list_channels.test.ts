@@ -101,7 +101,7 @@ describe('list_channels', () => {
     get('name').reply(200, [])
     mockWhoami(['management'])
     management().get('/api/overview').query({columns: 'disable_stats'}).reply(200, {disable_stats: false})
-    const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
+    const stderr = "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"
     expect(await run('diagnostics', 'list_channels', 'name')).toEqual({exitCode: 0, stdout: banner, stderr})
   })
 })

@@ -169,7 +169,7 @@ describe('list_connections', () => {
     mockWhoami(['management'])
     management().get('/api/connections/username/guest').query(true).reply(200, [])
     management().get('/api/overview').query({columns: 'disable_stats'}).optionally().reply(200, {})
-    const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
+    const stderr = "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"
     expect(await run('diagnostics', 'list_connections')).toEqual({exitCode: 0, stdout: banner, stderr})
   })
 })

@@ -45,7 +45,6 @@ describe('list_operator_policies', () => {
   it('prints one empty result for no rows', async () => {
     get().reply(200, [])
     mockExistingVhost()
-    mockWhoami(['administrator'])
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {management, mockExistingVhost, mockWhoami, notFound} from '../helpers/management.js'
+import {management, mockExistingVhost, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/parameters')
@@ -43,7 +43,6 @@ describe('list_parameters', () => {
     get().reply(200, [{...limits, vhost: 'other'}])
     vhost().reply(200, [])
     mockExistingVhost()
-    mockWhoami(['administrator'])
     expect(await run('diagnostics', ...argv)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 

@@ -86,7 +86,7 @@ describe('list_policies', () => {
       it(`exits with ${exitCode} when the vhosts are ${JSON.stringify(vhosts)} and none has a policy`, async () => {
         management().get('/api/policies').reply(200, [policy])
         management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, vhosts).persist()
-        mockWhoami(['administrator'])
+        if (exitCode !== 0) mockWhoami(['administrator'])
         expect(await run('-q', 'list_policies', '-p', '..')).toMatchObject({exitCode, stderr})
       })
     }

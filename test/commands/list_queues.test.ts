@@ -367,7 +367,6 @@ describe('list_queues', () => {
     it(`prints nothing for no rows with ${options || 'no option'}, as rabbitmqctl does`, async () => {
       getTotals().reply(200, [])
       mockExistingVhost()
-      mockWhoami(['administrator'])
       const outcome = await run(...argv, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })

@@ -38,7 +38,7 @@ describe('list_users', () => {
   it('reports that an empty list may be filtered for a user with limited permissions', async () => {
     get().reply(200, [])
     mockWhoami(['management'])
-    const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
+    const stderr = "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"
     expect(await run('list_users', '-q')).toEqual({exitCode: 0, stdout: '\n', stderr})
   })
 })

@@ -71,7 +71,7 @@ describe('list_vhost_limits --global', () => {
   it('reports that an empty list may be filtered for a user with limited permissions', async () => {
     all().reply(200, [])
     mockWhoami(['management'])
-    const stderr = "Note: the list is limited to objects visible to user 'guest'.\n"
+    const stderr = "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"
     expect(await run('-q', 'list_vhost_limits', '--global')).toEqual({exitCode: 0, stdout: '\n', stderr})
   })
 })

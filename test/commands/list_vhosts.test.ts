@@ -61,8 +61,8 @@ describe('list_vhosts', () => {
   for (const [tags, shown] of [
     [['administrator'], ''],
     [['monitoring'], ''],
-    [['management'], "Note: the list is limited to objects visible to user 'guest'.\n"],
-    ['', "Note: the list is limited to objects visible to user 'guest'.\n"],
+    [['management'], "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"],
+    ['', "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"],
   ] as const) {
     it(`${shown ? 'warns' : 'does not warn'} that an empty list may be filtered for the tags ${JSON.stringify(tags)}`, async () => {
       get().reply(200, [])

@@ -172,7 +172,7 @@ describe('shovel_status', () => {
     expect(await run('-s', 'shovel_status')).toEqual({
       exitCode: 0,
       stdout: startingRow,
-      stderr: `Note: the shovels in 'a', 'b "ä"' are hidden, because user 'guest' has no permissions there.\n`,
+      stderr: `Note: the list omits vhosts 'a' and 'b "ä"': grant user 'guest' access with set_permissions.\n`,
     })
   })
 
@@ -183,12 +183,25 @@ describe('shovel_status', () => {
     expect((await run('shovel_status', '--via', '/no/such/program')).stderr).toContain('there is no such program')
   })
 
-  it('reports that a user with the monitoring tag sees only some shovels', async () => {
+  it.each([
+    [['/', 'a'], "Note: the list omits vhost 'a': grant user 'guest' access with set_permissions.\n"],
+    [['/'], ''],
+  ])('tells a monitoring user of / what the list omits of %j', async (names, stderr) => {
     mockOverview()
-    get().reply(200, [starting])
+    get().reply(200, [])
     mockWhoami(['monitoring'])
-    const {stderr} = await run('-s', 'shovel_status')
-    expect(stderr).toBe("Note: the list includes only shovels of virtual hosts that user 'guest' has permissions on.\n")
+    management()
+      .get('/api/vhosts')
+      .query(true)
+      .reply(
+        200,
+        names.map((name) => ({name})),
+      )
+    management()
+      .get('/api/exchanges')
+      .query(true)
+      .reply(200, [{vhost: '/'}])
+    expect(await run('-q', 'shovel_status')).toMatchObject({exitCode: 0, stderr})
   })
 
   it('reports which plugin is disabled', async () => {

@@ -144,7 +144,7 @@ export function testEmptyList(spec: Pick<CommandSpec, 'argv' | 'banner'> & Outpu
     it(`prints one empty result for no rows, with ${flags || 'no option'}`, async () => {
       arrange()
       if (argv.includes('orders')) mockExistingVhost()
-      mockWhoami(['administrator'])
+      else mockWhoami(['administrator'])
       const outcome = await run(...argv, ...flags.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })

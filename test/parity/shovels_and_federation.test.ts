@@ -164,7 +164,7 @@ describe('side by side: running shovels', () => {
       const {stdout, stderr} = await runRmqctl(broker, ['-s', 'shovel_status'], asRmqctl)
       expect(stdout).toBe('')
       expect(stderr).toContain(
-        `Note: the shovels in '${vhost}' are hidden, because user 'guest' has no permissions there.\n`,
+        `Note: the list omits vhost '${vhost}': grant user 'guest' access with set_permissions.\n`,
       )
       expect((await runRmqctl(broker, ['restart_shovel', '-p', vhost, 'lnk queues'])).stderr).toContain(
         'has no permissions',

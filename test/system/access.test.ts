@@ -64,7 +64,9 @@ describe('a user of the broker', () => {
   it('warns a user with limited permissions that the list is filtered', async () => {
     const {exitCode, stdout, stderr} = await runAsUser(`${namePrefix}_management`, '-q', 'list_vhosts')
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: '\n'})
-    expect(stderr).toBe(`Note: the list is limited to objects visible to user '${namePrefix}_management'.\n`)
+    expect(stderr).toBe(
+      `Note: the list is limited to objects visible to user '${namePrefix}_management': check as a monitoring user.\n`,
+    )
   })
 
   it('reports a missing virtual host to a user who can see all of them', async () => {

@@ -196,7 +196,11 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const names = this.flags['all-vhosts'] && !requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
     const hasExplicitColumns = requestedColumns !== undefined
     this.#printedColumns = names
-    Object.assign(printer.listOptions, {columns, keyFields: statics.displayKey ?? [statics.key].flat(), hasExplicitColumns})
+    Object.assign(printer.listOptions, {
+      columns,
+      keyFields: statics.displayKey ?? [statics.key].flat(),
+      hasExplicitColumns,
+    })
     const limitation = query.findLimitation(names)
     // The node's CLI tool cannot print plain values.
     if (limitation && !printer.isPlain) await this.via.prefer(limitation)
@@ -245,6 +249,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
       const shouldPrint = await explainEmptyList(this, {
         vhost: statics.flags?.vhost && !query.isAllVhosts ? this.flags.vhost : undefined,
         explicitVhost: statics.flags?.vhost || query.columns.vhost ? this.explicitVhost : undefined,
+        isComplete: this.listing?.vhost !== undefined && !query.isAllVhosts,
         listIn: async (vhost) => query.filter(await this.items(fields, vhost)),
       })
       if (!shouldPrint) return

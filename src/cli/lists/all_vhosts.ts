@@ -1,5 +1,5 @@
 import * as overview from '../../client/api/overview.js'
-import {hasAccess, listAccessibleVhosts} from '../../client/api/session/access.js'
+import {findPermittedVhosts, hasAccess, listAccessibleVhosts} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts/index.js'
 import {VhostNotFound} from '../../client/broker_errors.js'
@@ -8,7 +8,8 @@ import {isAddressable} from '../../client/http/path.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, type ToolError} from '../../lib/errors.js'
 import {mapInOrder} from '../../lib/parallel.js'
-import {formatList} from '../../lib/text.js'
+import {formatList, selectPlural} from '../../lib/text.js'
+import type {Io} from '../../output/io.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface VhostList<R> {
@@ -57,11 +58,30 @@ export async function* listInAllVhosts<R extends object>(
   }
   const [firstRefusal] = reader.refusals.values()
   if (hidden.length === names.length && firstRefusal) throw firstRefusal
+  warnOfOmittedVhosts(io, user.name, hidden)
+}
+
+/** Warns that a list is incomplete, unless `hidden` is empty. */
+export function warnOfOmittedVhosts(io: Io, username: string, hidden: readonly string[]): void {
   if (hidden.length === 0) return
   const quoted = hidden.map((name) => `'${name}'`)
   io.warn(
-    `Note: the list omits the virtual hosts in which user '${user.name}' has no permissions: ${formatList(quoted, 10)}.`,
+    `Note: the list omits ${selectPlural(hidden, 'vhost')} ${formatList(quoted, 10)}: grant user '${username}' access with set_permissions.`,
   )
+}
+
+/**
+ * Warns if the user lacks permissions in a virtual host, whose shovels and federation links the API then omits.
+ *
+ * @param onlyVhost the only virtual host to check; by default, all
+ */
+export async function warnOfHiddenLinks({client, io}: ConnectedCommand, onlyVhost: string | undefined): Promise<void> {
+  const [user, names] = await Promise.all([session.whoami(client), vhosts.listNames(client)])
+  const permitted = await findPermittedVhosts(client, names)
+  if (!permitted)
+    return io.warn(`Note: the list omits any virtual host in which user '${user.name}' has no permissions.`)
+  const hidden = names.filter((name) => (onlyVhost ?? name) === name && !permitted.has(name))
+  warnOfOmittedVhosts(io, user.name, hidden)
 }
 
 /** Lists the items of one virtual host at a time, and records the virtual hosts to which the broker denies access. */

@@ -14,6 +14,8 @@ interface EmptyList {
   vhost: string | undefined
   /** The value of --vhost on the command line; `undefined` without that flag, even if RMQCTL_VHOST or the profile has one. */
   explicitVhost: string | undefined
+  /** Whether the API returns the whole list or refuses it, as for the queues of one virtual host. */
+  isComplete: boolean
   /** Fetches the same list with the same filters in another virtual host, to decide whether to suggest --all-vhosts. */
   listIn(vhost: string): Promise<unknown[]>
 }
@@ -42,9 +44,10 @@ export async function explainEmptyList(command: ConnectedCommand, list: EmptyLis
   const isInteractive = printer.formatterName === 'aligned'
   if (await warnOfMissingVhost(command, list.explicitVhost)) return !isInteractive
   listOptions.hint = isInteractive && listOptions.emptyText !== undefined ? await findHint(client, list) : undefined
-  if (listOptions.hint !== undefined) return true
+  if (listOptions.hint !== undefined || list.isComplete) return true
   const user = await session.whoami(client)
-  if (!session.canMonitor(user)) io.warn(`Note: the list is limited to objects visible to user '${user.name}'.`)
+  if (!session.canMonitor(user))
+    io.warn(`Note: the list is limited to objects visible to user '${user.name}': check as a monitoring user.`)
   return true
 }
 

@@ -33,14 +33,6 @@ export function toLinkRows(links: readonly LinkRecord[], format: FormatterName):
   return links.map((link) => names.map((name) => [name, link[name] ?? null]))
 }
 
-/**
- * Formats the note that a list of shovels or federation links covers only the virtual hosts in which `user` has permissions.
- *
- * @param noun such as `shovels`
- */
-export const formatPermissionNote = (user: string, noun: string) =>
-  `Note: the list includes only ${noun} of virtual hosts that user '${user}' has permissions on.`
-
 /** Converts a shovel to the field names of rabbitmqctl. If it is not running, most values are `missing`. */
 export function toShovelRecord(shovel: Shovel, missing: '' | null): LinkRecord {
   const {name, vhost, type, state, timestamp, reason = missing} = shovel

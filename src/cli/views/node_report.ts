@@ -1,7 +1,7 @@
 import type {Term} from '../../lib/erlang/term.js'
 import {bold, type Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
-import {formatSections, isUnknown, type Line, type Section} from '../../output/sections.js'
+import {formatSections, isUnknown, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
 
 /** The status of a node or a cluster, in its three output forms. */
@@ -40,10 +40,8 @@ function printSections(io: Io, sections: readonly Section[]): void {
   io.print(`${formatSections(sections, bold(io.stdout), line)}\n`)
 }
 
-/** Omits the lines without a value, such as `OS: unknown`. */
-const omitUnknown = ({heading, lines}: Section): Section => ({heading, lines: lines.filter(hasValue)})
-
-function hasValue(line: Line): boolean {
-  const last = typeof line === 'string' ? undefined : line.at(-1)
-  return !last || !isUnknown(last)
-}
+/** Omits the lines of a section whose last value is unknown, such as `OS: unknown`. */
+const omitUnknown = ({heading, lines}: Section): Section => ({
+  heading,
+  lines: lines.filter((line) => typeof line === 'string' || !line.slice(-1).some(isUnknown)),
+})

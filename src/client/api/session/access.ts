@@ -1,6 +1,7 @@
 import {ignoreStatus} from '../../../lib/errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {isAddressable, path} from '../../http/path.js'
+import * as permissions from '../permissions/index.js'
 import {noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts/index.js'
 import * as session from './index.js'
@@ -36,6 +37,27 @@ export async function hasAccess(client: HttpClient, vhost: string | undefined): 
 export async function listAccessibleVhosts(client: HttpClient): Promise<Set<string>> {
   const exchanges = await client.list<{vhost: string}>('/exchanges', {columns: 'vhost', ...noStatistics})
   return new Set(exchanges.map(({vhost}) => vhost))
+}
+
+/**
+ * Finds the virtual hosts in which the user has permissions: `GET /api/whoami` (cached), then
+ * `GET /api/users/{user}/permissions` for an administrator, or `GET /api/exchanges` for a monitoring user. For any
+ * other user the result is `visibleNames`, because the API lists only the virtual hosts in which such a user has
+ * permissions.
+ *
+ * @param visibleNames the result of `vhosts.listNames`
+ * @returns `undefined` for an administrator of an external authentication backend, such as OAuth 2, whose permissions
+ *   the API does not know
+ */
+export async function findPermittedVhosts(
+  client: HttpClient,
+  visibleNames: readonly string[],
+): Promise<Set<string> | undefined> {
+  const user = await session.whoami(client)
+  if (visibleNames.length === 0 || !session.canMonitor(user)) return new Set(visibleNames)
+  if (!session.isAdministrator(user)) return listAccessibleVhosts(client)
+  const grants = await permissions.findOwn(client)
+  return grants && new Set(grants.map(({vhost}) => vhost))
 }
 
 /**

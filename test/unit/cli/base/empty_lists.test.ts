@@ -13,7 +13,7 @@ function serveEmptyVhost(tags = ['administrator']) {
   broker.on(/^GET \/whoami$/, () => [200, {name: 'guest', tags}])
   broker.on(/^GET \/users\/guest\/permissions$/, () => [200, [{vhost: 'orders'}]])
   broker.on(/^GET \/.*\/ordres(\/|$)/, () => [404, notFound])
-  broker.on(/^GET \/permissions\/orders\/guest$/, () => [200, {configure: '', write: '', read: ''}])
+  broker.on(/^GET \/permissions\/orders\/guest$/, () => [200, {vhost: 'orders', configure: '', write: '', read: ''}])
   broker.on(/^GET \/vhosts$/, () => [200, [{name: 'orders'}]])
   broker.on(/^GET \/vhosts\/orders$/, () => [200, {name: 'orders'}])
   broker.on(/^GET \/exchanges(\/orders)?$/, () => [200, [{name: '', vhost: 'orders'}]])
@@ -55,5 +55,18 @@ describe('a list of a virtual host that does not exist', () => {
       stderr: '',
     })
     expect(broker.requests).not.toContain('GET /vhosts/ordres')
+  })
+})
+
+describe('an empty list of a user without the monitoring tag', () => {
+  it.each([
+    ['list_queues', ''],
+    ['list_bindings', ''],
+    ['list_connections', 'Note: the list is limited'],
+    ['list_stream_consumers', 'Note: the list is limited'],
+  ])('has a note only if it may be incomplete: %s', async (id, note) => {
+    serveEmptyVhost(['management'])
+    const {exitCode, stderr} = await run(id, '-p', 'orders')
+    expect({exitCode, note: stderr.replace(/ to objects .*\n/, '')}).toEqual({exitCode: 0, note})
   })
 })

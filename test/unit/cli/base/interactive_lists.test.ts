@@ -45,7 +45,6 @@ describe('a list on a terminal', () => {
   it('reports that it is empty, but not with -q, --limit 0 or in compatibility mode', async () => {
     const list = async (name: string, ...extra: string[]) => {
       queues()
-      whoami()
       if (name === 'rmqctl')
         management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
       return (await runAs(name, plain, 'list_queues', '-p', 'orders', ...extra)).stdout

@@ -97,10 +97,6 @@ describe('a list', () => {
   ] as const) {
     it(`has only what ${argv.join(' ')} selects, also by columns that are not printed`, async () => {
       queues('/', items)
-      if (names.length === 0)
-        management()
-          .get('/api/whoami')
-          .reply(200, {name: 'guest', tags: ['administrator']})
       expect((await list(...argv, 'name')).filter(Boolean)).toEqual(names)
     })
   }

@@ -40,8 +40,8 @@ describe('--vhost', () => {
     management()
       .get('/api/shovels/orders')
       .reply(200, [{...shovel, name: 'a', vhost: 'orders'}])
-    mockWhoami(['monitoring'])
-    const {stdout} = await run('shovel_status', '-p', 'orders', '--formatter', 'json')
+    const {stdout, stderr} = await run('shovel_status', '-p', 'orders', '--formatter', 'json')
+    expect(stderr).toBe('')
     expect(JSON.parse(stdout)).toMatchObject([{name: 'a', vhost: 'orders'}])
   })
 
