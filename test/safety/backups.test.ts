@@ -203,7 +203,7 @@ describe.runIf(isVersionAtLeast('3.13'))('get_messages --remove from a quorum qu
   it('removes no part of it, since a full disk would lose messages', async () => {
     const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '999', 'unlimited'])
     expect((await drainQueue(broker, vhost, 'unlimited')).sort(byNumber)).toEqual(numbers(1000))
-    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
+    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('reorders its messages')})
   })
 
   it.each([[[]], [['--allow-data-loss']]])('saves all messages in order with %j', async (options) => {
@@ -241,7 +241,11 @@ describe('get_messages --remove from a quorum queue with redelivered messages', 
   it('removes nothing if there are more of them than --count', async () => {
     const outcome = await inShell('"$@"', [...backup, '5', 'returned'])
     expect((await drainQueue(broker, vhost, 'returned')).sort(byNumber)).toEqual(numbers(30))
-    expect(outcome).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('reorders them')})
+    expect(outcome).toEqual({
+      exitCode: 65,
+      stdout: '',
+      stderr: expect.stringContaining('reorders redelivered messages'),
+    })
   })
 })
 

@@ -145,8 +145,7 @@ export class Drain {
     try {
       const firstSeen = new Map<string, number>()
       const peeked = await (plan.reorders === 'all' ? this.#peekAtWholeQueue() : this.#peekAtHead(count, firstSeen))
-      if (!peeked)
-        return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#client, this.#options)}
+      if (!peeked) return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#options)}
       return await this.#selectChunk(peeked, firstSeen)
     } catch (error) {
       if (error instanceof BackupFileError) throw error
@@ -320,16 +319,13 @@ export class Drain {
 }
 
 /**
- * Returns the error text, with workarounds, for a quorum queue that reorders peeked messages, so that the messages removed
+ * Returns the error text for a quorum queue that reorders peeked messages, so that the messages removed
  * next would not be those that were just saved.
  */
-function describeReordering(client: HttpClient, {vhost, name, plan: {reorders, maxCount}}: DrainOptions): string {
-  const cause =
-    reorders === 'all'
-      ? `has no delivery limit, so it requeues messages at its tail, and --count must cover them all (at most ${maxWholeQueue})`
-      : `has redelivered messages and reorders them, so --count must cover them all${Number.isFinite(maxCount) ? ` (at most ${maxCount})` : ''}`
-  const command = client.formatCommand(['move_messages', '-p', vhost, name, 'ASIDE', '--header', 'NAME=VALUE'])
-  return `the quorum queue '${name}' ${cause}. To set one message aside, declare a classic queue and run: rmqctl ${command}. Without a unique header, move all messages, and inspect and remove them there. --allow-data-loss removes whichever messages come next, and prints them afterwards.`
+function describeReordering({name, plan: {reorders, maxCount}}: DrainOptions): string {
+  const max = reorders === 'all' ? maxWholeQueue : maxCount
+  const limit = Number.isFinite(max) ? ` (at most ${max})` : ''
+  return `the quorum queue '${name}' reorders ${reorders === 'all' ? 'its' : 'redelivered'} messages, so --count must cover them all${limit}. To remove one, see 'rmqctl help guides/messages'.`
 }
 
 /** Doubles the chunk size up to `chunkLimits`, assuming that later messages are no larger than those of this chunk. */

@@ -140,9 +140,9 @@ describe('a removal from a quorum queue', () => {
     [5, {requeues: [1, 1, 1]}, 1],
     [40, {requeues: Array(31).fill(1)}, 40],
     [1001, {version: '3.13.7'}, 2000],
-  ])('suggests a move if no peek can cover the reordered ones of %i messages', async (length, settings, count) => {
+  ])('names a help topic if no peek can cover the reordered ones of %i messages', async (length, settings, count) => {
     addQuorumQueue(length, settings)
-    const stderr = expect.stringContaining('-p / jobs ASIDE --header')
+    const stderr = expect.stringMatching(/^Error: .{1,120} see 'rmqctl help guides\/messages'\./)
     expect(await get('--remove', `--count=${count}`)).toEqual({exitCode: 65, stdout: '', stderr})
     expect(broker.getPayloads('jobs')).toHaveLength(length)
   })

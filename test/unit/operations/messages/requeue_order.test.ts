@@ -65,7 +65,7 @@ describe('get_messages --remove from a quorum queue', () => {
     ['4.2.5', {arguments: {'x-delivery-limit': -1}}],
   ])('removes nothing on %s with %j, where a requeued message goes to the tail', async (version, queue) => {
     const ackModes = mockQueue(version, queue)
-    expect(await remove()).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('has no delivery limit')})
+    expect(await remove()).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('reorders its messages')})
     expect(ackModes).toEqual(['ack_requeue_true'])
   })
 
@@ -75,7 +75,7 @@ describe('get_messages --remove from a quorum queue', () => {
     ['missing', undefined],
   ])('removes nothing if a policy disables the limit and the statistics are %s', async (_, definition) => {
     const ackModes = mockQueue('4.0.5', {effective_policy_definition: definition}, 1, [limitPolicy(-1)])
-    expect(await remove()).toMatchObject({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
+    expect(await remove()).toMatchObject({exitCode: 65, stderr: expect.stringContaining('reorders its messages')})
     expect(ackModes).toEqual(['ack_requeue_true'])
   })
 
