@@ -4,6 +4,7 @@ import {ActionCommand} from '../cli/base/action.js'
 import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
+import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
@@ -141,7 +142,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
         throw destination.explainFailure?.(error) ?? error
       })
       const result = destination.recount?.(counted) ?? counted
-      this.printer.printNotes(destination.listNotes())
+      this.printer.printNotes(describeLastingExchanges(client))
       if (filter && ready > 0 && result.total === 0) this.io.warn(noMatchWarning)
       return summarizeMove(client, {result, source, cancellation, destination})
     })

@@ -101,7 +101,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       throw new AlreadyReported(exitCodes.partial)
     }
     removeHook()
-    this.printer.printNotes(describeLastingExchanges(restorer.lastingExchanges))
+    this.printer.printNotes(describeLastingExchanges(this.client))
     this.#assertAllPublished(publications)
     this.#assertAllRouted(publications)
     return publications.count === 1 ? 'Message published' : `${publications.count} messages published`

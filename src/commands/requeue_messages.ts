@@ -4,7 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {createRemainderError, describeUntrusted, formatRequeueResult} from '../cli/views/requeue.js'
-import {pluralize} from '../lib/text.js'
+import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
@@ -104,11 +104,7 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
       const options = {source, total, backlog, filter, signal, isLossAllowed, confirm}
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
-      this.printer.printNotes(outcome.notes)
-      if (backlog.messages_ready > total)
-        this.printer.printNotes([
-          `--count leaves ${pluralize(backlog.messages_ready - total, 'further message')} in '${source.name}'`,
-        ])
+      this.printer.printNotes([...describeLastingExchanges(client), ...outcome.notes])
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, !!this.flags.count))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (filter && total > 0 && requeued.size + unmatched === 0) this.io.warn(noMatchWarning)

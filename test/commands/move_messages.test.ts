@@ -24,9 +24,9 @@ describe('move_messages', () => {
   it('moves all messages in order, and removes its temporary objects', async () => {
     expect(await run('move_messages', 'a', 'b')).toEqual({
       exitCode: 0,
-      stdout:
-        "Moving messages from 'a' to 'b' in vhost '/' ...\nNote: messages arrive through the exchange 'b.rmqctl', which lasts as long as its queue.\n3 messages moved\n",
-      stderr: '',
+      stdout: "Moving messages from 'a' to 'b' in vhost '/' ...\n3 messages moved\n",
+      stderr:
+        "Note: keep the new exchange 'b.rmqctl': consumers may publish retries to the exchange that delivered a message.\n",
     })
     expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
     expect(broker.leftovers).toEqual([])
@@ -546,7 +546,7 @@ describe('the routing key of a moved message', () => {
     ],
   ])('causes no warning if %s', async (_, arrange, options) => {
     arrange()
-    expect(await run('move_messages', 'a', 'b', ...options)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('-q', 'move_messages', 'a', 'b', ...options)).toMatchObject({exitCode: 0, stderr: ''})
   })
 })
 
@@ -572,9 +572,8 @@ describe('the exchange of a message moved with --to-exchange', () => {
   })
 
   it("is not confused with the source's exchange, through which the unroutable ones return", async () => {
-    const {stdout} = await move()
-    expect(stdout).toContain("republished to 'a' through 'a.rmqctl'")
-    expect(stdout).not.toContain('messages arrive through')
+    expect((await move()).stderr).toContain("keep the new exchange 'a.rmqctl':")
+    expect(broker.queues.get('b')?.messages).toMatchObject([{exchange: 'events'}])
   })
 
   it('causes a warning if it is internal', async () => {

@@ -99,17 +99,17 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('says how many messages are beyond --count', async () => {
+  it('leaves the messages beyond --count without a note', async () => {
     broker.addQueue('failed', ['orders', 'orders', 'mails'].map(deadLetter))
-    expect((await run('requeue_messages', 'failed', '--count', '1')).stdout).toContain(
-      "leaves 2 further messages in 'failed'",
-    )
+    expect((await run('requeue_messages', 'failed', '--count', '1')).stderr).toMatch(/^Note: keep the new .*\n$/)
+    expect(broker.getPayloads('failed')).toEqual(['from orders', 'from mails'])
   })
 
-  it('says which messages keep a dead-letter routing key', async () => {
-    broker.addQueue('failed', [deadLetter('orders')])
-    const {stdout} = await run('requeue_messages', 'failed')
-    expect(stdout).toContain("the messages now have the key 'failed' in queue 'orders'.")
+  it('says which messages keep a dead-letter routing key, if their queue has bindings', async () => {
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    broker.addExchange('events', 'topic')
+    broker.bind('events', 'orders', '#')
+    expect((await run('requeue_messages', 'failed')).stderr).toContain("get the key 'failed' in queue 'orders':")
   })
 
   it('does not count the messages that another consumer has taken as remaining', async () => {

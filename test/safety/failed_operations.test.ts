@@ -174,11 +174,10 @@ describe('an unfinished conversion', () => {
     expect(unrelated).toMatchObject({exitCode: 0, stderr: expect.stringContaining('is unfinished')})
     expect(await getConnectionLimit(broker, vhost)).toBe(0)
 
-    const note = "Note: messages arrive through the exchange 'orders.rmqctl', which lasts as long as its queue.\n"
     const command = type === 'classic' ? 'convert_queues' : 'apply'
     expect(await rmqctl(command, '-p', vhost, '--abort')).toMatchObject({
       exitCode: 0,
-      stdout: `${moment === 'the user is blocked' ? '' : note}queue 'orders' in vhost '${vhost}' ${result}: 100 messages in 'orders'\nUnblocked: user '${vhost}'\n`,
+      stdout: `queue 'orders' in vhost '${vhost}' ${result}: 100 messages in 'orders'\nUnblocked: user '${vhost}'\n`,
     })
     expect(await getConnectionLimit(broker, vhost)).toBe(7)
     expect(await listJournalNames(broker)).toEqual([])

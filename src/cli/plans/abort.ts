@@ -1,10 +1,8 @@
 import {ignoreNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError, NothingChanged, ToolError} from '../../lib/errors.js'
-import {mapConcurrently} from '../../lib/parallel.js'
+import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {describeMessages} from '../../model/queue_counts.js'
-import {chooseLastingExchange, describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
+import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {preflight} from '../../operations/preflight.js'
 import {type AbortedItem, abortRuns} from '../../operations/replace/abort.js'
 import {describeJournal, quoteName, readJournals, stoppedShovelsWarning} from '../../operations/replace/journal.js'
@@ -72,7 +70,7 @@ async function printOutcome(
   items: readonly AbortedItem[],
   unblockedUsers: readonly string[],
 ): Promise<void> {
-  printer.printNotes(describeLastingExchanges(await listLastingExchanges(client, items)))
+  printer.printNotes(describeLastingExchanges(client))
   const lines = items.flatMap(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
   await printer.printResult({
@@ -80,18 +78,6 @@ async function printOutcome(
     object: fromJson({items, unblocked_users: unblockedUsers}),
     rows: items.map((item) => Object.entries({error: '', ...item}).map(([name, value]) => [name, fromJson(value)])),
   })
-}
-
-/**
- * Lists the helper exchanges through which rmqctl moves messages into the rolled-back queues. They stay on the broker
- * afterwards ("lasting exchanges" in docs/reference/messages.md), so --abort names them in a note.
- */
-async function listLastingExchanges(client: HttpClient, items: readonly AbortedItem[]): Promise<string[]> {
-  const queues = items.filter(({kind, result}) => kind === 'queue' && result !== 'unfinished')
-  const chosen = await mapConcurrently(queues, (queue) =>
-    chooseLastingExchange(client, queue).catch(ignoreError(ToolError)),
-  )
-  return chosen.flatMap((exchange) => (exchange?.exists ? exchange.name : []))
 }
 
 async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, flags}: AbortOptions) {

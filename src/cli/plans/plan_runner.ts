@@ -27,8 +27,8 @@ import {
 import {predictFailure, preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
-import {describeReturns} from '../../operations/definitions/report/returns.js'
 import {redactRisks} from '../../operations/definitions/report/risks.js'
+import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {waitForLeaseRelease} from '../../operations/replace/lease.js'
 import {findTrustProblem} from '../../operations/replace/recovery.js'
 import {awaitPendingCounts} from '../../operations/state/counts.js'
@@ -251,6 +251,7 @@ export class PlanRunner {
       await awaitPendingCounts(connection.client, outcomes.pendingCounts, context.signal)
       redactErrors(execution, comparison.secrets)
       await this.print({...comparison, plan}, {outcomes})
+      this.#command.printer.printNotes(describeLastingExchanges(client))
       return {plan, isTokenExpiring}
     })
     context.shutdown.reraise()
@@ -263,7 +264,6 @@ export class PlanRunner {
   ): Promise<void> {
     const {io, printer} = this.#command
     const report = {...comparison, ...result, missingFlags: this.#listMissingFlags(comparison)}
-    if (report.missingFlags.length === 0) printer.printNotes(describeReturns(report))
     await printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
   }
 

@@ -16,6 +16,8 @@ export class ChangeTracker {
    * among them.
    */
   readonly inFlight = new Set<HttpRequest>()
+  /** The exchanges, such as `orders.rmqctl`, that the command has created to deliver messages, and not reported yet. */
+  readonly lastingExchanges: string[] = []
   /** Called once, before the first change is sent. */
   beforeFirstChange = () => {}
   #isFirstChange = true

@@ -118,10 +118,9 @@ export default class Start extends MigrationCommand<typeof Start> {
       else if (blocker) blockers.push(`${name} ${blocker}`)
       else queues.push(queue)
     }
-    const exchanges: string[][] = []
     for (const vhost of new Set(queues.map((queue) => queue.vhost))) {
       const isInVhost = (resource: {vhost: string}) => resource.vhost === vhost
-      exchanges.push(await this.#connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost)))
+      await this.#connectVhost(vhost, queues.filter(isInVhost), links.filter(isInVhost))
     }
     const current = await fetchStoredLinks(old, client, this.explicitVhost)
     const [stuck] = await waitForLinks(this.clients, current.links)
@@ -130,7 +129,7 @@ export default class Start extends MigrationCommand<typeof Start> {
         `the new cluster cannot forward messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
         'unavailable',
       )
-    this.printer.printNotes(describeLastingExchanges(exchanges.flat()))
+    this.printer.printNotes(describeLastingExchanges(client))
     this.printConclusion(
       `${pluralize(queues.length, 'queue is', 'queues are')} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
     )
@@ -145,9 +144,8 @@ export default class Start extends MigrationCommand<typeof Start> {
       ? ensureShovelUser(old.client, vhost, passwords)
       : old.getCredentials())
     const access = {credentials, address, isAddressExplicit: flags['from-amqp'] !== undefined}
-    const exchanges = await createLinks(this.clients, vhost, queues, links, access)
+    await createLinks(this.clients, vhost, queues, links, access)
     await removeShovelUsers(old.client, vhost, credentials.username)
-    return exchanges
   }
 
   async #listQueues(): Promise<QueuePair[]> {

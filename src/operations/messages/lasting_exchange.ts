@@ -4,7 +4,7 @@ import * as permissions from '../../client/api/permissions/index.js'
 import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
-import {formatList} from '../../lib/text.js'
+import {formatList, selectPlural} from '../../lib/text.js'
 import {compileBytePatterns} from '../../model/byte_pattern.js'
 import {
   createLastingChooser,
@@ -18,6 +18,8 @@ import type {ResourceRef} from '../state/counts.js'
 export interface Delivery {
   queue: string
   exchange: string
+  /** Whether the exchange already exists. */
+  exists?: boolean
 }
 
 /**
@@ -51,10 +53,11 @@ export async function chooseLastingExchange(
  */
 export function planDeliveries(topology: ExchangeTopology, queues: readonly string[]): Delivery[] {
   const choose = createLastingChooser(topology)
+  const existing = new Set(topology.exchanges.map(({name}) => name))
   return queues.map((queue) => {
     const exchange = choose(queue)
     if (exchange === undefined) throw createTakenError(queue)
-    return {queue, exchange}
+    return {queue, exchange, exists: existing.has(exchange)}
   })
 }
 
@@ -76,7 +79,7 @@ export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): 
 
 /**
  * Declares and binds the exchange through which a queue receives moved messages, and returns its name, normally
- * `QUEUE.rmqctl`. It lasts as long as the queue. Idempotent.
+ * `QUEUE.rmqctl`. It lasts as long as the queue. Idempotent. Call `describeLastingExchanges` at the end of the command.
  *
  * @throws ToolError (65) as `chooseLastingExchange` does, (77) if the user may not declare or bind it
  */
@@ -90,6 +93,7 @@ export async function declareLastingExchange(client: HttpClient, queue: Resource
     if (!exists) await exchanges.remove(client, queue.vhost, name, true).catch(ignoreError(ToolError))
     throw error
   }
+  if (!exists) client.changes.lastingExchanges.push(name)
   return name
 }
 
@@ -100,17 +104,14 @@ const formatNames = (names: readonly string[]) =>
   )
 
 /**
- * Returns a note that tells the user through which `QUEUE.rmqctl` exchanges moved messages arrive. The array has one
- * note, without a full stop, or is empty if `exchangeNames` is.
+ * Returns a note, without a full stop, on the `QUEUE.rmqctl` exchanges that `client` has created since the last call. The
+ * array is empty if there are none.
  */
-export function describeLastingExchanges(exchangeNames: Iterable<string>): string[] {
-  const names = [...new Set(exchangeNames)]
+export function describeLastingExchanges(client: HttpClient): string[] {
+  const names = [...new Set(client.changes.lastingExchanges.splice(0))].sort()
   if (names.length === 0) return []
-  const subject =
-    names.length === 1
-      ? `the exchange ${formatNames(names)}, which lasts as long as its queue`
-      : `the exchanges ${formatNames(names)}, which last as long as their queues`
-  return [`messages arrive through ${subject}`]
+  const subject = `the new ${selectPlural(names, 'exchange', 'exchanges')} ${formatNames(names)}`
+  return [`keep ${subject}: consumers may publish retries to the exchange that delivered a message`]
 }
 
 /**
@@ -141,7 +142,7 @@ export function describeDeniedConsumers(
 /**
  * Returns warnings about consumers that lack permission to republish moved messages to the exchange through which the
  * messages arrived: `GET /api/vhosts/{vhost}/permissions`. Only administrators can list permissions, so other users get
- * a general warning.
+ * a general warning, for new exchanges only.
  */
 export async function listPermissionWarnings(
   client: HttpClient,
@@ -151,18 +152,20 @@ export async function listPermissionWarnings(
   if (deliveries.length === 0) return []
   if (session.isAdministrator(await session.whoami(client)))
     return describeDeniedConsumers(await permissions.listInVhost(client, vhost), deliveries)
-  const names = formatNames(deliveries.map(({exchange}) => exchange))
+  const names = deliveries.flatMap(({exchange, exists}) => (exists ? [] : exchange))
+  if (names.length === 0) return []
   return [
-    `consumers that republish messages, as Celery does, need write permission on ${names}; only an administrator can check that`,
+    `consumers that republish messages, as Celery does, need write permission on ${formatNames(names)}; only an administrator can check that`,
   ]
 }
 
 /**
  * Warns of users who can consume from a queue, but lack write permission on the exchange through which moved messages
  * arrive (`QUEUE.rmqctl`). Retries that they publish to that exchange, as Celery does, would be lost. Without the
- * administrator tag, prints a general warning instead. Changes nothing.
+ * administrator tag, prints a general warning if the exchange is new. Changes nothing.
  */
 export async function warnOfDeniedConsumers(client: HttpClient, queue: ResourceRef): Promise<void> {
-  const deliveries = [{queue: queue.name, exchange: (await chooseLastingExchange(client, queue)).name}]
+  const {name: exchange, exists} = await chooseLastingExchange(client, queue)
+  const deliveries = [{queue: queue.name, exchange, exists}]
   for (const warning of await listPermissionWarnings(client, queue.vhost, deliveries)) client.warn(`${warning}.`)
 }

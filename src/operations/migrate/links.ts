@@ -46,7 +46,6 @@ interface ShovelAccess {
  * `access`, and has a missing exchange or binding recreated.
  *
  * @param links the existing links of the virtual host
- * @returns the exchanges through which the queues receive messages on the new cluster
  */
 export async function createLinks(
   clusters: ClusterClients,
@@ -54,7 +53,7 @@ export async function createLinks(
   queues: readonly ResourceRef[],
   links: readonly MigrationLink[],
   access: ShovelAccess,
-): Promise<string[]> {
+): Promise<void> {
   const exchangeOf = {
     old: chooseLastingNames(await fetchTopology(clusters.old, vhost), [...queues, ...links]),
     new: chooseLastingNames(await fetchTopology(clusters.new, vhost), [...queues, ...links]),
@@ -62,9 +61,10 @@ export async function createLinks(
   await awaitAll((['old', 'new'] as const).map((side) => prepareVhost(clusters[side], vhost, queues, exchangeOf[side])))
   const isStarted = await fetchStartedPredicate(clusters.new)
   const linkedNames = new Set(links.map(({name}) => name))
-  const changedShovels = queues
-    .filter(({name}) => !linkedNames.has(name))
-    .map((queue) => toShovel(queue, 'old', exchangeOf.old(queue), toOldUri(queue, access)))
+  const newQueues = queues.filter(({name}) => !linkedNames.has(name))
+  const changedShovels = newQueues.map((queue) =>
+    toShovel(queue, 'old', exchangeOf.old(queue), toOldUri(queue, access)),
+  )
   for (const link of links) {
     const uri = toOldUri(link, access)
     const hasCredentials = link.oldUri.username === uri.username && link.oldUri.password === uri.password
@@ -75,7 +75,7 @@ export async function createLinks(
       changedShovels.push(toShovel(link, link.active, exchange, isCurrent ? link.oldUri : uri, isGradual(link)))
   }
   if (changedShovels.length > 0) await shovels.importAll(clusters.new, changedShovels)
-  return queues.map(exchangeOf.new)
+  for (const queue of newQueues) clusters.new.changes.lastingExchanges.push(exchangeOf.new(queue))
 }
 
 type ExchangeLookup = (queue: ResourceRef) => string

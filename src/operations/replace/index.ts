@@ -214,7 +214,6 @@ async function restoringClients<T>(
     const users = formatList(journal.blockedUsers.map(({user}) => `user ${quoteName(user)}`))
     if (journal.blockedUsers.some(({limit}) => limit !== undefined))
       io.alert(`Warning: the clients of ${users} stay blocked until you run the command again, or with --abort.`)
-    else if (users) io.warn(`Note: the clients of ${users} can connect again.`)
     if (journal.hasStoppedShovels) io.alert(`Warning: ${stoppedShovelsWarning}.`)
     throw error
   }

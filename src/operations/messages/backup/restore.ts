@@ -26,11 +26,8 @@ export class MessageRestorer {
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
   /** By queue name, the exchange (`QUEUE.rmqctl`) for messages that cannot be restored through their original exchange. */
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
-  /**
-   * The names of the exchanges (`QUEUE.rmqctl`) that the restore has declared or reused. Each lasts as long as its
-   * queue.
-   */
-  readonly lastingExchanges = new Set<string>()
+  /** The names of the exchanges (`QUEUE.rmqctl`) that the restore has declared or reused. */
+  readonly #lastingExchanges = new Set<string>()
   #arrivals: ArrivalCheck
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
   /** The messages that have passed `assertKept` but whose publish is not confirmed yet, each with the queue to restore it to. */
@@ -42,7 +39,9 @@ export class MessageRestorer {
   readonly #vhost: string
   readonly #isLossAllowed: boolean
 
-  /** @param isLossAllowed whether a queue may lose restored messages, or drop older ones to make room for them */
+  /**
+   * @param isLossAllowed whether a queue may lose restored messages, or drop older ones to make room for them
+   */
   constructor(client: HttpClient, vhost: string, isLossAllowed: boolean) {
     this.#client = client
     this.#vhost = vhost
@@ -71,7 +70,7 @@ export class MessageRestorer {
     const {exchange} = message
     const isSentToQueue = exchange === '' && listKeys(message).every((key) => key === queue)
     const target = isSentToQueue ? '' : await this.#resolveExchange(exchange, queue)
-    const usedRoute = this.lastingExchanges.has(target) ? this.#exchangesByQueue.get(queue) : undefined
+    const usedRoute = this.#lastingExchanges.has(target) ? this.#exchangesByQueue.get(queue) : undefined
     if (await this.#send(message, target)) return true
     // Unroutable: the exchange, the binding or the queue has been deleted. Concurrent messages share one new route.
     if (this.#exchangesByQueue.get(queue) === usedRoute) this.#exchangesByQueue.delete(queue)
@@ -170,7 +169,7 @@ export class MessageRestorer {
     await warnOfDeniedConsumers(this.#client, {vhost, name: queue})
     this.#controller.signal.throwIfAborted()
     const exchange = await declareLastingExchange(this.#client, {vhost, name: queue})
-    this.lastingExchanges.add(exchange)
+    this.#lastingExchanges.add(exchange)
     return exchange
   }
 

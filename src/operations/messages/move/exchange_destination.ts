@@ -331,7 +331,7 @@ async function openExchangeCopy(
   const countUnroutable = () => route.returned.unmatched
   if (!request.filter) {
     await route.openStaged({type, alternate: 'unmatched', queueCount: 1}, () => copyBindings(route.sortingExchange))
-    return {...destination, route, countUnroutable, listNotes: () => route.listNotes()}
+    return {...destination, route, countUnroutable}
   }
   const {name, receivers} = destination
   await route.openStaged({type: 'fanout', queueCount: 2}, async () => {

@@ -34,7 +34,7 @@ export const sortingRequirements: Requirements = {
   features: ['matchingOfXHeaders', ...moveRequirements.features],
 }
 
-export interface MoveOptions extends Omit<MoveDestination, 'name' | 'listNotes' | 'recount'> {
+export interface MoveOptions extends Omit<MoveDestination, 'name' | 'recount'> {
   source: MoveSource
   /** The number of messages to move. */
   total: number

@@ -42,7 +42,7 @@ export interface RequeueResult {
   unmatched: number
   /** The queues that message headers name as their origin, but that the user has not confirmed as destinations. */
   unconfirmed: string[]
-  /** Notes for the user, such as through which exchanges the messages arrive, as sentences without a full stop. */
+  /** Notes for the user, as sentences without a full stop. */
   notes: string[]
 }
 
@@ -192,17 +192,26 @@ class Requeue {
       requeued: new Map([...route.delivered].sort(([a], [b]) => (a < b ? -1 : 1))),
       unmatched: route.returned.unmatched,
       unconfirmed: [...this.#unconfirmed],
-      notes: [...route.listNotes(), ...this.#describeReplacedKeys(route)],
+      notes: this.#describeReplacedKeys(
+        [...route.delivered.keys()].filter((name) => !route.frameworkOrigins.has(name)),
+      ),
     }
   }
 
-  #describeReplacedKeys({delivered, frameworkOrigins}: RequeueRoute): string[] {
-    const queues = [...delivered.keys()].filter((name) => !frameworkOrigins.has(name))
-    const keys = queues.filter(this.#origins.deadLettersHere).flatMap((name) => {
-      const {deadLetterKey: key = name} = this.state.retention(name)
-      return key === name ? [] : `the key '${key}' in queue '${name}'`
-    })
+  /** Skips a queue without bindings, whose consumers cannot tell messages apart by their keys. */
+  #describeReplacedKeys(queues: readonly string[]): string[] {
+    const {topology, routing} = this.state
+    const isBound = (name: string) =>
+      topology.bindings.some(({source, destination}) => destination === name && !routing.lastingExchanges.has(source))
+    const keys = queues
+      .filter((name) => this.#origins.deadLettersHere(name) && isBound(name))
+      .flatMap((name) => {
+        const {deadLetterKey: key = name} = this.state.retention(name)
+        return key === name ? [] : `the key '${key}' in queue '${name}'`
+      })
     if (keys.length === 0) return []
-    return [`dead-lettering has replaced the original routing keys: the messages now have ${formatList(keys, 3)}`]
+    return [
+      `the messages get ${formatList(keys, 3)}: consumers that need the original key must read it from the x-death header`,
+    ]
   }
 }

@@ -12,8 +12,7 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
-import {isTemporary} from '../../temporary.js'
-import {describeLastingExchanges, warnOfDeniedConsumers} from '../lasting_exchange.js'
+import {warnOfDeniedConsumers} from '../lasting_exchange.js'
 import {warnOfUnroutableDeadLetters} from './dead_letter_keys.js'
 import {
   type DeliveryLimitPlan,
@@ -123,10 +122,6 @@ export interface MoveDestination {
   recount?: (result: MoveResult) => MoveResult
   /** Adds to the error of a failed move how many messages were delivered before it. */
   explainFailure?: (error: unknown) => unknown
-  /**
-   * Returns notes for the user, such as through which exchange the messages have arrived, as sentences without a full stop.
-   */
-  listNotes: () => string[]
 }
 
 /** The source, the message count and the options of a move, for which its destination is checked and opened. */
@@ -178,8 +173,7 @@ export async function openQueueDestination(
   await warnOfUnroutableDeadLetters(client, state, [name], request)
   await warnOfDeniedConsumers(client, queueRef)
   if (request.filter) return openFilteredDestination(client, toQueueTarget(queueRef), request)
-  const route = await TemporaryRoute.toQueue(client, source, queueRef)
-  return {...destination, route, listNotes: () => describeLastingExchanges(isTemporary(name) ? [] : [route.exchange])}
+  return {...destination, route: await TemporaryRoute.toQueue(client, source, queueRef)}
 }
 
 /**
@@ -210,7 +204,6 @@ export const describeStaged = (name: string, route: StagedRoute): MoveDestinatio
   fetchCapacity: async () => Number.POSITIVE_INFINITY,
   findLoss: async () => undefined,
   recount: (result) => route.recount(result),
-  listNotes: () => route.listNotes(),
 })
 
 /**
@@ -243,7 +236,6 @@ export const describeReceivers = (
   },
   fetchCapacity: (since?: number) => fetchMinCapacity(client, state, receivers, {since}),
   mayRequeue: selectRejecting(state, receivers).length > 0,
-  listNotes: () => [],
 })
 
 /**

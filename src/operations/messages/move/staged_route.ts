@@ -8,11 +8,10 @@ import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
-import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import type {Binding} from '../../../model/topology.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
-import {chooseLastingExchange, declareLastingExchange, describeLastingExchanges} from '../lasting_exchange.js'
+import {chooseLastingExchange, declareLastingExchange} from '../lasting_exchange.js'
 import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
 import {hasLostRoute, restageIfUnrouted} from './lost_routes.js'
@@ -95,7 +94,6 @@ export class StagedRoute extends TemporaryRoute {
   readonly #staging: Staging
   readonly #lanes: Lane[] = []
   readonly #returnLanes = new Map<ReturnReason, Lane>()
-  readonly #lastingExchanges = new Set<string>()
   readonly #createdAt = clock.now()
   #declaration!: queues.QueueDeclaration
   /**
@@ -126,21 +124,6 @@ export class StagedRoute extends TemporaryRoute {
   withDeliveries(error: unknown, verb: 'moved' | 'requeued'): unknown {
     if (!(error instanceof ToolError) || this.delivered.size === 0) return error
     return new ToolError(error.message, error.exit, {cause: error, notes: describeDeliveries(this.delivered, verb)})
-  }
-
-  /**
-   * Returns the notes to print after a move, without full stops. They name the helper exchanges (`QUEUE.rmqctl`) that
-   * were used, and say how many messages were republished to the source queue.
-   */
-  listNotes(): string[] {
-    const {source} = this.#staging
-    const count = this.returnedCount
-    const returnExchange = count > 0 && listLastingNames(source.name).find((name) => this.#lastingExchanges.has(name))
-    const notes = describeLastingExchanges([...this.#lastingExchanges].filter((name) => name !== returnExchange))
-    const path = returnExchange ? ` through '${returnExchange}'` : ''
-    const subject = pluralize(count, 'other message was', 'other messages were')
-    if (count > 0) notes.push(`${subject} republished to '${source.name}'${path}, which restarts any TTL`)
-    return notes
   }
 
   /**
@@ -267,7 +250,7 @@ export class StagedRoute extends TemporaryRoute {
     const {source} = this.#staging
     const {vhost} = this
     if (!(await canCheckPermissions(this.#client, vhost))) {
-      this.#lastingExchanges.add(await declareLastingExchange(this.#client, source))
+      await declareLastingExchange(this.#client, source)
       return
     }
     const {name} = await chooseLastingExchange(this.#client, source)
@@ -362,7 +345,6 @@ export class StagedRoute extends TemporaryRoute {
     })
     await recover()
     if (transfer.copies) await queues.purge(this.#client, this.vhost, transfer.copies.name)
-    if (listLastingNames(transfer.to.name).includes(result.exchange)) this.#lastingExchanges.add(result.exchange)
     return result
   }
 

@@ -144,7 +144,7 @@ async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: Transfe
  * Moves the messages of the staging queue `from` to the queue or exchange `to`.
  *
  * @param guard repeats the caller's check for message loss if the request that starts the first shovel is delayed
- * @returns the exchange through which the messages arrive, and how many remain because the destination is full or has
+ * @returns how many messages remain because the destination is full or has
  *   rejected them. For `wasDisrupted` and `wasRejected`, see `ShovelOutcome`.
  * @throws ToolError as `moveChunk` does, (69) if the destination is unavailable
  */
@@ -153,7 +153,7 @@ export async function transferStaged(
   {shovelName}: Staging,
   {from, to, count}: Transfer,
   {guard, signal}: {guard?: Guard; signal?: AbortSignal},
-): Promise<{exchange: string; remaining: number; wasDisrupted: boolean; wasRejected: boolean}> {
+): Promise<{remaining: number; wasDisrupted: boolean; wasRejected: boolean}> {
   await assertAvailable(client, to.vhost, to.receivers)
   const route = await to.openRoute(client, from)
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
@@ -161,7 +161,7 @@ export async function transferStaged(
   // may have accepted a message that another rejected.
   const mayRepetitionDuplicate = from.type === 'classic' || to.receivers.length > 1
   return withRouteCleanup(route, async () => {
-    const result = {exchange: route.exchange, remaining: count, wasDisrupted: false, wasRejected: false}
+    const result = {remaining: count, wasDisrupted: false, wasRejected: false}
     let isRepeating = false
     while (result.remaining > 0) {
       const capacity = await fetchSafeCapacity(client, to)

@@ -36,8 +36,8 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
   ])('selects by %j, and keeps the others in order', async (pairs, kept, moved) => {
     expect(await move('b', ...pairs.flatMap((pair) => ['--header', pair]))).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringMatching(`restarts any TTL.\n${moved.split(',').length} messages? moved`),
-      stderr: '',
+      stdout: expect.stringMatching(`\n${moved.split(',').length} messages? moved`),
+      stderr: expect.stringMatching(/^Note: keep the new exchanges 'a.rmqctl' and 'b.rmqctl': .*\n$/),
     })
     expect([contents(), broker.leftovers]).toEqual([[kept, moved], []])
   })

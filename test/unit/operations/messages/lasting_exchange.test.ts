@@ -48,13 +48,19 @@ describe.each(Object.entries(operations))('%s', (_, operate) => {
     ['has become free since an earlier move', () => addLasting(fallback, 'jobs'), fallback],
     ['has another type', () => broker.addExchange('jobs.rmqctl', 'direct', {auto_delete: true}), fallback],
     ['would outlast the queue', () => broker.addExchange('jobs.rmqctl', 'fanout'), fallback],
-  ])('names and keeps an exchange that leads only to the queue, if QUEUE.rmqctl %s', async (_, arrange, exchange) => {
-    arrange()
-    expect(await operate()).toMatchObject({exitCode: 0, stdout: expect.stringContaining(`exchange '${exchange}'`)})
-    expect(broker.queues.get('jobs')?.messages).toMatchObject([{payload: 'm1', exchange}])
-    expect(listDestinations(exchange)).toEqual(['jobs'])
-    expect([broker.getPayloads('spy'), broker.leftovers]).toEqual([[], []])
-  })
+  ])(
+    'keeps an exchange that leads only to the queue, and names it only if it is new: QUEUE.rmqctl %s',
+    async (_, arrange, exchange) => {
+      arrange()
+      const isNew = !broker.exchanges.has(exchange)
+      const {exitCode, stdout, stderr} = await operate()
+      expect([exitCode, stdout.includes('.rmqctl')]).toEqual([0, false])
+      expect(stderr.match(/keep the new exchange.*:/g)).toEqual(isNew ? [`keep the new exchange '${exchange}':`] : null)
+      expect(broker.queues.get('jobs')?.messages).toMatchObject([{payload: 'm1', exchange}])
+      expect(listDestinations(exchange)).toEqual(['jobs'])
+      expect([broker.getPayloads('spy'), broker.leftovers]).toEqual([[], []])
+    },
+  )
 
   it('changes nothing if other exchanges have both names', async () => {
     for (const name of listLastingNames('jobs')) addLasting(name, 'spy')
@@ -75,6 +81,7 @@ describe.each(Object.entries(operations))('%s', (_, operate) => {
     expect(stderr.match(/user '.*?rmqctl'/g)).toEqual([
       "user 'exact' may consume the messages, but not write to 'jobs.rmqctl'",
     ])
+    expect(stderr).not.toContain('keep the new')
     expect(broker.writes).toEqual([])
   })
 })
@@ -108,12 +115,15 @@ describe('the lasting exchange', () => {
     expect(['failed', 'spy'].map(broker.getPayloads)).toEqual([['m1001'], []])
   })
 
-  it('is explained to a user who cannot list permissions', async () => {
+  it('is explained to a user who cannot list permissions, while it is new', async () => {
     broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['policymaker']}])
     expect(await move()).toMatchObject({
       exitCode: 0,
       stderr: expect.stringContaining("write permission on 'jobs.rmqctl'"),
     })
+    broker.addQueue('failed', createMessages(2, {'x-last-death-queue': 'jobs'}))
+    expect(await move('--count', '1')).toMatchObject({exitCode: 0, stderr: ''})
+    expect((await operations['a requeue']()).stderr).not.toContain('write permission')
   })
 
   it('stops a conversion before any message is moved if an external user may not declare it', async () => {
@@ -150,7 +160,8 @@ describe('the lasting exchange', () => {
     const file = writeDefinitionsFile(`queues: [{name: "\${env:QUEUE}", type: quorum}]`)
     const options = ['--replace', '--allow-env', 'QUEUE']
     const {stdout, stderr} = await runAs('rmqctl', {QUEUE: 'tenant-4711'}, 'apply', file, ...options)
-    for (const output of [stdout, stderr]) expect(output).toContain(`'\${env:QUEUE}.rmqctl'`)
+    expect(stderr).toContain(`not write to '\${env:QUEUE}.rmqctl'`)
+    expect(stderr).toContain(`new exchange '\${env:QUEUE}.rmqctl'`)
     expect(stdout + stderr).not.toContain('4711')
   })
 
@@ -178,12 +189,12 @@ bindings: [{source: jobs.rmqctl, destination: jobs}]`)
 })
 
 it.each([
-  [0, /^Note: if any have to be moved, messages arrive through .*\n(?!Note)/],
-  [2, /^Note: messages arrive through .*\n(?!Note)/],
-])('says how the %i messages of a replaced queue have returned', async (count, notes) => {
+  [0, /^$/],
+  [2, /^Note: keep the new exchange 'weekly.rmqctl'.*\n$/],
+])('names the exchange of a replaced queue only if messages have returned through it: %i', async (count, notes) => {
   broker.addQueue('weekly', createMessages(count))
   broker.addExchange('reports', 'fanout')
   broker.bind('reports', 'weekly')
   const file = writeDefinitionsFile('queues: [{name: weekly, type: quorum}]')
-  expect((await run('apply', '--replace', file)).stdout).toMatch(notes)
+  expect((await run('apply', '--replace', file)).stderr).toMatch(notes)
 })
