@@ -85,7 +85,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
 
   protected override async perform() {
     const {vhost, concurrency = 1} = this.flags
-    const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
+    const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'], !this.#restoresFromPipe)
     const publications = new Publications(concurrency)
     this.#publications = publications
     let interruption: Promise<void> | undefined

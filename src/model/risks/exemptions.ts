@@ -3,7 +3,8 @@ import {describeRisk, type Risk} from './risk.js'
 /**
  * The operations that differ in the risks they may take without `--allow-data-loss`:
  *
- * - `move`: messages are moved, restored or shovelled to a queue.
+ * - `move`: messages are moved or shovelled to a queue, or restored from a pipe.
+ * - `restore`: messages are published from a file, which keeps a copy of each.
  * - `requeue`: dead letters return to their queues.
  * - `hold`: messages wait in a temporary queue during a replacement or a move.
  * - `update`: a plan changes the policies or the routes of a queue.
@@ -11,7 +12,7 @@ import {describeRisk, type Risk} from './risk.js'
  * - `convert`: a plan changes the type of a queue, and its settings change as a side effect.
  * - `migrate`: all future messages of a queue go to another cluster, so a risk counts even if the queue is empty now.
  */
-export type Operation = 'move' | 'requeue' | 'hold' | 'update' | 'replace' | 'convert' | 'migrate'
+export type Operation = 'move' | 'restore' | 'requeue' | 'hold' | 'update' | 'replace' | 'convert' | 'migrate'
 
 /** Facts about a queue that help to decide whether a risk of message loss is accepted without `--allow-data-loss`. */
 interface Circumstances {
@@ -57,6 +58,13 @@ const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-
 const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
   cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)
 
+/**
+ * Waives `--allow-data-loss` for a `message-ttl` of an hour or more, if the expired messages are known to push no others
+ * out of a dead-letter queue.
+ */
+const slowExpiry: Exemption = ({cause, delayMs = 0, isDeadLettered, displaced}) =>
+  cause === 'message-ttl' && delayMs >= hourMs && (displaced ? displaced.length === 0 : !isDeadLettered)
+
 const backlogCauses: Risk['cause'][] = [
   'message-ttl',
   'dead-letter-exchange',
@@ -83,6 +91,7 @@ const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-s
 /** The risks that need no `--allow-data-loss`. docs/reference/known-limitations.md lists them. */
 const exemptions: Record<Operation, readonly Exemption[]> = {
   move: [longTimeLimit],
+  restore: [longTimeLimit, slowExpiry],
   // An expired message is dead-lettered again.
   requeue: [longTimeLimit, hasCause('message-ttl')],
   hold: [longTimeLimit, unchangedTtl],

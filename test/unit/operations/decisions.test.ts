@@ -4,7 +4,7 @@ import {useFakeClock} from '../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../helpers/fake_broker.js'
 import {mockNetwork} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {run, withStreams} from '../../helpers/run.js'
 
 mockNetwork()
 
@@ -60,7 +60,13 @@ const decisions: [settings: Settings, refused: string, variant?: 'consumed' | 'q
   [{'max-length-bytes': 6, ...rejecting}, 'drop-head'],
   [{'message-ttl': 1000}, 'move restore shovel replace'],
   [{'message-ttl': 1000}, 'replace', 'consumed'],
-  [{'message-ttl': 6 * dayMs}, 'move restore shovel replace'],
+  [{'message-ttl': dayMs / 24 - 1}, 'move restore shovel replace'],
+  [{'message-ttl': dayMs / 24}, 'move shovel replace'],
+  [{'message-ttl': 6 * dayMs}, 'move shovel replace'],
+  [{'message-ttl': dayMs, ...deadLetterTo('full')}, 'move restore shovel set replace clear'],
+  [{'message-ttl': dayMs, 'max-length': 3}, 'move restore shovel set replace'],
+  [{'message-ttl': 1000, ...deadLetterTo('daily')}, 'move shovel replace clear'],
+  [{'max-length': 3, ...deadLetterTo('daily')}, 'move restore shovel set replace clear'],
   [{'message-ttl': 28 * dayMs}, 'replace'],
   [{'message-ttl': 1000, ...deadLetterTo('dead')}, 'clear'],
   [{'message-ttl': 1000, ...deadLetterTo('archive')}, 'clear'],
@@ -97,6 +103,7 @@ it.for(decisions)('with %j, refuses "%s" (%s)', async ([settings, expected, vari
   broker.addQueue('limited', [], {'x-max-length': 10})
   broker.addQueue('full', createMessages(2), {'x-max-length': 2})
   broker.addQueue('archive', [], {'x-expires': 28 * dayMs})
+  broker.addQueue('daily', [], {'x-message-ttl': dayMs})
   if (variant === 'consumed') broker.consumedQueues.add('q')
   const refused: string[] = []
   for (const [name, operation] of Object.entries(operations)) {
@@ -111,4 +118,17 @@ it.for(decisions)('with %j, refuses "%s" (%s)', async ([settings, expected, vari
     else expect([0, 3], `${name}: ${stderr}`).toContain(exitCode)
   }
   expect(refused.join(' ')).toBe(expected)
+})
+
+it('warns once of a TTL of a day for a restore from a file, and refuses a pipe, which keeps no copy', async () => {
+  const broker = new FakeBroker()
+  broker.addQueue('q', [], {'x-message-ttl': dayMs})
+  const backup = ['m1', 'm2'].map((payload) => JSON.stringify({queue: 'q', routing_key: 'q', payload})).join('\n')
+  expect(await withStreams({stdin: backup}).run('publish_message', '--from', '-')).toMatchObject({exitCode: 2})
+  expect(broker.writes).toEqual([])
+  expect(await run('publish_message', '--from', writeDefinitionsFile(backup))).toMatchObject({
+    exitCode: 0,
+    stderr: "Warning: 'q' has no consumer and deletes messages after 1 day: keep the file until they are consumed.\n",
+  })
+  expect(broker.getPayloads('q')).toEqual(['m1', 'm2'])
 })

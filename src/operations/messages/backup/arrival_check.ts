@@ -97,14 +97,19 @@ export class ArrivalCheck {
   readonly #client: HttpClient
   readonly #vhost: string
 
-  constructor(client: HttpClient, vhost: string) {
+  /** @param hasFile whether the messages come from a file, which still has them if they expire */
+  constructor(
+    client: HttpClient,
+    vhost: string,
+    readonly hasFile: boolean,
+  ) {
     this.#client = client
     this.#vhost = vhost
   }
 
   /**
-   * Counts one more message as restored to `queue`, and checks that none counted so far would be lost. Calls must not
-   * overlap.
+   * Counts one more message as restored to `queue`, and checks that none counted so far would be lost. Warns of those
+   * that may expire, if the file keeps them. Calls must not overlap.
    *
    * @param message the routing key, or `undefined` if the message has several, and the size of the body
    * @returns why this message or an earlier one would be lost, as a clause
@@ -123,7 +128,10 @@ export class ArrivalCheck {
     // The message may take the room that the messages in a delay queue will need.
     const affected = [route, ...(this.#routesByTarget.get(queue) ?? [])]
     const risks = affected.flatMap((each) => this.#findRisksSoFar(each))
-    return findRefusal('move', risks)
+    const refusal = findRefusal(this.hasFile ? 'restore' : 'move', risks)
+    const expiry = refusal === undefined && findRefusal('move', risks)
+    if (expiry) this.#client.warn(`${expiry}: keep the file until they are consumed.`)
+    return refusal
   }
 
   /**

@@ -41,11 +41,12 @@ export class MessageRestorer {
 
   /**
    * @param isLossAllowed whether a queue may lose restored messages, or drop older ones to make room for them
+   * @param hasFile whether the messages come from a file, unlike those of a pipe, which may be the only copy
    */
-  constructor(client: HttpClient, vhost: string, isLossAllowed: boolean) {
+  constructor(client: HttpClient, vhost: string, isLossAllowed: boolean, hasFile: boolean) {
     this.#client = client
     this.#vhost = vhost
-    this.#arrivals = new ArrivalCheck(client, vhost)
+    this.#arrivals = new ArrivalCheck(client, vhost, hasFile)
     this.#isLossAllowed = isLossAllowed
     const guard = repeatAfterDelay(client, () => this.#checkLock.run(() => this.#checkAgain()), clock.now())
     this.#publisher = client.withGuard(async (hasWritten) => {
@@ -103,7 +104,7 @@ export class MessageRestorer {
   async #checkAgain(): Promise<void> {
     await poll(async () => this.#client.changes.inFlight.size === 0, {until: Boolean, intervalMs: 20})
     this.#statesByExchange.clear()
-    this.#arrivals = new ArrivalCheck(this.#client, this.#vhost)
+    this.#arrivals = new ArrivalCheck(this.#client, this.#vhost, this.#arrivals.hasFile)
     for (const [message, target] of [...this.#unconfirmed]) await this.#assertReceiversKeep(target, message)
   }
 

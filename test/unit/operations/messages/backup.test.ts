@@ -183,7 +183,7 @@ describe('a restore', () => {
   })
 
   async function restore(...messages: Message[]): Promise<void> {
-    const restoration = new MessageRestorer(client, '/', false)
+    const restoration = new MessageRestorer(client, '/', false, false)
     for (const each of messages) {
       await restoration.assertKept('orders', each)
       await restoration.publish('orders', each)
@@ -250,7 +250,7 @@ describe('a restore', () => {
 
   it('publishes nothing after it is stopped', async () => {
     broker.addQueue('orders')
-    const restorer = new MessageRestorer(client, '/', false)
+    const restorer = new MessageRestorer(client, '/', false, false)
     restorer.stop()
     await expect(restorer.publish('orders', message('m1'))).rejects.toThrow()
     expect(broker.writes).toEqual([])
@@ -266,7 +266,7 @@ describe('a restore', () => {
     broker.holdUp(/publish$/, () =>
       broker.bind('events', broker.addQueue(name, [{payload: 'old'}], {'x-max-length': limit}).name),
     )
-    const [restorer, first] = [new MessageRestorer(connectToMock(), '/', false), message('m1', 'events')]
+    const [restorer, first] = [new MessageRestorer(connectToMock(), '/', false, false), message('m1', 'events')]
     await restorer.assertKept(undefined, first)
     await restorer.publish(undefined, first).catch((error) => expect(error).toMatchObject({exit: 'differs'}))
     expect(broker.getPayloads(name)).toEqual(payloads)
@@ -276,7 +276,7 @@ describe('a restore', () => {
     const args = {'x-max-length': 0, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
     for (const name of ['orders', 'mails']) broker.addQueue(name, [], args)
     broker.addQueue('dead', [], {'x-max-length': 1})
-    const restorer = new MessageRestorer(client, '/', false)
+    const restorer = new MessageRestorer(client, '/', false, false)
     await restorer.assertKept('orders', message('m1'))
     await expect(restorer.assertKept('mails', message('m2'))).rejects.toMatchObject({exit: 'differs'})
   })
