@@ -142,7 +142,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'no-consumer',
-    severity: 'error',
+    severity: 'warning',
     object: 'webhooks',
     async setUp(context) {
       await context.put('queues', 'webhooks', durableOptions)

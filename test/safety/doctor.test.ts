@@ -325,9 +325,16 @@ describe.concurrent('doctor', () => {
     await channel.cancel(consumerTag)
     const timer = setInterval(() => channel.sendToQueue('work', Buffer.alloc(0)), 500)
     context.onTestFinished(() => clearInterval(timer))
-    const work = {rule: 'no-consumer', severity: 'error', objects: [{kind: 'queue', vhost: 'retries', name: 'work'}]}
+    const work = {
+      rule: 'no-consumer',
+      message: expect.stringContaining('keep arriving'),
+      objects: [{kind: 'queue', vhost: 'retries', name: 'work'}],
+    }
     await vi.waitFor(
-      async () => expect((await runDoctor(broker, 'retries')).findings[0]).toMatchObject(work),
+      async () =>
+        expect(
+          (await runDoctor(broker, 'retries')).findings.find(({objects}) => objects[0]?.name === 'work'),
+        ).toMatchObject(work),
       pollOptions,
     )
   })

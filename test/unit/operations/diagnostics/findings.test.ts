@@ -483,18 +483,25 @@ describe('the severity of a finding', () => {
   it.each<Case>([
     ['one message', {messages: 1}, {}, 'warning'],
     ['ever more parked messages', {message_stats: {...abandoned, deliver: 0}}, {}, 'warning'],
-    ['new work after its consumer has gone', {message_stats: abandoned}, {}, 'error'],
+    ['new work after a delivery, which may have gone to a move', {message_stats: abandoned}, {}, 'warning'],
     [
-      'growth after its consumer has gone',
+      'growth after a delivery',
       {message_stats: {...abandoned, publish_details: flat}, messages_details: rising},
       {},
-      'error',
+      'warning',
     ],
-    ['a consumer that is restarting', {message_stats: {...abandoned, deliver_get_details: rising}}, {}, 'warning'],
-    ['one burst after a move', {message_stats: {...abandoned, publish_details: samples(9, 9, 7, 5)}}, {}, 'warning'],
     ['retries that a CC header can route', {}, viaCc, 'none'],
   ])('for no consumer and %s', (_, fields, args, severity) => {
     expect(judge('no-consumer', {...waiting, ...fields}, args)).toBe(severity)
+  })
+
+  it.each([
+    [{message_stats: abandoned}, true],
+    [{messages_details: rising}, true],
+    [{message_stats: {...abandoned, publish_details: samples(9, 9, 7, 5)}}, false],
+  ])('for no consumer says whether messages keep arriving: %#', (fields, isFilling) => {
+    const [text] = describeFindings({queues: [queue('a', {...waiting, ...fields})]})
+    expect(text).toMatch(isFilling ? /no consumer; messages keep arriving$/ : /no consumer$/)
   })
 
   it.each([
