@@ -3,9 +3,12 @@ import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {ToolError, UsageError} from '../lib/errors.js'
+import {formatMovePreview} from '../cli/views/move_preview.js'
+import {DryRunEnd} from '../client/http/guards.js'
+import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
+import {pluralize} from '../lib/text.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
-import {countBacklog} from '../operations/messages/move/backlog.js'
+import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {withRouteCleanup} from '../operations/messages/move/errors.js'
@@ -14,7 +17,12 @@ import type {HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {moveMessages, moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
 import {countSelected} from '../operations/messages/move/peek_all.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
-import {fetchMoveSource, type MoveSource, openQueueDestination} from '../operations/messages/move/source_destination.js'
+import {
+  fetchMoveSource,
+  type MoveDestination,
+  type MoveSource,
+  openQueueDestination,
+} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
 import {PartitionGuard} from '../operations/state/partitions.js'
@@ -128,11 +136,15 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const selected = filter && ready > 0 ? await countSelected(this.client, source, ready, filter) : ready
     const total = selected === 0 ? 0 : ready
     if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
-    else await assertNoOtherMove(this.client, source)
+    else if (!this.isDryRun) await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const open = this.flags['to-exchange'] ? openExchangeDestination : openQueueDestination
       const acceptWarning = (warning: string) => this.#acceptWarning(warning, cancellation.signal)
       const request = {source, total, filter, selected, routingKey, isLossAllowed, acceptWarning, since: backlog.since}
+      if (this.isDryRun) {
+        await open(client, destinationRef, request).catch(ignoreError(DryRunEnd))
+        return this.#printPreview(await open(client, destinationRef, {...request, total: 0}), total, backlog)
+      }
       const destination = await open(client, destinationRef, request)
       // The messages that a filter does not select keep their keys.
       const options = {source, total, backlog, routingKey: filter ? undefined : routingKey, signal: cancellation.signal}
@@ -146,5 +158,22 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       if (filter && ready > 0 && result.total === 0) this.io.warn(noMatchWarning)
       return summarizeMove(client, {result, source, cancellation, destination})
     })
+  }
+
+  /** @throws DryRunEnd after printing what a move of `total` messages would do */
+  async #printPreview(
+    {name, route, queue, mayRequeue, fetchCapacity}: MoveDestination,
+    total: number,
+    backlog: Backlog,
+  ): Promise<never> {
+    const room = queue ? await fetchCapacity(backlog.since) : total
+    if (room < total)
+      this.warn(`'${name}' has room for ${pluralize(room, 'more message')}, and then rejects publishes.`)
+    // An exchange may not route every message.
+    const exact = total === 0 || (queue !== undefined && !mayRequeue && !this.#filter && !backlog.isStale)
+    await this.printer.printResult(
+      formatMovePreview({messages: total, exact, vhost: route.vhost, destinations: [name]}, 'moved'),
+    )
+    throw new DryRunEnd()
   }
 }

@@ -3,6 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
+import {formatMovePreview} from '../cli/views/move_preview.js'
 import {createRemainderError, describeUntrusted, formatRequeueResult} from '../cli/views/requeue.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {countBacklog} from '../operations/messages/move/backlog.js'
@@ -10,7 +11,7 @@ import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import type {HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {sortingRequirements} from '../operations/messages/move/move.js'
-import {requeueMessages} from '../operations/messages/move/requeue.js'
+import {previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
@@ -95,13 +96,19 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     const backlog = await countBacklog(this.client, this.context, source, count)
     const total = Math.min(backlog.messages_ready, count)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
-    else await assertNoOtherMove(this.client, source)
-    if (this.isDryRun && total > 0)
-      this.printer.printNotes(['a dry run reads no message, so it does not check the queues that headers name'])
+    else if (!this.isDryRun) await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {signal} = cancellation
       const confirm = yes ? undefined : (queues: readonly string[]) => this.#confirm(queues, signal)
       const options = {source, total, backlog, filter, signal, isLossAllowed, confirm}
+      if (this.isDryRun) {
+        const {destinations, notes} = await previewRequeue(client, this.context, options)
+        this.printer.printNotes(notes)
+        await this.printer.printResult(
+          formatMovePreview({messages: total, exact: total === 0, vhost, destinations}, 'requeued'),
+        )
+        return undefined
+      }
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
       this.printer.printNotes([...describeLastingExchanges(client), ...outcome.notes])

@@ -762,3 +762,70 @@ describe('the exchange of a message moved with --to-exchange', () => {
     expect(await move('--routing-key', 'paid')).toMatchObject({exitCode: 2})
   })
 })
+
+describe('move_messages --dry-run', () => {
+  const preview = (...args: string[]) => run('-q', 'move_messages', 'a', 'b', '--dry-run', ...args)
+  const quorum = {'x-queue-type': 'quorum'}
+
+  it.each<[string, () => unknown, string[], string]>([
+    ['all messages', () => {}, [], "3 messages would be moved to 'b'"],
+    ['--count', () => {}, ['--count', '1'], "1 message would be moved to 'b'"],
+    ['an empty queue', () => broker.addQueue('a'), [], '0 messages would be moved'],
+    ['--header', () => {}, ['--header', 'task=pdf'], "Up to 3 messages would be moved to 'b'"],
+    [
+      'a refreshed count',
+      () => broker.addQueue('a', createMessages(3), quorum),
+      [],
+      "3 messages would be moved to 'b'",
+    ],
+    [
+      'a stale count',
+      () => broker.addQueue('a', createMessages(3), quorum),
+      ['--count', '2'],
+      "Up to 2 messages would be moved to 'b'",
+    ],
+    [
+      'an exchange',
+      () => [broker.addExchange('b', 'direct'), broker.bind('b', 'b', 'paid')],
+      ['--to-exchange'],
+      "Up to 3 messages would be moved to 'b'",
+    ],
+  ])('prints the count and the destination, and writes nothing: %s', async (_, arrange, args, line) => {
+    arrange()
+    expect(await preview(...args)).toEqual({
+      exitCode: 0,
+      stdout: `${line}\n`,
+      stderr: 'Dry run: nothing was changed.\n',
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('prints JSON', async () => {
+    const expected = {messages: 3, exact: true, vhost: '/', destinations: ['b']}
+    expect(JSON.parse((await preview('--json')).stdout)).toEqual(expected)
+  })
+
+  it('warns if the destination would fill up', async () => {
+    broker.addQueue('b', [], {'x-max-length': 2, 'x-overflow': 'reject-publish'})
+    expect(await preview()).toMatchObject({
+      stdout: "Up to 3 messages would be moved to 'b'\n",
+      stderr: expect.stringContaining("'b' has room for 2 more messages"),
+    })
+  })
+
+  it('is refused as the move would be', async () => {
+    broker.addQueue('b', [], {'x-max-length': 2})
+    expect(await preview()).toMatchObject({exitCode: 2, stdout: ''})
+  })
+
+  it.each([0, 3])('says that a count of %i omits what a killed move has staged', async (count) => {
+    broker.addQueue('a', createMessages(count))
+    broker.addExchange(generateMoveName({vhost: '/', name: 'a'}), 'fanout')
+    expect(await preview()).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(`^${count} messages would be moved`),
+      stderr: expect.stringContaining('The count omits'),
+    })
+    expect(broker.writes).toEqual([])
+  })
+})

@@ -212,3 +212,40 @@ describe('requeue_messages', () => {
     expect(broker.leftovers).toEqual([])
   })
 })
+
+describe('requeue_messages --dry-run', () => {
+  const preview = (...args: string[]) => run('requeue_messages', '--dry-run', ...args)
+
+  it.each([
+    [
+      'failed',
+      2,
+      "Up to 2 messages would be requeued to the queues that their headers name, probably 'orders' and 'mails'",
+    ],
+    ['error', 1, 'Up to 1 message would be requeued to the queues that their headers name'],
+    ['failed', 0, '0 messages would be requeued'],
+  ])('prints the count and the likely origins of %s with %i, and writes nothing', async (name, count, line) => {
+    broker.addQueue(name, ['orders', 'mails'].slice(0, count).map(deadLetter))
+    expect(await preview('-q', name)).toEqual({
+      exitCode: 0,
+      stdout: `${line}\n`,
+      stderr: 'Dry run: nothing was changed.\n',
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('prints JSON, and the warnings and notes for each likely origin', async () => {
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
+    broker.addQueue('mails', [], {...toFailed, 'x-expires': 60_000})
+    broker.addExchange('events', 'topic')
+    broker.bind('events', 'orders', '#')
+    broker.on(/^GET \/vhosts\/permissions/, () => [
+      200,
+      [{vhost: '/', user: 'app', read: '^orders$', write: '^orders$'}],
+    ])
+    const {exitCode, stdout, stderr} = await preview('--json', 'failed')
+    expect(JSON.parse(stdout)).toEqual({messages: 2, exact: false, vhost: '/', destinations: ['orders', 'mails']})
+    expect(stderr).toMatch(/not write to 'orders.rmqctl'.*\n.*'mails' is deleted.*\n.*key 'failed' in queue 'orders'/)
+    expect([exitCode, broker.writes]).toEqual([0, []])
+  })
+})

@@ -12,6 +12,8 @@ export interface Backlog extends QueueDepth {
    * check whether the messages fit.
    */
   since: number
+  /** Whether the counts are those of a quorum queue's last refresh, so that a client may have taken messages since. */
+  isStale?: boolean
 }
 
 /**
@@ -36,7 +38,7 @@ export async function countBacklog(
   const since = clock.now()
   if (source.temporaryPolicy) {
     const last = await fetchDepth(client, source)
-    if (last.messages_ready >= wanted) return {...last, since}
+    if (last.messages_ready >= wanted) return {...last, since, isStale: true}
     const isSingle = last.messages === 1 && last.messages_ready === 1
     if (isSingle && (await peekAtQuorumQueue(client, context, source, 1))?.length === 1) return {...last, since}
   }

@@ -5,6 +5,7 @@ import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {DryRunEnd} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {TimedOut, ToolError} from '../../../lib/errors.js'
 import {isObject} from '../../../lib/json.js'
@@ -50,9 +51,16 @@ export async function runAfterEarlierMoves<T>(
   vhost: string,
   move: (earlierFailure: ToolError | undefined) => Promise<T>,
 ): Promise<T> {
+  const skipInDryRun = (error: unknown) => {
+    if (!(error instanceof DryRunEnd)) throw error
+    client.warn(
+      `an earlier move out of '${source.name}' is unfinished. The count omits any messages that it has staged.`,
+    )
+    return undefined
+  }
   for (let attempt = 1; ; attempt++) {
     try {
-      return await move(await finishEarlierMoves(client, source, vhost))
+      return await move(await finishEarlierMoves(client, source, vhost).catch(skipInDryRun))
     } catch (error) {
       if (!(error instanceof CompetingMoveError) || attempt === maxAttempts) throw error
       await clock.sleep(randomInt(maxBackoffMs))

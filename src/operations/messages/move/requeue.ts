@@ -1,5 +1,7 @@
 import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {DryRunEnd} from '../../../client/http/guards.js'
+import {ignoreError} from '../../../lib/errors.js'
 import {formatList} from '../../../lib/text.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
@@ -57,9 +59,17 @@ export async function requeueMessages(
   context: Context,
   options: RequeueOptions,
 ): Promise<RequeueResult> {
-  const state = await loadVhost(client, options.source.vhost, {queues: 'all', exchanges: 'all'})
-  return new Requeue(client, context, state, options).run()
+  return (await Requeue.load(client, context, options)).run()
 }
+
+/**
+ * Makes the checks of `requeueMessages` that need no message, with a client that is in a dry run.
+ *
+ * @returns the likely queues of origin, and the notes of a requeue to them
+ * @throws ToolError as `requeueMessages` does before any change
+ */
+export const previewRequeue = async (client: HttpClient, context: Context, options: RequeueOptions) =>
+  (await Requeue.load(client, context, options)).preview()
 
 /**
  * Whether a risk of message loss comes from `max-length`. Such a risk does not keep `requeue_messages` from starting:
@@ -78,6 +88,24 @@ class Requeue {
     readonly options: RequeueOptions,
   ) {
     this.#origins = new Origins(state, options.source.name)
+  }
+
+  static async load(client: HttpClient, context: Context, options: RequeueOptions): Promise<Requeue> {
+    const state = await loadVhost(client, options.source.vhost, {queues: 'all', exchanges: 'all'})
+    return new Requeue(client, context, state, options)
+  }
+
+  async preview(): Promise<{destinations: readonly string[]; notes: string[]}> {
+    const {total, backlog} = this.options
+    const destinations = total > 0 ? this.#origins.expected : []
+    await this.run().catch(ignoreError(DryRunEnd))
+    // Of several likely origins, `run` checks only those that it finds in headers.
+    if (destinations.length > 1) {
+      await this.#approve(destinations)
+      const reason = await this.#findLoss(this.state, destinations, total, backlog.since)
+      if (reason) this.client.warn(`${reason}. Messages from there may need --allow-data-loss.`)
+    }
+    return {destinations, notes: this.#describeReplacedKeys(destinations)}
   }
 
   async run(): Promise<RequeueResult> {

@@ -1,0 +1,33 @@
+import {formatList, pluralize} from '../../lib/text.js'
+import {fromJson} from '../../output/columns.js'
+
+/** What the dry run of a move or a requeue has found, without reading a message. */
+export interface MovePreview {
+  /** The number of messages that would be moved, or an upper bound. */
+  messages: number
+  exact: boolean
+  /** The virtual host of `destinations`. */
+  vhost: string
+  /** The queue or exchange; for a requeue, the likely queues of origin. */
+  destinations: readonly string[]
+}
+
+/** Formats the result of a dry run as text, as an object and as rows. */
+export function formatMovePreview(preview: MovePreview, verb: 'moved' | 'requeued') {
+  const {messages, exact, vhost, destinations} = preview
+  const names = formatList(
+    destinations.map((name) => `'${name}'`),
+    5,
+  )
+  const target = verb === 'moved' ? names : `the queues that their headers name${names && `, probably ${names}`}`
+  const count = `${exact ? '' : 'Up to '}${pluralize(messages, 'message')}`
+  return {
+    lines: [`${count} would be ${verb}${messages > 0 ? ` to ${target}` : ''}`],
+    object: fromJson({messages, exact, vhost, destinations: [...destinations]}),
+    rows: [
+      Object.entries({messages, exact, vhost, destinations: destinations.join(' ')}).map(
+        ([name, value]) => [name, fromJson(value)] as const,
+      ),
+    ],
+  }
+}
