@@ -171,9 +171,8 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       this.warn(`'${name}' has room for ${pluralize(room, 'more message')}, and then rejects publishes.`)
     // An exchange may not route every message.
     const exact = total === 0 || (queue !== undefined && !mayRequeue && !this.#filter && !backlog.isStale)
-    await this.printer.printResult(
-      formatMovePreview({messages: total, exact, vhost: route.vhost, destinations: [name]}, 'moved'),
-    )
+    const preview = {messages: total, exact, vhost: route.vhost, destinations: [name]}
+    await this.printer.printResult(formatMovePreview(preview, 'moved'))
     throw new DryRunEnd()
   }
 }

@@ -102,16 +102,14 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
       const confirm = yes ? undefined : (queues: readonly string[]) => this.#confirm(queues, signal)
       const options = {source, total, backlog, filter, signal, isLossAllowed, confirm}
       if (this.isDryRun) {
-        const {destinations, notes} = await previewRequeue(client, this.context, options)
-        this.printer.printNotes(notes)
-        await this.printer.printResult(
-          formatMovePreview({messages: total, exact: total === 0, vhost, destinations}, 'requeued'),
-        )
+        const destinations = await previewRequeue(client, this.context, options)
+        const preview = {messages: total, exact: total === 0, vhost, destinations}
+        await this.printer.printResult(formatMovePreview(preview, 'requeued'))
         return undefined
       }
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
-      this.printer.printNotes([...describeLastingExchanges(client), ...outcome.notes])
+      this.printer.printNotes(describeLastingExchanges(client))
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, !!this.flags.count))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (filter && total > 0 && requeued.size + unmatched === 0) this.io.warn(noMatchWarning)

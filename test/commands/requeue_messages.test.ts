@@ -105,13 +105,6 @@ describe('requeue_messages', () => {
     expect(broker.getPayloads('failed')).toEqual(['from orders', 'from mails'])
   })
 
-  it('says which messages keep a dead-letter routing key, if their queue has bindings', async () => {
-    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
-    broker.addExchange('events', 'topic')
-    broker.bind('events', 'orders', '#')
-    expect((await run('requeue_messages', 'failed')).stderr).toContain("get the key 'failed' in queue 'orders':")
-  })
-
   it('does not count the messages that another consumer has taken as remaining', async () => {
     const {messages} = broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
     broker.once(/^PUT \/parameters/, () => void messages.pop())
@@ -234,18 +227,16 @@ describe('requeue_messages --dry-run', () => {
     expect(broker.writes).toEqual([])
   })
 
-  it('prints JSON, and the warnings and notes for each likely origin', async () => {
+  it('prints JSON, and the warnings for each likely origin', async () => {
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
     broker.addQueue('mails', [], {...toFailed, 'x-expires': 60_000})
-    broker.addExchange('events', 'topic')
-    broker.bind('events', 'orders', '#')
     broker.on(/^GET \/vhosts\/permissions/, () => [
       200,
       [{vhost: '/', user: 'app', read: '^orders$', write: '^orders$'}],
     ])
     const {exitCode, stdout, stderr} = await preview('--json', 'failed')
     expect(JSON.parse(stdout)).toEqual({messages: 2, exact: false, vhost: '/', destinations: ['orders', 'mails']})
-    expect(stderr).toMatch(/not write to 'orders.rmqctl'.*\n.*'mails' is deleted.*\n.*key 'failed' in queue 'orders'/)
+    expect(stderr).toMatch(/not write to 'orders.rmqctl'.*\n.*'mails' is deleted/)
     expect([exitCode, broker.writes]).toEqual([0, []])
   })
 })

@@ -14,20 +14,14 @@ export interface MovePreview {
 
 /** Formats the result of a dry run as text, as an object and as rows. */
 export function formatMovePreview(preview: MovePreview, verb: 'moved' | 'requeued') {
-  const {messages, exact, vhost, destinations} = preview
-  const names = formatList(
-    destinations.map((name) => `'${name}'`),
-    5,
-  )
+  const {messages, exact, destinations} = preview
+  const quoted = destinations.map((name) => `'${name}'`)
+  const names = formatList(quoted, 5)
   const target = verb === 'moved' ? names : `the queues that their headers name${names && `, probably ${names}`}`
   const count = `${exact ? '' : 'Up to '}${pluralize(messages, 'message')}`
   return {
     lines: [`${count} would be ${verb}${messages > 0 ? ` to ${target}` : ''}`],
-    object: fromJson({messages, exact, vhost, destinations: [...destinations]}),
-    rows: [
-      Object.entries({messages, exact, vhost, destinations: destinations.join(' ')}).map(
-        ([name, value]) => [name, fromJson(value)] as const,
-      ),
-    ],
+    object: fromJson(preview),
+    rows: [Object.entries(preview).map(([name, value]) => [name, fromJson(value)] as const)],
   }
 }

@@ -2,7 +2,6 @@ import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {ignoreError} from '../../../lib/errors.js'
-import {formatList} from '../../../lib/text.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
@@ -44,8 +43,6 @@ export interface RequeueResult {
   unmatched: number
   /** The queues that message headers name as their origin, but that the user has not confirmed as destinations. */
   unconfirmed: string[]
-  /** Notes for the user, as sentences without a full stop. */
-  notes: string[]
 }
 
 /**
@@ -65,7 +62,7 @@ export async function requeueMessages(
 /**
  * Makes the checks of `requeueMessages` that need no message, with a client that is in a dry run.
  *
- * @returns the likely queues of origin, and the notes of a requeue to them
+ * @returns the likely queues of origin
  * @throws ToolError as `requeueMessages` does before any change
  */
 export const previewRequeue = async (client: HttpClient, context: Context, options: RequeueOptions) =>
@@ -95,7 +92,7 @@ class Requeue {
     return new Requeue(client, context, state, options)
   }
 
-  async preview(): Promise<{destinations: readonly string[]; notes: string[]}> {
+  async preview(): Promise<readonly string[]> {
     const {total, backlog} = this.options
     const destinations = total > 0 ? this.#origins.expected : []
     await this.run().catch(ignoreError(DryRunEnd))
@@ -105,7 +102,7 @@ class Requeue {
       const reason = await this.#findLoss(this.state, destinations, total, backlog.since)
       if (reason) this.client.warn(`${reason}. Messages from there may need --allow-data-loss.`)
     }
-    return {destinations, notes: this.#describeReplacedKeys(destinations)}
+    return destinations
   }
 
   async run(): Promise<RequeueResult> {
@@ -139,7 +136,7 @@ class Requeue {
 
   #leaveAll(unmatched: number): RequeueResult {
     const result = createResult(this.options.total)
-    return {result, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed], notes: []}
+    return {result, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed]}
   }
 
   /**
@@ -220,26 +217,6 @@ class Requeue {
       requeued: new Map([...route.delivered].sort(([a], [b]) => (a < b ? -1 : 1))),
       unmatched: route.returned.unmatched,
       unconfirmed: [...this.#unconfirmed],
-      notes: this.#describeReplacedKeys(
-        [...route.delivered.keys()].filter((name) => !route.frameworkOrigins.has(name)),
-      ),
     }
-  }
-
-  /** Skips a queue without bindings, whose consumers cannot tell messages apart by their keys. */
-  #describeReplacedKeys(queues: readonly string[]): string[] {
-    const {topology, routing} = this.state
-    const isBound = (name: string) =>
-      topology.bindings.some(({source, destination}) => destination === name && !routing.lastingExchanges.has(source))
-    const keys = queues
-      .filter((name) => this.#origins.deadLettersHere(name) && isBound(name))
-      .flatMap((name) => {
-        const {deadLetterKey: key = name} = this.state.retention(name)
-        return key === name ? [] : `the key '${key}' in queue '${name}'`
-      })
-    if (keys.length === 0) return []
-    return [
-      `the messages get ${formatList(keys, 3)}: consumers that need the original key must read it from the x-death header`,
-    ]
   }
 }

@@ -41,11 +41,6 @@ const maxPageSize = 100
  * the originals in a quorum queue would count as a delivery, and a peek at more than 32 would reorder them (seen on 4.2.5).
  */
 export class RequeueRoute extends StagedRoute {
-  /**
-   * The original queues of failed messages, where a framework such as MassTransit has named them in its own headers.
-   * Queues named only in RabbitMQ's dead-letter headers are not included.
-   */
-  readonly frameworkOrigins = new Set<string>()
   readonly #client: HttpClient
   readonly #options: RequeueRouteOptions
   readonly #stagingByOrigin = new Map<string, BindingDestination>()
@@ -157,7 +152,6 @@ export class RequeueRoute extends StagedRoute {
 
   async #bindEvidence({queue, evidence, headers}: Origin): Promise<void> {
     const staging = queue === undefined ? undefined : this.#stagingByOrigin.get(queue)
-    if (queue !== undefined && !evidence.endsWith('death')) this.frameworkOrigins.add(queue)
     // A message whose origin is missing or not approved must not be routed by a less reliable header.
     const destination = staging ?? {name: `${this.name}-unmatched`, type: 'exchange'}
     await this.bind(`${this.name}-${evidence}`, destination, '', toMatchArguments(headers))
