@@ -17,7 +17,7 @@ import {expectNoLoss, Worker} from './worker.js'
 const version = inject('version')
 const isOld = version === '3.10.8'
 afterAll(async () => {
-  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy', 'late', 'counted'])
+  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy', 'late', 'counted', 'rejecting', 'resumed'])
     await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
   await callApi(broker, 'DELETE', '/users/worker')
 })
@@ -134,6 +134,44 @@ describe('convert_queues', {timeout: 600_000}, () => {
     await rejectAll(broker, 'typed', 'jobs', 1)
     await expect.poll(() => drainQueue(broker, 'typed', 'failed'), {interval: 500}).toEqual(['0'])
   })
+
+  it.for([
+    ['rejecting', undefined],
+    ['resumed', /^PUT \/api\/queues\/resumed\/rmqctl-queue-/],
+    ['resumed', /^DELETE \/api\/queues\/resumed\/jobs/],
+  ] as const)(
+    'keeps what a worker in %s dead-letters through the default exchange, if killed at %s',
+    async ([vhost, trigger]) => {
+      await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
+      await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
+      await createVhost(broker, vhost, ['guest', 'worker'])
+      const route = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'jobs.XQ'}
+      await send('PUT', `/queues/${vhost}/jobs`, {durable: true, arguments: route})
+      await send('PUT', `/queues/${vhost}/jobs.XQ`, {durable: true, arguments: {'x-message-ttl': 604_800_000}})
+      const worker = new Worker(broker.amqpPort, vhost)
+      worker.rejects = true
+      await worker.start()
+      await waitForConsumers(broker, vhost, ['jobs'])
+      await waitForDefaultExchangePublisher(broker, vhost)
+      const options = isOld ? ['--ignore-clients'] : []
+      const refused = await convert(vhost, ...options)
+      expect(refused).toMatchObject({exitCode: 2, stderr: expect.stringContaining('--disconnect')})
+      if (trigger)
+        await runUntil(broker, ['convert_queues', '-p', vhost, '--disconnect', ...options], trigger, (kill) => kill())
+      const {exitCode, stdout, stderr} = await convert(vhost, '--disconnect', ...options)
+      expect(exitCode, stdout + stderr).toBe(0)
+      const confirmedCount = worker.confirmed.length
+      await expect.poll(() => worker.confirmed.length, {timeout: 60_000}).toBeGreaterThan(confirmedCount + 20)
+      await worker.stop()
+      expect(await send('GET', `/queues/${vhost}?columns=type`)).toEqual([{type: 'quorum'}, {type: 'quorum'}])
+      const found = new Set<string>()
+      const listMissing = async () => {
+        for (const queue of ['jobs', 'jobs.XQ']) for (const id of await drainQueue(broker, vhost, queue)) found.add(id)
+        return worker.confirmed.filter((id) => !found.has(id))
+      }
+      await expect.poll(listMissing, {interval: 250}).toEqual([])
+    },
+  )
 
   it('returns when list_queues shows the restored messages', async () => {
     await createVhost(broker, 'counted')

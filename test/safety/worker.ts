@@ -29,6 +29,8 @@ export class Worker {
   readonly confirmed: string[] = []
   readonly done: string[] = []
   reconnects = -1
+  /** Whether it rejects each message, instead of acknowledging it. */
+  rejects = false
   #isStopped = false
   #running: Promise<void> | undefined
   #nextId = 0
@@ -78,6 +80,7 @@ export class Worker {
       if (!message) return
       setTimeout(() => {
         try {
+          if (this.rejects) return channel.reject(message, false)
           channel.ack(message)
           this.done.push(message.content.toString())
         } catch {

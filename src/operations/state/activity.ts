@@ -20,9 +20,9 @@ const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 export interface ClientFacts {
   /**
    * The messages and clients of each queue, by queue name. `users` are the RabbitMQ users whose clients consume from
-   * the queue or may poll it.
+   * the queue or may poll it. `consumerCount` omits consumers without a known user, such as shovels.
    */
-  activities: ReadonlyMap<string, QueueActivity & {users: string[]}>
+  activities: ReadonlyMap<string, QueueActivity & {users: string[]; consumerCount: number}>
   /**
    * What decides whether clients can redeclare the queues. It assumes that the virtual host keeps its default queue
    * type; otherwise apply `withDefaultType`.
@@ -68,6 +68,7 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
     return {
       messages: countOf(queue),
       users: receivers.get(queue.name)?.map(({user}) => user) ?? [],
+      consumerCount: receivers.get(queue.name)?.filter(({consumer}) => consumer).length ?? 0,
       clients: listApplications(() => true),
       globalQosClients: listApplications(
         ({consumer, connection}) => !!consumer && globalQosConnections.has(connection),

@@ -48,7 +48,7 @@ import {
   withEffects,
 } from './plan.js'
 import {predictState} from './prediction.js'
-import {duringReplacement, toRiskObject} from './replacement_risks.js'
+import {duringReplacement, listDirectRoutes, toRiskObject} from './replacement_risks.js'
 import {findPlanRisks, needsState, observeDeletedQueues} from './risks.js'
 import {withDefaultTypeBlockers} from './untyped_queues.js'
 
@@ -59,8 +59,8 @@ interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
 
 interface QueueUsers {
   /**
-   * The users whose clients may consume from or poll the queue being replaced, or publish to it through the default
-   * exchange.
+   * The users whose clients may consume from or poll the queue being replaced, or publish or dead-letter to it
+   * through the default exchange.
    */
   users: string[]
   /** The users whose clients consume from the queue or may poll it. */
@@ -319,8 +319,8 @@ function indexStateEffects(before: VhostState, after: VhostState): (change: Chan
 
 /**
  * Returns a function that predicts how a queue behaves after its replacement, and lists the users whose clients must stay
- * disconnected meanwhile. A connected client may lose its unacknowledged deliveries, and messages that it publishes through
- * the default exchange.
+ * disconnected meanwhile. A connected client may lose its unacknowledged deliveries, and messages that it publishes or
+ * dead-letters through the default exchange.
  */
 async function fetchClientEffects(
   client: HttpClient,
@@ -337,12 +337,17 @@ async function fetchClientEffects(
   const otherUsers = [...directPublishers, ...absentUsers].map(({user}) => user)
   const plannedType = changes.find(changesDefaultType)?.item.default_queue_type?.toString()
   const declarations = withDefaultType(current, plannedType ?? current.defaultType.before)
+  const routesByTarget = groupBy(listDirectRoutes(before), ({retention}) => retention.deadLetterKey)
   return ({item}: Change): Effects & QueueUsers => {
     const name = String(item.name)
     const activity = activities.get(name)
+    const sources = (routesByTarget.get(name) ?? []).map((route) => ({name: route.name, ...activities.get(route.name)}))
+    // The workers that an interrupted run has blocked are not listed.
+    const blocked = sources.filter(({users = []}) => users.length + absentUsers.length > 0)
     return {
       receivers: activity?.users ?? [],
-      users: [...new Set([...(activity?.users ?? []), ...otherUsers])],
+      users: [...new Set([...(activity?.users ?? []), ...sources.flatMap(({users = []}) => users), ...otherUsers])],
+      blockedSources: new Map(blocked.map((source) => [source.name, source.consumerCount ?? 0])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
     }
   }
@@ -370,7 +375,7 @@ async function describeUnblockedClients(client: HttpClient, {kind, item}: Change
   if (receivers.includes(caller.name))
     return `has clients of ${caller.name} that cannot be blocked and may lose messages, because you log in as ${caller.name} too: use another user`
   if (users.includes(caller.name))
-    return `may lose what clients of ${caller.name} publish through the default exchange, and they cannot be blocked, because you log in as ${caller.name} too: close their connections, or use another user`
+    return `may lose what clients of ${caller.name} send through the default exchange, and they cannot be blocked, because you log in as ${caller.name} too: close their connections, or use another user`
   return session.canMonitor(caller)
     ? undefined
     : `may have clients that lose messages, because ${caller.name} cannot list their connections: use a user with the monitoring tag`

@@ -72,6 +72,11 @@ export type Effects = Readonly<{
   blockedUsers?: string[]
   /** The user who gets all permissions in a new virtual host by creating it. */
   grantee?: string
+  /**
+   * The queues that dead-letter to a replaced queue through the default exchange and have clients in `blockedUsers`, each with
+   * the number of its consumers that are blocked.
+   */
+  blockedSources?: ReadonlyMap<string, number>
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
   /**

@@ -1,9 +1,12 @@
+import {groupBy} from '../../../lib/collections.js'
 import {countOf} from '../../../model/queue_counts.js'
+import type {Retention} from '../../../model/retention.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
 import {followExceededLimit, inferContents} from '../../../model/risks/requeues.js'
 import {type Hazard, type Risk, type RiskObject, toRisk} from '../../../model/risks/risk.js'
 import {emptyVolume, type QueueRecord, type VhostState} from '../../../model/vhost_state.js'
+import {raisedLimit} from '../../messages/move/delivery_limit.js'
 import {temporaryObjectName} from '../../replace/item.js'
 import {toTemporaryQueue} from '../../replace/queues/definition.js'
 import {planReplacementLimits} from '../../replace/queues/delivery_limits.js'
@@ -21,16 +24,8 @@ export function findReplacementRisks(before: VhostState, after: VhostState, chan
   const replacements = changes.filter(({action}) => action === 'replace')
   if (replacements.length === 0) return []
   const {vhost: vhostName, rules} = after.facts
-  const routes = before.queues.flatMap(({name}) =>
-    before.possibleRetentions(name).map((retention) => ({name, retention})),
-  )
-  const mayDeadLetter = ({name, retention}: (typeof routes)[number]) =>
-    before.consumers(name) !== 0 || before.lastCount(name) !== 0 || retention.mayDiscard
-  const directRoutes = routes.filter((each) => each.retention.deadLetterExchange === '' && mayDeadLetter(each))
-  const deadLetterSources = {
-    exchange: new Map(routes.map(({name, retention}) => [retention.deadLetterExchange, name])),
-    queue: new Map(directRoutes.map(({name, retention}) => [retention.deadLetterKey, name])),
-  }
+  const routes = listRoutes(before)
+  const routesByQueue = groupBy(listDirectRoutes(before), ({retention}) => retention.deadLetterKey)
   const alternates = new Set(before.topology.exchanges.map(({name}) => before.routing.findAlternateExchange(name)))
   const oldQueues = replacements.filter(replacesQueue).flatMap(({item}) => before.findQueue(String(item.name)) ?? [])
   const emptied = before.withChanges({rules, declaredQueues: oldQueues})
@@ -79,12 +74,17 @@ export function findReplacementRisks(before: VhostState, after: VhostState, chan
     const object = toRiskObject(change)
     const live = change.kind === queue && before.findQueue(object.name)
     const hazards = live ? findBacklogHazards(change, live) : []
-    const source = deadLetterSources[object.kind].get(object.name)
-    if (source !== undefined)
+    const route =
+      change.kind === queue
+        ? routesByQueue.get(object.name)?.find((each) => mayDeadLetterMeanwhile(before, after, each, change))
+        : routes.find(({retention}) => retention.deadLetterExchange === object.name)
+    if (route) {
+      const needsOption = change.kind === exchange || mayDiscard([before, after], route.name)
       hazards.push({
         ...duringReplacement('may lose the messages dead-lettered during the replacement'),
-        remedy: `let '${source}' dead-letter through another exchange meanwhile`,
+        remedy: `empty '${route.name}' and stop its clients${needsOption ? ', then add --allow-data-loss' : ''}`,
       })
+    }
     if (change.kind === exchange && alternates.has(object.name))
       hazards.push({
         ...duringReplacement('is an alternate exchange, and may lose the messages routed during the replacement'),
@@ -92,6 +92,35 @@ export function findReplacementRisks(before: VhostState, after: VhostState, chan
       })
     return hazards.map((hazard) => toRisk(object, hazard))
   })
+}
+
+const listRoutes = (state: VhostState) =>
+  state.queues.flatMap(({name}) => state.possibleRetentions(name).map((retention) => ({name, retention})))
+
+/** Lists the queues that dead-letter through the default exchange, once for each policy that may apply. */
+export const listDirectRoutes = (state: VhostState) =>
+  listRoutes(state).filter(({retention}) => retention.deadLetterExchange === '')
+
+const mayDiscard = (states: readonly VhostState[], name: string): boolean =>
+  states.some((state) => state.findQueue(name) && state.possibleRetentions(name).some((each) => each.mayDiscard))
+
+/**
+ * Whether a queue may dead-letter a message while the queue of `change` is missing. The API does not show whether messages
+ * have their own TTL. That is assumed for a backlog without workers, as in a delay queue.
+ */
+function mayDeadLetterMeanwhile(
+  before: VhostState,
+  after: VhostState,
+  {name, retention}: {name: string; retention: Retention},
+  {effects}: Change,
+): boolean {
+  const consumers = before.consumers(name)
+  const blockedCount = effects.blockedSources?.get(name)
+  if (mayDiscard([before, after], name)) return true
+  if (consumers === 0 && before.lastCount(name) === 0) return false
+  if (blockedCount === undefined || consumers === 'unknown' || consumers > blockedCount) return true
+  // A disconnection requeues messages, which can take them past a delivery limit.
+  return retention.limit('delivery-limit') < raisedLimit
 }
 
 /** Creates a risk of losing messages while a queue or an exchange is being replaced, described by `detail`. */

@@ -71,6 +71,52 @@ describe('the replacement of a queue that gets dead letters through the default 
     arrange()
     expect(await listRisks(queueReplacement)).toContain('replacement')
   })
+
+  const addWorkQueue = (args = {}) => broker.addQueue('source', createMessages(2), {...route, ...args})
+  function addWorker(): void {
+    setQueue({})
+    addWorkQueue()
+    broker.consumedQueues.add('source')
+    broker.setConsumer('source', 'web')
+  }
+
+  it('blocks the worker of their source instead of taking a risk', async () => {
+    addWorker()
+    const {risks, changes} = await planDefinitions(queueReplacement)
+    expect([risks, changes.flatMap(listNeeds)]).toEqual([[], ['replace', 'disconnect']])
+    expect(changes[0]?.effects.blockedUsers).toEqual(['web'])
+  })
+
+  it.each<[string, () => unknown, string]>([
+    ['a TTL', () => addWorkQueue({'x-message-ttl': 60_000}), ', then add --allow-data-loss'],
+    ['a length limit', () => addWorkQueue({'x-max-length': 9}), ', then add --allow-data-loss'],
+    ['a delivery limit', () => addWorkQueue({...quorum, 'x-delivery-limit': 5}), ''],
+    [
+      'a second consumer without a known user',
+      () =>
+        broker.responses.set(
+          '/consumers',
+          [{user: 'web'}, {}].map((details) => ({queue: {name: 'source', vhost: '/'}, channel_details: details})),
+        ),
+      '',
+    ],
+  ])('stays a risk if a source with a worker has %s', async (_, arrange, advice) => {
+    addWorker()
+    arrange()
+    const {risks} = await planDefinitions(queueReplacement)
+    expect(risks).toMatchObject([{name: 'q', remedy: `empty 'source' and stop its clients${advice}`}])
+  })
+
+  it.each<[string, () => unknown, object]>([
+    ['another source is a delay queue', () => broker.addQueue('delay', createMessages(1), route), {}],
+    ['the worker logs in as the caller', () => broker.setConsumer('source', 'guest'), {}],
+    ['the plan sets a TTL', () => {}, {policies: [createPolicy({'message-ttl': 1}, {pattern: '^source$'})]}],
+  ])('stays a risk in spite of a worker if %s', async (_, arrange, definitions) => {
+    addWorker()
+    arrange()
+    const {risks} = await planDefinitions({...queueReplacement, ...definitions})
+    expect(risks).toContainEqual(expect.objectContaining({name: 'q', cause: 'replacement'}))
+  })
 })
 
 it.each<Case>([
