@@ -7,10 +7,12 @@ import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan
 import {compilePattern} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts/index.js'
 import {UsageError} from '../lib/errors.js'
+import type {NamedPolicy} from '../model/policy.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {compareWithBroker} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
+import {queueCommandArgs} from '../operations/diagnostics/finding.js'
 import type {Requirements} from '../operations/preflight.js'
 import type {RunSelection} from '../operations/replace/recovery.js'
 import {PartitionGuard} from '../operations/state/partitions.js'
@@ -57,6 +59,8 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
+  #obsoletePolicies: NamedPolicy[] | undefined
+
   get #selection(): RunSelection {
     const {queue: names} = this.args
     const isMatch = compilePattern(this.flags.match)
@@ -89,12 +93,14 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     const {client, flags} = this
     const selection = this.#selection
     const vhostNames = flags['all-vhosts'] ? await vhosts.listNames(client) : [flags.vhost]
-    const {definitions, notes, loaded} = await planQuorumConversion(client, {
+    const {definitions, notes, loaded, obsoletePolicies} = await planQuorumConversion(client, {
       vhosts: vhostNames,
       names: this.args.queue ?? [],
       selection,
       ignoresClients: flags['ignore-clients'],
     })
+    // A plan that follows a recovery no longer has the converted queues.
+    this.#obsoletePolicies ??= obsoletePolicies
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
     const comparison = await compareWithBroker(client, {...desired, notes}, {...options, selection, loaded})
     // Without definitions files, no object is unmanaged.
@@ -122,8 +128,13 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     return this.#planRunner.progress
   }
 
-  protected override work() {
-    return this.flags.abort ? this.#abort() : this.#planRunner.apply()
+  protected override async work() {
+    if (this.flags.abort) return this.#abort()
+    await this.#planRunner.apply()
+    for (const policy of this.#obsoletePolicies ?? []) {
+      const command = this.client.formatCommand(queueCommandArgs('clear_policy', policy))
+      this.io.warn(`Note: '${policy.name}' is now unused. Unless new classic queues need it, run: rmqctl ${command}`)
+    }
   }
 
   #abort(): Promise<void> {

@@ -30,6 +30,7 @@ function broker({
   mockResponse('/api/permissions/%2F/guest', {vhost: '/', configure: '.*', write: '.*', read: '.*'})
   mockResponse('/api/vhosts/%2F', {name: '/', default_queue_type: 'classic', metadata: {default_queue_type: 'classic'}})
   mockResponse('/api/vhost-limits/%2F', [])
+  mockResponse('/api/vhosts/%2F/permissions', [])
   mockResponse('/api/users/web', {name: 'web', tags: []})
   mockResponse('/api/vhosts', [{name: '/', default_queue_type: 'classic'}, {name: 'other'}])
   mockResponse(
@@ -81,7 +82,7 @@ describe('convert_queues', () => {
     expect(exitCode).toBe(0)
     expect(stderr).toContain('Note: "b" stays classic, because it is not durable.')
     expect(stdout).toMatch(/declarations with x-max-priority fail with 406.*\n +queue d\n/)
-    expect(stdout).toMatch(/declarations with x-queue-type: classic fail with 406\n +queue a\n +queue d\n/)
+    expect(stdout).toMatch(/declarations with x-queue-type: classic fail with 406\n(?! +queue)/)
     expect(lines).toEqual([
       expect.stringMatching(/± queue +a +type: classic → quorum/),
       expect.stringMatching(/± queue +d +type: classic → quorum; arguments\.x-max-priority: 5 → none/),
@@ -105,8 +106,34 @@ describe('convert_queues', () => {
 
   it('says what the new default type does to future queues', async () => {
     broker({queues: [createClassicQueue('a')]})
-    expect((await plan()).stdout).toMatch(/new durable queues without x-queue-type become quorum .*\n +vhost \/\n/)
+    expect((await plan()).stdout).toMatch(/new durable queues without x-queue-type become quorum queues\n/)
   })
+
+  it('prints only what the reader may have to act on for two plain queues', async () => {
+    broker({queues: [createClassicQueue('a'), createClassicQueue('b')]})
+    const {stdout, stderr} = await plan()
+    expect(stdout.split('\n\n')[1]?.split('\n')).toEqual([
+      'Changes in behaviour:',
+      '  new durable queues without x-queue-type become quorum queues',
+      '  requeued messages go to the back of the queue',
+      '  declarations with x-queue-type: classic fail with 406',
+    ])
+    expect(stderr.match(/^Note: .*/gm)).toEqual([
+      expect.stringContaining('add the new policies to your definitions files'),
+    ])
+  })
+
+  it.each([
+    [[], true],
+    [['jobs'], false],
+  ])(
+    'says that TTLs are reset only for a possible delay queue, with the consumers %j',
+    async (consumed, isReported) => {
+      const fields = {arguments: {'x-dead-letter-exchange': 'dlx'}, messages: 1, messages_ready: 1}
+      broker({queues: [createClassicQueue('jobs', fields)], consumers: consumed.map((name) => [name, 'pika'])})
+      expect((await plan()).stdout.includes('the TTL of moved messages is reset')).toBe(isReported)
+    },
+  )
 
   it('converts nothing if an incompatible consumer keeps the default type classic', async () => {
     const queues = [createClassicQueue('celery'), createClassicQueue('idle'), createClassicQueue('used')]

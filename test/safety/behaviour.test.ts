@@ -125,7 +125,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
     const {exitCode, stdout} = await isolatedVhost.convert()
     expect({exitCode, stdout}).toEqual({
       exitCode: 0,
-      stdout: expect.stringMatching(/declarations with x-queue-type: classic fail with 406\n +queue jobs/),
+      stdout: expect.stringMatching(/declarations with x-queue-type: classic fail with 406\n/),
     })
     await (await isolatedVhost.connect()).assertQueue('jobs')
     const declaration = (await isolatedVhost.connect()).assertQueue('jobs', {arguments: {'x-queue-type': 'classic'}})

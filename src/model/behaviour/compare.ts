@@ -131,8 +131,6 @@ function compareTypes(before: QueueState, after: QueueState): BehaviourChange[] 
     add('length-overshoot', 'some messages beyond the length limit are accepted before publishes are rejected')
   if (!requeuesAtBack(before, from) && requeuesAtBack(after, to))
     add('requeue-order', 'requeued messages go to the back of the queue')
-  if (becomesQuorum && !('max-priority' in from) && supports(after.rules.version, 'quorumPriorities'))
-    add('priorities', 'messages with a priority may overtake others')
   if (hasConsumerTimeout(after) && !hasConsumerTimeout(before))
     add('consumer-timeouts', 'messages that are not acknowledged within the consumer timeout are requeued')
   return isTypeChanged ? [...changes, ...listUnknownSettings(from, to, after.queue.type)] : changes
@@ -154,7 +152,7 @@ const hasConsumerTimeout = ({queue, rules}: QueueState): boolean =>
  * Lists the side effects of moving messages and bindings to a new queue, even one with the same settings: message TTLs
  * start again, and hash exchanges map routing keys to different queues.
  */
-function listMoveEffects(before: QueueState, {messages, hashExchanges}: QueueActivity): BehaviourChange[] {
+function listMoveEffects(before: QueueState, {messages, clients, hashExchanges}: QueueActivity): BehaviourChange[] {
   const [settings = {}] = listPossibleSettings(before)
   const changes = hashExchanges.map(
     (name): BehaviourChange => ({
@@ -163,8 +161,8 @@ function listMoveEffects(before: QueueState, {messages, hashExchanges}: QueueAct
       message: `exchange ${JSON.stringify(name)} will map routing keys to different queues, so messages with the same key may be consumed out of order`,
     }),
   )
-  // The API does not show whether messages have their own TTL. That is likely in a queue with a dead-letter exchange.
-  if (messages !== 0 && ('message-ttl' in settings || 'dead-letter-exchange' in settings))
+  // The API does not show whether messages have their own TTL. That is likely with a dead-letter exchange and no clients.
+  if (messages !== 0 && ('message-ttl' in settings || ('dead-letter-exchange' in settings && clients.length === 0)))
     changes.push({
       feature: 'ttl-reset',
       impact: 'notice',

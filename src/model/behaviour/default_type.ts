@@ -4,15 +4,6 @@ import type {BehaviourChange} from './change.js'
 import {type DeclarationRules, describeRejection, followsDefaultType} from './clients.js'
 import type {QueueDefinition} from './settings.js'
 
-const consequences = new Map([
-  ['classic', 'classic queues, which are not replicated'],
-  [
-    'quorum',
-    'quorum queues, which reject x-max-priority and server-generated names, and whose x-expires is not renewed by a declaration',
-  ],
-  ['stream', 'streams, which reject basic.get, TTLs and dead-lettering'],
-])
-
 const changesDefaultType = ({before = 'classic', after = 'classic'}: DeclarationRules['defaultType']) =>
   before !== after
 
@@ -31,7 +22,7 @@ export function compareFutureQueues(state: VhostState, {defaultType}: Declaratio
   const notice: BehaviourChange = {
     feature: 'default-queue-type',
     impact: 'notice',
-    message: `new durable queues without x-queue-type become ${consequences.get(after) ?? `${after} queues`}`,
+    message: `new durable queues without x-queue-type become ${after} queues`,
   }
   const signs = before === 'classic' ? listSignsOfDelayQueues(state) : []
   if (signs.length === 0) return [notice]

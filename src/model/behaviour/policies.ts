@@ -75,12 +75,7 @@ export function derivePreservingPolicies(transitions: readonly QueueTransition[]
 export function describePreservingPolicies(policies: readonly NamedPolicy[]): string[] {
   if (policies.length === 0) return []
   const names = formatList([...new Set(policies.map(({name}) => JSON.stringify(name)))], 5)
-  const notes = [`the queues keep their settings through ${names}; add the new policies to your definitions files`]
-  if (policies.some(({definition}) => definition['delivery-limit'] === -1))
-    notes.push(
-      'delivery-limit: -1 disables the default limit of 20, after which a quorum queue drops a requeued message',
-    )
-  return notes
+  return [`the queues keep their settings through ${names}; add the new policies to your definitions files`]
 }
 
 /**

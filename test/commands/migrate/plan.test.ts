@@ -105,7 +105,7 @@ describe('migrate plan', () => {
       green: {'/api/vhosts': [{name: '/'}]},
     })
     const {stdout} = await runMigrate('plan', '--queue-type', 'quorum')
-    expect(stdout).toMatch(/max-priority changes from 5 to none; quorum queues have two priorities.*\n +queue jobs\n/)
+    expect(stdout).toMatch(/max-priority changes from 5 to none; quorum queues have two priorities/)
     expect(stdout).toMatch(
       /Risk of breaking clients:\n +declarations with x-max-priority fail with 406.* shop.*\n +queue jobs/,
     )

@@ -12,7 +12,9 @@ import {
   describePreservingPolicies,
   type QueueTransition,
 } from '../../../model/behaviour/policies.js'
+import {listPossiblePolicies, type QueueState} from '../../../model/behaviour/settings.js'
 import {supports} from '../../../model/capabilities.js'
+import type {NamedPolicy} from '../../../model/policy.js'
 import {classicArguments} from '../../../model/queue_arguments.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {describeUnknownFormat, type Journal, listJournals} from '../../replace/journal.js'
@@ -41,6 +43,8 @@ export interface ConversionOptions {
 export interface QuorumConversion {
   definitions: JsonObject
   notes: string[]
+  /** The policies that apply to a converted queue now, and to no queue or exchange afterwards. */
+  obsoletePolicies: NamedPolicy[]
   /** The state and clients of each virtual host that was read, so that the plan need not read them again. */
   loaded: Map<string, LoadedVhost>
 }
@@ -85,6 +89,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     )
   return {
     loaded,
+    obsoletePolicies: conversions.flatMap((each) => each.obsoletePolicies),
     definitions: {
       // Marks the definitions as an export, so that they are not interpolated.
       rabbitmq_version: version,
@@ -146,8 +151,8 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
 
   const unconvertibleQueues = classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item))
   const notes = [...describeUnconvertibleQueues(unconvertibleQueues), ...incompatibilities]
-  if (convertedQueues.length > 0 && after !== 'quorum') notes.push(describeKeptDefault(name, rules.version, before))
-  const policies = derivePreservingPolicies(convertedQueues.map(toTransition), {
+  const transitions = convertedQueues.map(toTransition)
+  const policies = derivePreservingPolicies(transitions, {
     vhost: name,
     rules,
     existingQueues: liveQueues.map(toQueueDefinition),
@@ -159,10 +164,22 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
     hasWork: convertedQueues.length > 0 || unfinished.length > 0,
     incompatibilities,
     policies,
+    obsoletePolicies: listObsoletePolicies(state, transitions, policies),
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     queueRefs: liveQueues.map(toResourceRef),
     notes: [...notes, ...describePreservingPolicies(policies)],
   }
+}
+
+function listObsoletePolicies(state: VhostState, transitions: readonly QueueTransition[], added: NamedPolicy[]) {
+  const rules = {...state.facts.rules, policies: [...state.facts.rules.policies, ...added]}
+  const after = state.withChanges({rules, declaredQueues: transitions.map((each) => each.after)})
+  const listApplied = (each: QueueState) => listPossiblePolicies(each).flatMap(({policy}) => policy ?? [])
+  const used = new Set([
+    ...after.queues.flatMap(({name}) => listApplied(after.queueState(name))).map(({name}) => name),
+    ...state.topology.exchanges.map(({policy}) => policy),
+  ])
+  return [...new Set(transitions.flatMap(({before}) => listApplied(before)))].filter(({name}) => !used.has(name))
 }
 
 /**
@@ -212,11 +229,6 @@ const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[])
       ? `${formatQueueNames(items)} stays classic, because it is ${blocker}`
       : `${formatQueueNames(items)} stay classic, because they are ${blocker}`,
   )
-
-const describeKeptDefault = (name: string, version: string, defaultType = 'classic'): string =>
-  supports(version, 'defaultQueueTypeUpdate')
-    ? `the default type of ${quote(name)} stays ${defaultType}, because some queues remain classic`
-    : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`
 
 const formatQueueNames = (items: readonly JsonObject[]): string =>
   formatList(items.map(({name}) => quote(String(name))).sort(), 5)

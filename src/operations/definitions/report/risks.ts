@@ -1,4 +1,4 @@
-import {groupBy} from '../../../lib/collections.js'
+import {countBy, groupBy} from '../../../lib/collections.js'
 import type {BehaviourChange} from '../../../model/behaviour/change.js'
 import {describeMessages} from '../../../model/queue_counts.js'
 import {type Risk, riskCauses, toRiskKey} from '../../../model/risks/risk.js'
@@ -14,7 +14,7 @@ export interface PlanSection {
   title: string
   /** Whether the section lists risks that need an option, such as `--allow-data-loss`. */
   isHarmful: boolean
-  /** The distinct causes in the section, each with one line per affected object. */
+  /** The distinct causes in the section, each with one line per affected object, unless it is harmless and affects all. */
   causes: {cause: string; lines: string[]}[]
 }
 
@@ -54,13 +54,14 @@ export function listPlanSections(plan: Plan): PlanSection[] {
   // A setting that is a risk is not also listed as a change in behaviour.
   const listSettings = ({cause, fields}: Risk) => [cause, ...fields.map(({path}) => path)]
   const riskKeys = new Set(risks.flatMap((risk) => listSettings(risk).map((cause) => toRiskKey({...risk, cause}))))
+  const totals = countBy(changes, ({kind}) => kind)
   const listBehaviour = (impact: BehaviourChange['impact']) =>
     changes.flatMap(({kind, item, redactedItem = item, effects: {behaviour = []}}) =>
       behaviour
         .filter(
           (each) => each.impact === impact && !riskKeys.has(toRiskKey({...item, kind: 'queue', cause: each.feature})),
         )
-        .map(({message}) => ({cause: message, line: label(kind.name, redactedItem)})),
+        .map(({message}) => ({cause: message, line: label(kind.name, redactedItem), total: totals.get(kind)})),
     )
   const losses = redactRisks(plan).map((risk) => ({
     cause: describeSharedCause(risk),
@@ -75,14 +76,20 @@ export function listPlanSections(plan: Plan): PlanSection[] {
 
 const maxHarmlessLines = 3
 
-function toSection(title: string, isHarmful: boolean, rows: {cause: string; line: string}[]): PlanSection {
+/** A cause and an object that it affects. `total` is the number of objects of that kind in the plan. */
+type CauseRow = {cause: string; line: string; total?: number | undefined}
+
+function toSection(title: string, isHarmful: boolean, rows: CauseRow[]): PlanSection {
   const causes = [...groupBy(rows, ({cause}) => cause)].map(([cause, group]) => {
-    const lines = [...new Set(group.map(({line}) => escapeLineForTerminal(line)))]
+    const isGeneral = !isHarmful && group.length === group[0].total
+    const lines = isGeneral ? [] : [...new Set(group.map(({line}) => escapeLineForTerminal(line)))]
     if (!isHarmful && lines.length > maxHarmlessLines) {
       const omitted = lines.splice(maxHarmlessLines - 1)
       lines.push(`and ${omitted.length} more: --json lists all`)
     }
     return {cause: escapeLineForTerminal(cause), lines}
   })
+  // Otherwise, the objects of a later cause would seem to belong to those without any.
+  causes.sort((a, b) => Number(a.lines.length === 0) - Number(b.lines.length === 0))
   return {title, isHarmful, causes}
 }

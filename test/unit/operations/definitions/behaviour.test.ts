@@ -38,14 +38,14 @@ describe('apply --replace', () => {
     new FakeBroker('3.13.7').addQueue('orders')
     const file = writeDefinitionsFile('queues: [{name: orders, type: quorum, arguments: {x-max-length: 5}}]')
     const {stdout} = await run('diff', file)
-    expect(stdout).toMatch(/max-length changes from none to 5.*\n +queue orders\n/)
+    expect(stdout).toMatch(/max-length changes from none to 5/)
     expect(stdout).toContain('To apply this, add --replace.')
   })
 
   it('lists the default delivery limit of the type that the file requests', async () => {
     new FakeBroker('4.2.5').addQueue('orders')
     const {stdout} = await run('diff', toQuorum())
-    expect(stdout).toMatch(/delivery-limit changes from none to 20; .* is dropped.*\n +queue orders\n/)
+    expect(stdout).toMatch(/delivery-limit changes from none to 20; .* is dropped/)
     expect(stdout).toContain('To apply this, add --replace.')
   })
 

@@ -470,3 +470,35 @@ it('a conversion omits the queues of clients, of plugins and of rmqctl', async (
   })
   expect(definitions.queues).toMatchObject([{name: 'q'}])
 })
+
+describe('a policy that a conversion leaves unused', () => {
+  async function convert(...args: string[]): Promise<string> {
+    broker.addQueue('other')
+    const {exitCode, stdout, stderr} = await run('convert_queues', 'q', ...args)
+    expect(exitCode, stdout + stderr).toBe(0)
+    return stderr
+  }
+  const setPolicy = (name: string, fields: object) =>
+    broker.policies.set(name, createPolicy({'max-length': 9}, {name, 'apply-to': 'queues', pattern: '^q', ...fields}))
+
+  it.each([
+    ['limit', 'rmqctl clear_policy -p / limit\n'],
+    ['--url', 'rmqctl clear_policy -p / -- --url\n'],
+  ])('is named with the command that clears it, but not before the conversion: %s', async (name, command) => {
+    setPolicy(name, {})
+    expect(await convert('--dry-run')).not.toContain('clear_policy')
+    expect(await convert()).toContain(command)
+    expect(broker.policies.has(name)).toBe(true)
+  })
+
+  it.each<[string, object, () => unknown]>([
+    ['another queue', {}, () => broker.addQueue('q2')],
+    ['an exchange', {'apply-to': 'all'}, () => broker.addExchange('qx', 'direct', {policy: 'limit'})],
+    ['the new queue', {definition: {'delivery-limit': 5, 'max-length': 9}}, () => {}],
+  ])('is not named while %s uses it', async (_, fields, arrange) => {
+    setPolicy('limit', fields)
+    arrange()
+    expect(await convert()).not.toContain('clear_policy')
+    expect(broker.queues.get('q')?.type).toBe('quorum')
+  })
+})
