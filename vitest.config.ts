@@ -40,7 +40,7 @@ export const onBroker = {
 } satisfies Options
 
 export const reporters = ['default', './test/helpers/summary_reporter.ts']
-export const globalSetup = ['test/helpers/isolated_path.ts']
+export const globalSetup = ['test/helpers/isolated_environment.ts']
 
 /** The projects of `npm test`. Those of `npm run test:matrix` are in vitest.matrix.config.ts. */
 export default defineConfig({

@@ -7,7 +7,7 @@ import {afterAll, inject} from 'vitest'
 import {program} from './paths.js'
 import {PersistentProcess} from './persistent_process.js'
 
-const defaultEnv = {PATH: inject('isolatedPath'), HOME: '/nonexistent', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0'}
+const defaultEnv = {...inject('isolatedEnv'), RMQCTL_RETRIES: '0'}
 
 interface Options {
   env?: NodeJS.ProcessEnv

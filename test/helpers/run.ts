@@ -26,7 +26,7 @@ interface StreamOptions {
 }
 
 const defaultEnv = {
-  PATH: inject('isolatedPath'),
+  PATH: inject('isolatedEnv').PATH,
   HOME: '/nonexistent',
   XDG_CONFIG_HOME: '/nonexistent',
   RMQCTL_RETRIES: '0',

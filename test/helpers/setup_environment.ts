@@ -5,4 +5,4 @@ import {inject} from 'vitest'
 const keptVariables = /^(VITEST.*|NODE_ENV|NODE_V8_COVERAGE|RMQCTL_TEST_.*|TMPDIR|LC_ALL|TZ)$/
 
 for (const name of Object.keys(process.env)) if (!keptVariables.test(name)) delete process.env[name]
-Object.assign(process.env, {PATH: inject('isolatedPath'), HOME: '/nonexistent', XDG_CONFIG_HOME: '/nonexistent'})
+Object.assign(process.env, inject('isolatedEnv'))

@@ -45,9 +45,7 @@ type RmqctlOptions = ToolOptions & {link?: string}
 type RabbitmqctlOptions = ToolOptions & {tool?: string}
 
 const buildEnv = (broker: Broker, env: Record<string, string>) => ({
-  PATH: inject('isolatedPath'),
-  HOME: '/nonexistent',
-  XDG_CONFIG_HOME: '/nonexistent',
+  ...inject('isolatedEnv'),
   RMQCTL_URL: broker.url,
   ...env,
 })
