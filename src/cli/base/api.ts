@@ -283,8 +283,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
    */
   protected override announce(banner: string): void {
     const profile = this.connection.settings.profile === 'default' ? undefined : this.connection.settings.profile
-    const isLocal = profile === undefined && !this.client.tunnel && isLoopback(new URL(this.client.url).hostname)
-    const name = this.statics.verifyWith === undefined || isLocal ? profile : this.connection.name
+    const isLocal = () => profile === undefined && !this.client.tunnel && isLoopback(new URL(this.client.url).hostname)
+    const name = this.statics.verifyWith === undefined || isLocal() ? profile : this.connection.name
     const isNamed = name !== undefined && this.io.stdout.isInteractive
     const text = isNamed ? `${banner.replace(/ ?\.\.\.$/, '')} on ${name} ...` : banner
     if (this.via.fallbackFor) this.io.deferLine(text)

@@ -41,6 +41,7 @@ describe('settings', () => {
           url: new URL('http://localhost:15672'),
           login: expect.any(Login),
           tls: {rejectUnauthorized: true},
+          keepsCreatorPermissions: true,
         },
       ],
       retries: 2,
