@@ -177,10 +177,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const has = (status: ConnectivityResult['status']) => checks.some((check) => check.status === status)
     if (findings.length === 0) return has('failed') ? [] : [`No ${has('warning') ? 'other ' : ''}problems found.`]
     const style = {...createFindingStyle(this.io.stdout, this.flags.verbose), showsRule: true}
-    return [
-      ...formatFindingsBySeverity(findings, style),
-      'To leave out an expected finding, add --ignore RULE[:REGEXP].',
-    ]
+    return formatFindingsBySeverity(findings, style)
   }
 }
 
