@@ -6,7 +6,7 @@ import {notFound} from '../helpers/management.js'
 import {mockClusters, runMigrate} from '../helpers/migration.js'
 import {omittedQueues} from '../helpers/network.js'
 import {createClassicQueue, mockBroker, mockQueueUsage} from '../helpers/provisioning.js'
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs, withStreams} from '../helpers/run.js'
 
 describe('diff', () => {
   it('prints what apply would change, and only reads from the broker', async () => {
@@ -223,6 +223,13 @@ describe.each(['diff', 'apply --dry-run'])('%s of a plan that would fail', (line
       expect(outcome).toMatchObject({exitCode: 77, stdout: expect.stringContaining('policymaker')})
     },
   )
+
+  it('states the reason once on a terminal', async () => {
+    new FakeBroker().on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['management']}])
+    const file = writeDefinitionsFile('policies: [{name: p, pattern: a, definition: {max-length: 5}}]')
+    const {stdout, stderr} = await withStreams({stdout: {isTTY: true}}).run(...line.split(' '), file)
+    expect([stdout.includes('policymaker'), stderr.includes('policymaker')]).toEqual([false, true])
+  })
 
   it('exits with 2 if the broker would reject a change', async () => {
     new FakeBroker()

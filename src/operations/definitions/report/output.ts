@@ -29,12 +29,14 @@ export function renderPlan(stdout: Output, planReport: report.PlanReport, isQuie
   const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
   // The other symbols are those of a diff.
   const hasLegend = !isQuiet && plan.changes.some(({action}) => action === 'replace')
+  // On a terminal, the error follows right after the plan.
+  const failureLines = stdout.isInteractive ? [] : failures.map((reason) => `${failureTitle}: ${reason}`)
   const lines = [
     ...groups.flatMap(([heading, entries]) => [heading, ...formatLines(stdout, entries.flatMap(formatEntry))]),
     ...(hasLegend ? fold(report.legend) : []),
     ...sections.flatMap((section) => ['', `${section.title}:`, ...formatLines(stdout, toSectionLines(section))]),
     ...(sections.length > 0 && !isQuiet ? [''] : []),
-    ...[...summary, ...failures.map((reason) => `${failureTitle}: ${reason}`)].flatMap(fold),
+    ...[...summary, ...failureLines].flatMap(fold),
   ]
   return {
     lines,
