@@ -7,6 +7,7 @@ import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan
 import {compilePattern} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts/index.js'
 import {UsageError} from '../lib/errors.js'
+import {describePreservingPolicies} from '../model/behaviour/policies.js'
 import type {NamedPolicy} from '../model/policy.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {compareWithBroker} from '../operations/definitions/plan/comparison.js'
@@ -59,7 +60,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
-  #obsoletePolicies: NamedPolicy[] | undefined
+  #policies: {added: NamedPolicy[]; obsolete: NamedPolicy[]} | undefined
 
   get #selection(): RunSelection {
     const {queue: names} = this.args
@@ -93,14 +94,14 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     const {client, flags} = this
     const selection = this.#selection
     const vhostNames = flags['all-vhosts'] ? await vhosts.listNames(client) : [flags.vhost]
-    const {definitions, notes, loaded, obsoletePolicies} = await planQuorumConversion(client, {
+    const {definitions, notes, loaded, addedPolicies, obsoletePolicies} = await planQuorumConversion(client, {
       vhosts: vhostNames,
       names: this.args.queue ?? [],
       selection,
       ignoresClients: flags['ignore-clients'],
     })
     // A plan that follows a recovery no longer has the converted queues.
-    this.#obsoletePolicies ??= obsoletePolicies
+    this.#policies ??= {added: addedPolicies, obsolete: obsoletePolicies}
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
     const comparison = await compareWithBroker(client, {...desired, notes}, {...options, selection, loaded})
     // Without definitions files, no object is unmanaged.
@@ -131,9 +132,11 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   protected override async work() {
     if (this.flags.abort) return this.#abort()
     await this.#planRunner.apply()
-    for (const policy of this.#obsoletePolicies ?? []) {
+    const {added = [], obsolete = []} = this.#policies ?? {}
+    this.printer.printNotes(describePreservingPolicies(added))
+    for (const policy of obsolete) {
       const command = this.client.formatCommand(queueCommandArgs('clear_policy', policy))
-      this.io.warn(`Note: '${policy.name}' is now unused. Unless new classic queues need it, run: rmqctl ${command}`)
+      this.io.warn(`Note: '${policy.name}' is now unused. Unless future objects need it, run: rmqctl ${command}`)
     }
   }
 

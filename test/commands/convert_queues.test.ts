@@ -118,9 +118,7 @@ describe('convert_queues', () => {
       '  requeued messages go to the back of the queue',
       '  declarations with x-queue-type: classic fail with 406',
     ])
-    expect(stderr.match(/^Note: .*/gm)).toEqual([
-      expect.stringContaining('add the new policies to your definitions files'),
-    ])
+    expect(stderr).not.toContain('Note:')
   })
 
   it.each([

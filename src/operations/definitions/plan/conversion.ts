@@ -7,11 +7,7 @@ import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {compareBehaviour} from '../../../model/behaviour/compare.js'
-import {
-  derivePreservingPolicies,
-  describePreservingPolicies,
-  type QueueTransition,
-} from '../../../model/behaviour/policies.js'
+import {derivePreservingPolicies, type QueueTransition} from '../../../model/behaviour/policies.js'
 import {listPossiblePolicies, type QueueState} from '../../../model/behaviour/settings.js'
 import {supports} from '../../../model/capabilities.js'
 import type {NamedPolicy} from '../../../model/policy.js'
@@ -43,6 +39,7 @@ export interface ConversionOptions {
 export interface QuorumConversion {
   definitions: JsonObject
   notes: string[]
+  addedPolicies: NamedPolicy[]
   /** The policies that apply to a converted queue now, and to no queue or exchange afterwards. */
   obsoletePolicies: NamedPolicy[]
   /** The state and clients of each virtual host that was read, so that the plan need not read them again. */
@@ -89,6 +86,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     )
   return {
     loaded,
+    addedPolicies: conversions.flatMap((each) => each.policies),
     obsoletePolicies: conversions.flatMap((each) => each.obsoletePolicies),
     definitions: {
       // Marks the definitions as an export, so that they are not interpolated.
@@ -167,7 +165,7 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
     obsoletePolicies: listObsoletePolicies(state, transitions, policies),
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     queueRefs: liveQueues.map(toResourceRef),
-    notes: [...notes, ...describePreservingPolicies(policies)],
+    notes,
   }
 }
 
