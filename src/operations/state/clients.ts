@@ -139,10 +139,18 @@ const toQueueClient = ({user, name, connection_details: connection}: Channel): Q
  */
 export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
-  const isUsed = Boolean(stats?.publish_in)
-  if (!isUsed && (await hasRates(client))) return []
+  if (stats?.publish_in) return listPublishers(client, vhost, true)
+  return (await hasRates(client)) ? [] : listPublishers(client, vhost, false)
+}
+
+/**
+ * Lists the clients that may be publishing to any exchange of a virtual host: `GET /api/vhosts/{vhost}/channels`.
+ *
+ * @param isCounted whether the broker collects message rates. If not, every client is returned.
+ */
+export async function listPublishers(client: HttpClient, vhost: string, isCounted: boolean): Promise<QueueClient[]> {
   return (await channels.list(client, [...channelFields, 'message_stats.publish'], vhost))
     .filter((channel) => isRealUser(channel.user))
-    .filter((channel) => !isUsed || channel.message_stats?.publish)
+    .filter((channel) => !isCounted || channel.message_stats?.publish)
     .map(toQueueClient)
 }

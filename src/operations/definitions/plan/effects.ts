@@ -3,6 +3,7 @@ import * as permissions from '../../../client/api/permissions/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
+import {hasRates} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {describeUnwritable} from '../../../client/table_values.js'
 import {clock} from '../../../lib/clock.js'
@@ -24,7 +25,7 @@ import {describePublishers} from '../../replace/exchange.js'
 import {listJournals} from '../../replace/journal.js'
 import {findStaleReplicaRisk, listDownNodes} from '../../replace/queues/members.js'
 import {type ClientFacts, fetchClientFacts, fetchDeclarationRules} from '../../state/activity.js'
-import {listDefaultExchangePublishers} from '../../state/clients.js'
+import {listDefaultExchangePublishers, listPublishers} from '../../state/clients.js'
 import {loadWholeVhost} from '../../state/load.js'
 import {assumeChangeRisks, measureChangeRisks} from '../../state/risks.js'
 import {isRmqctlObject, isTemporary} from '../../temporary.js'
@@ -338,16 +339,29 @@ async function fetchClientEffects(
   const plannedType = changes.find(changesDefaultType)?.item.default_queue_type?.toString()
   const declarations = withDefaultType(current, plannedType ?? current.defaultType.before)
   const routesByTarget = groupBy(listDirectRoutes(before), ({retention}) => retention.deadLetterKey)
-  return ({item}: Change): Effects & QueueUsers => {
-    const name = String(item.name)
+  // The workers that an interrupted run has blocked are not listed.
+  const listSourcesWithWorkers = ({item}: Change) =>
+    (routesByTarget.get(String(item.name)) ?? [])
+      .map(({name}) => ({name, users: [], consumerCount: 0, ...activities.get(name)}))
+      .filter(({consumerCount}) => consumerCount + absentUsers.length > 0)
+  // A new message with its own TTL would expire in a source while its workers are blocked.
+  const boundNames = new Set(before.topology.bindings.map(({destination}) => destination))
+  const hasBoundSource = (change: Change) => listSourcesWithWorkers(change).some(({name}) => boundNames.has(name))
+  const publishers = changes.filter(replacesQueue).some(hasBoundSource)
+    ? await listPublishers(client, before.facts.vhost, await hasRates(client))
+    : []
+  return (change: Change): Effects & QueueUsers => {
+    const name = String(change.item.name)
     const activity = activities.get(name)
-    const sources = (routesByTarget.get(name) ?? []).map((route) => ({name: route.name, ...activities.get(route.name)}))
-    // The workers that an interrupted run has blocked are not listed.
-    const blocked = sources.filter(({users = []}) => users.length + absentUsers.length > 0)
+    const sources = listSourcesWithWorkers(change)
+    const sourceUsers = [
+      ...sources.flatMap(({users}) => users),
+      ...(hasBoundSource(change) ? publishers.map(({user}) => user) : []),
+    ]
     return {
       receivers: activity?.users ?? [],
-      users: [...new Set([...(activity?.users ?? []), ...sources.flatMap(({users = []}) => users), ...otherUsers])],
-      blockedSources: new Map(blocked.map((source) => [source.name, source.consumerCount ?? 0])),
+      users: [...new Set([...(activity?.users ?? []), ...sourceUsers, ...otherUsers])],
+      blockedSources: new Map(sources.map((source) => [source.name, source.consumerCount])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
     }
   }

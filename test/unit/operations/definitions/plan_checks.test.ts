@@ -87,6 +87,28 @@ describe('the replacement of a queue that gets dead letters through the default 
     expect(changes[0]?.effects.blockedUsers).toEqual(['web'])
   })
 
+  const addChannel = (message_stats: object) =>
+    broker.responses.set('/vhosts/channels', [{vhost: '/', name: 'c (1)', user: 'other', message_stats}])
+
+  it.each([
+    [true, ['web', 'other']],
+    [false, ['web']],
+  ])('blocks the publishers too if their source has a binding: %s', async (isBound, users) => {
+    addWorker()
+    broker.addUser('other')
+    addChannel({publish: 5})
+    if (isBound) broker.bind('x', 'source', 'k')
+    const {risks, changes} = await planDefinitions(queueReplacement)
+    expect([risks, changes[0]?.effects.blockedUsers]).toEqual([[], users])
+  })
+
+  it('stays a risk if their source was peeked at, and a client polls some queue', async () => {
+    setQueue({})
+    addWorkQueue().overrides = {message_stats: {get: 2}}
+    addChannel({get: 5})
+    expect(await listRisks(queueReplacement)).toContain('may lose the messages dead-lettered')
+  })
+
   it.each<[string, () => unknown, string]>([
     ['a TTL', () => addWorkQueue({'x-message-ttl': 60_000}), ', then add --allow-data-loss'],
     ['a length limit', () => addWorkQueue({'x-max-length': 9}), ', then add --allow-data-loss'],
