@@ -216,6 +216,17 @@ describe('purge_queue and delete_queue in compatibility mode, for an administrat
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('run: rmqctl clear_permissions -p new guest\n')])
   })
 
+  it('say so if the grant may arrive after the timeout', async () => {
+    await createQueues(['q'])
+    const proxy = await putBehindProxy(broker, (request, response, proxy) =>
+      request.method === 'PUT' ? undefined : passThrough(request, response, proxy),
+    )
+    expect(await runRmqctl(proxy, ['purge_queue', '-p', 'new', 'q', '--timeout', '3'])).toMatchObject({
+      exitCode: 75,
+      stderr: expect.stringContaining('run: rmqctl clear_permissions -p new guest\n'),
+    })
+  })
+
   it.each(['q', 'other'])('remove an entry that was left behind, when they act on %s', async (name) => {
     await createQueues(['q', 'other'])
     await send('PUT', '/permissions/new/guest', leftover)

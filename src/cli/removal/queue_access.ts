@@ -4,7 +4,7 @@ import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {MissingPermission} from '../../client/http/missing_permission.js'
 import {isAddressable} from '../../client/http/path.js'
-import {ToolError} from '../../lib/errors.js'
+import {ToolError, UnknownOutcome} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 
 /** How often `act` is tried with temporary permissions, which a parallel run may have removed. */
@@ -53,13 +53,18 @@ async function actWithGrant<T>(
   grant: Grant,
   act: () => Promise<T>,
 ) {
+  const warnOfLeftover = (error: unknown) => {
+    if (!(error instanceof ToolError)) throw error
+    const command = client.formatCommand(['clear_permissions', '-p', grant.vhost, grant.user])
+    io.alert(`Warning: temporary permissions may be left: ${error.summary}.`, `To remove them, run: rmqctl ${command}`)
+  }
   const remove = async () => {
-    await added.catch(() => {})
-    await removeTemporary(client.withTimeout(removalTimeout), grant).catch((error) => {
-      if (!(error instanceof ToolError)) throw error
-      const command = client.formatCommand(['clear_permissions', '-p', grant.vhost, grant.user])
-      io.alert(`Warning: temporary permissions may be left: ${error.message}`, `To remove them, run: rmqctl ${command}`)
-    })
+    const lostGrant = await added.then(() => undefined, UnknownOutcome.findInCauses)
+    await removeTemporary(client.withTimeout(removalTimeout), grant).then(
+      // After a timeout, the grant may still arrive.
+      () => lostGrant?.isSettled === false && warnOfLeftover(lostGrant),
+      warnOfLeftover,
+    )
   }
   let removal: Promise<void> | undefined
   const removeOnce = () => (removal ??= remove())
