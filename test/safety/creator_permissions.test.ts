@@ -4,6 +4,7 @@ import {text} from 'node:stream/consumers'
 import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
+import {writeTemporaryFile} from '../helpers/file_system.js'
 import {passThrough, respondWith} from '../helpers/intercepting_proxy.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {sendRequest} from '../helpers/live/requests.js'
@@ -76,6 +77,21 @@ describe('the creator of a virtual host', () => {
     const again = await runRmqctl(broker, ['diff', '-', '--prune', '--exit-code', '--json'], {...asRmqctl, stdin})
     expect([again.exitCode, JSON.parse(again.stdout).changes]).toEqual([0, []])
     expect(await listPermissions()).toEqual([fullAccess])
+  })
+
+  it('keeps its permissions if --only excludes those of the file', async () => {
+    await apply(broker, {vhosts, permissions: [{...fullAccess, configure: '^app'}]}, '--only', 'vhosts')
+    expect(await listPermissions()).toEqual([fullAccess])
+  })
+
+  it.each([
+    ['no grant', undefined, 2],
+    ['the grant to another user', 'reviewer', 0],
+  ])('compares its grant with a reviewed plan that has %s', async (_, grantee, exitCode) => {
+    const {stdout} = await runRmqctl(broker, ['diff', '-', '--json'], {...asRmqctl, stdin: JSON.stringify({vhosts})})
+    const plan = JSON.parse(stdout)
+    const file = writeTemporaryFile('plan.json', JSON.stringify({...plan, changes: [{...plan.changes[0], grantee}]}))
+    expect(await apply(broker, {vhosts}, '--expect', file)).toMatchObject({exitCode})
   })
 
   it.each([

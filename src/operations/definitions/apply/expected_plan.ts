@@ -54,7 +54,9 @@ const listRisks = ({changes, losses = []}: JsonObject): string[] => [
 const toComparablePlan = ({cluster, changes, recoveries = []}: JsonObject): JsonObject => ({
   recoveries,
   cluster: cluster ?? '',
-  changes: (changes as JsonObject[]).map((change) =>
-    omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour', 'grantee']),
-  ),
+  // The plan may have been made by another user, who would have been the grantee.
+  changes: (changes as JsonObject[]).map((change) => ({
+    ...omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour']),
+    grantee: 'grantee' in change,
+  })),
 })

@@ -120,7 +120,7 @@ export async function compareWithBroker(
   const risks = [analysis, shovels, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
   const complete = (change: Change, index: number) =>
     withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
-  const completed = await withCreatorGrants(client, desired, withVhostBehaviour(changes.map(complete), migrated))
+  const completed = await withCreatorGrants(client, listedItems, withVhostBehaviour(changes.map(complete), migrated))
   const plan = withoutSecrets({...draft, changes: completed, recoveries, risks}, desired.secrets)
   const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
   const unusableQueues = await findUnusableQueues(client, draft.unchangedQuorumQueues)
@@ -135,13 +135,12 @@ export async function compareWithBroker(
  * Marks the new virtual hosts in which the current user keeps the permissions that the API grants their creator. If the files
  * define or remove that user's permissions there, they decide instead.
  */
-async function withCreatorGrants(client: HttpClient, {present, absent}: DesiredState, changes: Change[]) {
+async function withCreatorGrants(client: HttpClient, listedItems: readonly DefinitionItem[], changes: Change[]) {
   const caller = await session.whoami(client)
-  const keepsGrant = ({kind, action, item}: Change) => {
-    if (kind !== vhostKind || action !== 'create') return false
-    const key = itemKeyOf(permission, {vhost: String(item.name), user: caller.name})
-    return !present.has(key) && !absent.has(key)
-  }
+  const ownEntries = listedItems.filter(({kind, item}) => kind === permission && item.user === caller.name)
+  const listedVhosts = new Set(ownEntries.map(({item}) => item.vhost))
+  const keepsGrant = ({kind, action, item}: Change) =>
+    kind === vhostKind && action === 'create' && !listedVhosts.has(item.name)
   if (!client.account.keepsCreatorPermissions || !session.isAdministrator(caller) || !changes.some(keepsGrant))
     return changes
   // The API grants nothing on 3.6, nor to a user of another backend.
