@@ -4,12 +4,12 @@ import {text} from 'node:stream/consumers'
 import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
-import {writeTemporaryFile} from '../helpers/file_system.js'
 import {passThrough, respondWith} from '../helpers/intercepting_proxy.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {writeTemporaryFile} from '../helpers/stub_broker.js'
 import {putBehindProxy} from './proxy.js'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)

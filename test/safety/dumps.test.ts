@@ -73,12 +73,12 @@ it('applying a dump keeps the password of a user whose tags differ', async () =>
   expect(await runAsUser('list_vhosts')).toMatchObject({exitCode: 0})
 })
 
-it('an export of one virtual host is imported into a new one, where diff finds no change', async () => {
+it.each(['import_definitions', 'apply'])('%s copies an export of one virtual host into a new one', async (command) => {
   await addPolicy('dumped')
   await send('PUT', '/queues/dumped/jobs', {durable: true})
   const file = writeDefinitionsFile((await rmqctl('export_definitions', '-p', 'dumped', '-')).stdout)
   onTestFinished(() => send('DELETE', '/vhosts/copied'))
-  expect(await rmqctl('import_definitions', '-p', 'copied', file)).toMatchObject({exitCode: 0})
+  expect(await rmqctl(command, '-p', 'copied', file)).toMatchObject({exitCode: 0})
   for (const vhost of ['copied', 'dumped']) expect(await listChanges('-p', vhost, file)).toEqual([])
   expect(await send('GET', '/policies/copied')).toMatchObject([{name: 'limit'}])
 })

@@ -19,7 +19,7 @@ export async function loadDesiredState(paths: readonly string[], options: LoadOp
   const documents = await readDocuments(options.context.io, paths, access)
   const [only] = documents.length === 1 ? documents : []
   const renamed = only?.value.rabbit_version && options.vhost && renameOnlyVhost(only.value, options.vhost)
-  if (renamed) only.value = {...renamed, vhosts: []}
+  if (renamed) only.value = {...renamed, vhosts: [{name: String(options.vhost)}]}
   return buildDesiredState(documents, {...options, onlyVhost: options.vhost}, access)
 }
 

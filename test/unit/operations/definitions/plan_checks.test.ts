@@ -508,8 +508,10 @@ describe('a policy that a conversion leaves unused', () => {
     ['--url', 'rmqctl clear_policy -p / -- --url\n'],
   ])('is named with the command that clears it, but not before the conversion: %s', async (name, command) => {
     setPolicy(name, {})
-    expect(await convert('--dry-run')).not.toContain('clear_policy')
-    expect(await convert()).toContain(command)
+    expect(await convert('--dry-run')).not.toContain('Note:')
+    const stderr = await convert()
+    expect(stderr).toContain(command)
+    expect(stderr).toContain('add the new policies to your definitions files')
     expect(broker.policies.has(name)).toBe(true)
   })
 
