@@ -6,7 +6,7 @@ import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('version') === '3.10.8'
 
@@ -227,12 +227,12 @@ describe('known differences', () => {
   })
 
   for (const command of ['purge_queue', 'delete_queue']) {
-    it(`${command} names the missing permission on the virtual host`, async () => {
+    it(`${command} names the missing permission on the virtual host, under the name rmqctl`, async () => {
       const path = `/permissions/${segment}/guest`
       await callApi(broker, 'DELETE', path)
       onTestFinished(() => sendRequest(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'}))
       const before = await callApi(broker, 'GET', `/queues/${segment}?columns=name`)
-      const {exitCode, stderr} = await runRmqctl(broker, [command, ...inVhost, 'classic full'])
+      const {exitCode, stderr} = await runRmqctl(broker, [command, ...inVhost, 'classic full'], asRmqctl)
       expect(exitCode).toBe(77)
       const advice = stderr.match(/set_permissions (-p .*)\n/)?.[1]
       expect(advice).toBe(`-p 'tpc a/b "c"' guest '.*' '.*' '.*'`)
