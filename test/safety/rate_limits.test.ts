@@ -25,13 +25,15 @@ const ids = Array.from({length: 10}, (_, id) => `${id}`)
 
 const reject = (retryAfter: string) => respondWith(429, {'retry-after': retryAfter})
 
+const withoutGrant = {env: {RMQCTL_KEEP_CREATOR_PERMISSIONS: 'false'}}
+
 /** Runs a command through a proxy that rejects or drops one write, during which another client acts. */
 async function runWithWait(
   args: string[],
   write: Pick<RegExp, 'test'>,
   act: () => Promise<unknown>,
   fault = reject('1'),
-  stdin = '',
+  options: {stdin?: string; env?: Record<string, string>} = {},
 ) {
   let hasRejected = false
   const proxy = new InterceptingProxy(broker.url)
@@ -41,7 +43,7 @@ async function runWithWait(
     await act()
     return fault(request, response, proxy)
   })
-  const outcome = await runRmqctl({...broker, url}, args, {...asRmqctl, stdin}).finally(proxy.close)
+  const outcome = await runRmqctl({...broker, url}, args, {...asRmqctl, stdin: '', ...options}).finally(proxy.close)
   expect(hasRejected, outcome.stdout + outcome.stderr).toBe(true)
   return outcome
 }
@@ -224,7 +226,7 @@ describe.concurrent('after a rate limiter has held it up,', () => {
       await drainQueue(broker, vhost, 'orders')
       const act = () => fillQueue(broker, vhost, 'orders', messageCount)
       const args = ['-p', vhost, 'publish_message', '--from', '-']
-      const {exitCode, stderr} = await runWithWait(args, /^POST .*publish$/, act, reject('1'), backup.stdout)
+      const {exitCode, stderr} = await runWithWait(args, /^POST .*publish$/, act, reject('1'), {stdin: backup.stdout})
       expect(await drainQueue(broker, vhost, 'orders')).toEqual(fits ? ids.slice(0, 5) : ids)
       expect(exitCode, stderr).toBe(fits ? 0 : 2)
     })
@@ -373,7 +375,7 @@ describe.concurrent('after a lost request or response,', () => {
 
   it('apply recognises its own creation and deletion of a virtual host', async ({task}) => {
     const name = `lost${task.id}`
-    const created = await runWithWait(apply({vhosts: [{name}]}), /^POST /, async () => {}, dropResponse)
+    const created = await runWithWait(apply({vhosts: [{name}]}), /^POST /, async () => {}, dropResponse, withoutGrant)
     expect([created.exitCode, await sendRequest(broker, 'GET', `/vhosts/${name}/permissions`)]).toEqual([0, []])
     expect(await runWithWait(deleteVhost(name), /^DELETE \/api\/vhosts/, async () => {}, dropResponse)).toMatchObject({
       exitCode: 0,
@@ -438,7 +440,7 @@ it('a restore notices a limit that is set during a wait', async ({isolatedVhost:
   await declare('orders')
   const args = ['-p', vhost, 'publish_message', '--from', '-']
   const act = () => rmqctl('set_policy', 'short', 'orders', '{"max-length": 2}')
-  const {exitCode} = await runWithWait(args, /^POST /, act, reject('1'), toBackup(ids))
+  const {exitCode} = await runWithWait(args, /^POST /, act, reject('1'), {stdin: toBackup(ids)})
   expect([exitCode, await drainQueue(broker, vhost, 'orders')]).toEqual([3, ['0', '1']])
 })
 
@@ -447,7 +449,9 @@ it('add_vhost keeps the permissions that another client sets during a wait', asy
   onTestFinished(() => sendRequest(broker, 'DELETE', `/vhosts/${name}`))
   const {name: user} = await sendRequest(broker, 'GET', '/whoami')
   const grant = () => sendRequest(broker, 'PUT', `/permissions/${name}/${user}`, {configure: 'a', write: '', read: ''})
-  expect(await runWithWait(['add_vhost', name], /^DELETE /, grant)).toMatchObject({exitCode: 0})
+  expect(await runWithWait(['add_vhost', name], /^DELETE /, grant, reject('1'), withoutGrant)).toMatchObject({
+    exitCode: 0,
+  })
   expect(await sendRequest(broker, 'GET', `/vhosts/${name}/permissions`)).toMatchObject([{configure: 'a'}])
 })
 
