@@ -104,7 +104,7 @@ describe('doctor --ignore', () => {
     expect(await runDoctor(await serve({nodes}), '--ignore', 'node-down:^o', '--ignore', 'alarm')).toMatchObject({
       exitCode: 69,
       stdout: expect.stringMatching(
-        /^Errors:\ndown +node two is down \[node-down\]\n.*cluster_status\n.* add --ignore RULE.*\n1 finding ignored/,
+        /^Errors:\ndown +node two is down \[node-down\]\n.*cluster_status\n1 finding ignored/,
       ),
       stderr: 'Error: 1 error found.\n',
     })

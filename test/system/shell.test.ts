@@ -70,7 +70,10 @@ describe('in a shell', () => {
     const {stdout} = await shell(`$RMQCTL batch -q - --parallel 5 <<'END'\n${commands}\nEND\n`)
     const [listed = ''] = /^\[.*?^\]/ms.exec(stdout) ?? []
     const grants = JSON.parse(listed) as {user: string; configure: string}[]
-    expect(grants.map(({user, configure}) => [user, configure])).toEqual(users.toSorted().map((user) => [user, '^a']))
+    expect(grants.map(({user, configure}) => [user, configure])).toEqual([
+      ['guest', '.*'],
+      ...users.toSorted().map((user) => [user, '^a']),
+    ])
     const left = await snapshotState(broker)
     expect(left.users.map(({name}) => name)).toEqual([users[0]])
     await shell(`$RMQCTL delete_user ${users[0]} && $RMQCTL delete_vhost ${namePrefix}_v`)
