@@ -142,7 +142,7 @@ export const failureScenarios: readonly FailureScenario[] = [
   },
   {
     rule: 'no-consumer',
-    severity: 'warning',
+    severity: 'error',
     object: 'webhooks',
     async setUp(context) {
       await context.put('queues', 'webhooks', durableOptions)

@@ -325,18 +325,30 @@ describe.concurrent('doctor', () => {
     await channel.cancel(consumerTag)
     const timer = setInterval(() => channel.sendToQueue('work', Buffer.alloc(0)), 500)
     context.onTestFinished(() => clearInterval(timer))
-    const work = {
-      rule: 'no-consumer',
-      message: expect.stringContaining('keep arriving'),
-      objects: [{kind: 'queue', vhost: 'retries', name: 'work'}],
-    }
+    const work = {rule: 'no-consumer', severity: 'error', objects: [{kind: 'queue', vhost: 'retries', name: 'work'}]}
     await vi.waitFor(
-      async () =>
-        expect(
-          (await runDoctor(broker, 'retries')).findings.find(({objects}) => objects[0]?.name === 'work'),
-        ).toMatchObject(work),
+      async () => expect((await runDoctor(broker, 'retries')).findings[0]).toMatchObject(work),
       pollOptions,
     )
+  })
+
+  it('does not take the shovel of a move for a consumer that has gone', async (context) => {
+    await createVhost(broker, 'parked')
+    for (const name of ['inbox', 'sample']) await declare('parked', name)
+    await fillQueue(broker, 'parked', 'inbox', 5)
+    const channel = await (await connect(context, 'parked')).createChannel()
+    const timer = setInterval(() => channel.sendToQueue('inbox', Buffer.alloc(0)), 500)
+    context.onTestFinished(() => clearInterval(timer))
+    const move = await runRmqctl(broker, ['move_messages', '-p', 'parked', 'inbox', 'sample', '--count', '1'], asRmqctl)
+    context.expect(move.exitCode).toBe(0)
+    // A lost consumer is reported once a minute has passed without a delivery.
+    type Sampled = {message_stats?: {deliver_get_details?: {samples: {sample: number}[]}}}
+    await waitForStatistics<Sampled>('/queues/parked/inbox?msg_rates_age=70&msg_rates_incr=5', ({message_stats}) =>
+      Boolean(message_stats?.deliver_get_details?.samples.every(({sample}) => sample > 0)),
+    )
+    const {exitCode, findings} = await runDoctor(broker, 'parked')
+    const inbox = findings.filter(({objects}) => objects[0]?.name === 'inbox')
+    context.expect([exitCode, inbox]).toMatchObject([0, [{rule: 'no-consumer', severity: 'warning'}]])
   })
 
   it('finds the limits of a virtual host and of a user exactly when the broker enforces them', async (context) => {

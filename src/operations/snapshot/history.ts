@@ -186,7 +186,7 @@ export function addLongHistories(client: HttpClient, queues: readonly QueueSnaps
 }
 
 /** Whether a metric has samples, and all are equal. */
-const isConstant = (details: MetricDetails | undefined) =>
+export const isConstant = (details: MetricDetails | undefined) =>
   new Set(details?.samples?.map(({sample}) => sample)).size === 1
 
 async function fetchQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]) {

@@ -92,7 +92,10 @@ export type ConsumerSnapshot = Omit<Consumer, 'queue'> & {queue: {name: string; 
 
 type BindingSnapshot = Binding & {vhost: string}
 
-export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
+export type ExchangeSnapshot = Exchange & {
+  vhost: string
+  message_stats?: RateStats<'publish_in' | 'publish_out'> & {publish_in?: number}
+}
 
 /**
  * The API fields for a channel's rates of published and of dropped unroutable messages. `avg_rate` is absent if a large
@@ -107,7 +110,7 @@ const columns = {
     'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready,messages_unacknowledged',
   consumers: 'queue.vhost,queue.name,active,prefetch_count,channel_details.name,channel_details.connection_name',
   exchanges:
-    'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
+    'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
   bindings: ['vhost', ...bindingFields].join(),
   channels: `vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.ack_details.rate,${[...channelRates, ...pollFields].join()}`,
   connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'channel_max', 'frame_max', ...applicationFields],

@@ -1,6 +1,7 @@
 import type {MetricDetails} from '../../../client/api/statistics.js'
 import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
-import type {QueueSnapshot} from '../../snapshot/history.js'
+import {lastingSuffix} from '../../../model/lasting_exchanges.js'
+import {isConstant, type QueueSnapshot} from '../../snapshot/history.js'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
@@ -10,7 +11,7 @@ import {
   maxUsualDelayMs,
 } from '../activity.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
-import {queueFinding} from '../finding.js'
+import {queueFinding, type Severity} from '../finding.js'
 import {mayBeCelery} from './clients.js'
 import {findReachedLimit} from './limits.js'
 
@@ -116,7 +117,6 @@ function countBacklog({type, messages, messages_ready: ready, messages_dlx: dead
   return deadLetters === undefined ? Number(ready) : Number(messages) - deadLetters
 }
 
-/** Never reports an error: the statistics cannot tell a consumer that has gone from the shovel of an earlier move. */
 export const noConsumerRule = healthRule('no-consumer', 'backlog', (cluster) => {
   // What a delay queue forwards is work, not a failure.
   const workQueues = cluster.snapshot.queues.filter(
@@ -130,18 +130,23 @@ export const noConsumerRule = healthRule('no-consumer', 'backlog', (cluster) => 
     .filter((queue) => !isConsumed(cluster, queue) && findReachedLimit(cluster, queue) === undefined)
     .sort((a, b) => countBacklog(b) - countBacklog(a))
     .flatMap((queue) => {
-      const note = explainBacklog(cluster, queue, deadLetterQueues.has(queue))
-      if (note === undefined) return []
+      const verdict = judgeBacklog(cluster, queue, deadLetterQueues.has(queue))
+      if (!verdict) return []
       const backlog = `has ${formatQuantity(countBacklog(queue), 'message')} and no consumer`
-      return queueFinding(queue, note ? `${backlog}; ${note}` : backlog)
+      const message = [backlog, verdict.note].filter(Boolean).join('; ')
+      return {...queueFinding(queue, message), severity: verdict.severity}
     })
 })
 
 /**
- * Returns an explanation, possibly empty, for a queue that has messages and no consumer, or `undefined` if it is
+ * Returns the severity and an explanation for a queue that has messages and no consumer, or `undefined` if it is
  * evidently meant to delay messages. A TTL and a dead-letter exchange alone do not show that.
  */
-function explainBacklog(cluster: ClusterView, queue: QueueSnapshot, getsDeadLetters: boolean): string | undefined {
+function judgeBacklog(
+  cluster: ClusterView,
+  queue: QueueSnapshot,
+  getsDeadLetters: boolean,
+): {severity: Severity; note?: string} | undefined {
   if (isDelayLevel(cluster, queue)) return undefined
   const ttl = cluster.retention(queue).limit('message-ttl')
   const expiry = Number.isFinite(ttl) && `they expire after ${formatDuration(ttl)}`
@@ -150,13 +155,38 @@ function explainBacklog(cluster: ClusterView, queue: QueueSnapshot, getsDeadLett
     const isRetryLoop = cluster.findDeadLetterQueues(successor).some(({name}) => name === queue.name)
     if (isRetryLoop || ttl <= maxUsualDelayMs) return undefined
     const route = `${expiry || 'expired messages go'} to ${JSON.stringify(successor.name)}`
-    return `${route}, so it may be a delay queue`
+    return {severity: 'warning', note: `${route}, so it may be a delay queue`}
   }
-  if (hasBeenDrainedByPolling(queue)) return 'a worker has polled it with basic.get, but not recently'
-  if (getsDeadLetters) return 'it is a dead-letter queue'
+  if (hasBeenDrainedByPolling(queue))
+    return {severity: 'warning', note: 'a worker has polled it with basic.get, but not recently'}
+  if (getsDeadLetters) return {severity: 'warning', note: 'it is a dead-letter queue'}
   const hint = cluster.snapshot.isPartial && 'run doctor to check whether it is a dead-letter queue'
-  const isFilling = isSustained(listRecentIncreases(queue.message_stats?.publish_details)) || isGrowingSteadily(queue)
-  return [isFilling && 'messages keep arriving', expiry, hint].filter(Boolean).join('; ')
+  const stuck =
+    hasLostItsConsumers(queue) &&
+    !mayBeMovedOnly(cluster, queue) &&
+    'its consumers have gone, and messages keep arriving'
+  return {severity: stuck ? 'error' : 'warning', note: [stuck, expiry, hint].filter(Boolean).join('; ')}
+}
+
+/**
+ * Whether a queue seems to have lost its consumers: it once had one, has delivered nothing for a minute, and still
+ * receives messages. The last condition excludes an idle error queue whose only consumer was a shovel that emptied it.
+ */
+function hasLostItsConsumers(queue: QueueSnapshot): boolean {
+  const {message_stats: stats} = queue
+  const getsWork = isSustained(listRecentIncreases(stats?.publish_details)) || isGrowingSteadily(queue)
+  return getsWork && hasHadConsumer(queue) && isConstant(stats?.deliver_get_details)
+}
+
+/**
+ * Whether the only consumer of a queue may have been the shovel of a move. That acknowledges exactly the messages that it
+ * publishes to lasting exchanges (4.2.5), whose statistics a partial snapshot lacks.
+ */
+function mayBeMovedOnly({snapshot}: ClusterView, {message_stats: stats}: QueueSnapshot): boolean {
+  const lasting = snapshot.exchanges.filter(({name}) => name.endsWith(lastingSuffix))
+  const movedCount = lasting.reduce((sum, exchange) => sum + Number(exchange.message_stats?.publish_in ?? 0), 0)
+  const consumedCount = Number(stats?.ack ?? 0) + Number(stats?.deliver_no_ack ?? 0)
+  return snapshot.isPartial === true || (movedCount > 0 && consumedCount <= movedCount)
 }
 
 /**

@@ -483,25 +483,27 @@ describe('the severity of a finding', () => {
   it.each<Case>([
     ['one message', {messages: 1}, {}, 'warning'],
     ['ever more parked messages', {message_stats: {...abandoned, deliver: 0}}, {}, 'warning'],
-    ['new work after a delivery, which may have gone to a move', {message_stats: abandoned}, {}, 'warning'],
+    ['new work after its consumer has gone', {message_stats: abandoned}, {}, 'error'],
     [
-      'growth after a delivery',
+      'growth after its consumer has gone',
       {message_stats: {...abandoned, publish_details: flat}, messages_details: rising},
       {},
-      'warning',
+      'error',
     ],
+    ['a consumer that is restarting', {message_stats: {...abandoned, deliver_get_details: rising}}, {}, 'warning'],
+    ['one burst after a move', {message_stats: {...abandoned, publish_details: samples(9, 9, 7, 5)}}, {}, 'warning'],
     ['retries that a CC header can route', {}, viaCc, 'none'],
   ])('for no consumer and %s', (_, fields, args, severity) => {
     expect(judge('no-consumer', {...waiting, ...fields}, args)).toBe(severity)
   })
 
   it.each([
-    [{message_stats: abandoned}, true],
-    [{messages_details: rising}, true],
-    [{message_stats: {...abandoned, publish_details: samples(9, 9, 7, 5)}}, false],
-  ])('for no consumer says whether messages keep arriving: %#', (fields, isFilling) => {
-    const [text] = describeFindings({queues: [queue('a', {...waiting, ...fields})]})
-    expect(text).toMatch(isFilling ? /no consumer; messages keep arriving$/ : /no consumer$/)
+    [5, 'warning'],
+    [4, 'error'],
+  ])('for no consumer after 5 acknowledgements, if moves have delivered %d messages, is %s', (moved, severity) => {
+    const queues = [queue('a', {...waiting, message_stats: {...abandoned, ack: 5}})]
+    const exchanges = [{vhost: '/', name: 'b.rmqctl', type: 'fanout', message_stats: {publish_in: moved}}]
+    expect(find({queues, exchanges: exchanges as Snapshot['exchanges']})).toMatchObject([{severity}])
   })
 
   it.each([
