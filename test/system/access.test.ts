@@ -81,13 +81,13 @@ describe('a user of the broker', () => {
     expect(stderr).toContain(`Virtual host '${namePrefix}_missing' does not exist\n`)
   })
 
-  it('removes the permissions that the API gives the creator of a virtual host', async () => {
+  it('leaves the permissions that the API gives the creator of a virtual host', async () => {
     expect(await runAsUser(`${namePrefix}_administrator`, '-q', 'add_vhost', `${namePrefix}_created`)).toMatchObject({
       exitCode: 0,
       stderr: '',
     })
     const {body} = await callApi(broker, 'GET', `/vhosts/${namePrefix}_created/permissions`)
-    expect(body).toEqual([])
+    expect(body).toMatchObject([{user: `${namePrefix}_administrator`, configure: '.*', write: '.*', read: '.*'}])
   })
 })
 

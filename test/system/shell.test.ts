@@ -71,8 +71,8 @@ describe('in a shell', () => {
     const [listed = ''] = /^\[.*?^\]/ms.exec(stdout) ?? []
     const grants = JSON.parse(listed) as {user: string; configure: string}[]
     expect(grants.map(({user, configure}) => [user, configure])).toEqual([
-      ['guest', '.*'],
       ...users.toSorted().map((user) => [user, '^a']),
+      ['guest', '.*'],
     ])
     const left = await snapshotState(broker)
     expect(left.users.map(({name}) => name)).toEqual([users[0]])
