@@ -14,6 +14,7 @@ let broker: StartedBroker
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const permissionsIn = (vhost: string) => send('GET', `/vhosts/${vhost}/permissions`)
 const asOps = {env: {RMQCTL_USERNAME: 'ops', RMQCTL_PASSWORD: 's3cret'}}
+const withoutGrant = {...asRmqctl, env: {...asOps.env, RMQCTL_KEEP_CREATOR_PERMISSIONS: 'false'}}
 const defaults = {user: 'ops', vhost: 'team-a', configure: '^ops\\.', write: '.*', read: '^r'}
 
 /** 3.10.8 has neither `vhost_max` nor `default_users`. */
@@ -40,7 +41,7 @@ beforeEach(async () => {
 const importAsOps = (definitions: object, ...args: string[]) =>
   runRmqctl(broker, ['import_definitions', ...args], {...asOps, stdin: JSON.stringify(definitions)})
 
-describe.runIf(hasSettings)('the permissions from default_users', () => {
+describe.runIf(hasSettings)('unless the creator keeps its grant, the permissions from default_users', () => {
   it('stay after add_vhost, where their pattern matches', async () => {
     for (const vhost of ['team-a', 'other'])
       expect(await runRmqctl(broker, ['add_vhost', vhost], asOps)).toMatchObject({exitCode: 0, stderr: ''})
@@ -56,7 +57,7 @@ describe.runIf(hasSettings)('the permissions from default_users', () => {
   it('stay after apply, unless the file has others', async () => {
     const explicitGrant = {user: 'ops', vhost: 'team-b', configure: 'a', write: 'b', read: 'c'}
     const stdin = JSON.stringify({vhosts: [{name: 'team-a'}, {name: 'team-b'}], permissions: [explicitGrant]})
-    expect(await runRmqctl(broker, ['apply', '-'], {...asRmqctl, ...asOps, stdin})).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['apply', '-'], {...withoutGrant, stdin})).toMatchObject({exitCode: 0})
     expect(await permissionsIn('team-a')).toEqual([defaults])
     expect(await permissionsIn('team-b')).toEqual([explicitGrant])
   })
@@ -65,7 +66,7 @@ describe.runIf(hasSettings)('the permissions from default_users', () => {
     const proxy = await putBehindProxy(broker, (request, response, proxy) =>
       (request.url === '/api/config/effective' ? respondWith(403) : passThrough)(request, response, proxy),
     )
-    expect(await runRmqctl(proxy, ['add_vhost', 'team-a'], {...asRmqctl, ...asOps})).toMatchObject({
+    expect(await runRmqctl(proxy, ['add_vhost', 'team-a'], withoutGrant)).toMatchObject({
       exitCode: 0,
       stderr: expect.stringMatching(/^Warning: .* default_users gives user 'ops' .* were removed\.\n$/),
     })
