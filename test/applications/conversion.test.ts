@@ -57,7 +57,7 @@ describe.concurrent('Symfony Messenger', () => {
   it('is refused while no delay queue exists, because future ones would expire with their tasks', async (context) => {
     const application = await startInUse(context, symfony, 4)
     await eventually(async () => expect(await listQueues(application)).toHaveLength(2))
-    await expectRefusal(application, /expires/)
+    await expectRefusal(application, /delay queues .* would expire with their messages/)
 
     await convertAll(application, '--ignore-clients')
     // Delayed tasks complete in order, so a task is lost if a later one has completed.
