@@ -26,7 +26,7 @@ it.each(['queues', 'exchanges', 'bindings', 'consumers', 'policies', 'operator_p
   'list_%s --all-vhosts prints the visible rows, with a note',
   async (noun) => {
     const {exitCode, stdout, stderr} = await run(`list_${noun}`, '--all-vhosts', '--silent')
-    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: expect.stringMatching(/^Note: .*'monitor'.*'hidden'/)})
+    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: expect.stringMatching(/^Note: .*'hidden'.*'monitor'/)})
     expect(stdout).toMatch(noun === 'consumers' ? /^$/ : /^(visible\t.*\n)+$/)
   },
 )
