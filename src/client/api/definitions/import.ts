@@ -7,7 +7,7 @@ import type {HttpClient} from '../../http/client.js'
 import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.js'
 import * as deletionMarks from '../exchanges/deletion_marks.js'
 import {listNamedVhosts} from '../lookup.js'
-import {PermissionCleanupError, withoutCreatorPermissions} from '../permissions/creators.js'
+import {createVhosts, PermissionCleanupError} from '../permissions/creators.js'
 import * as session from '../session/index.js'
 import {checkRequest} from '../users/lockout.js'
 import {assertSupported, clusterSupports, nodeSupports} from '../versions.js'
@@ -121,7 +121,7 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], permissi
     // An import into 3.8.19 would lose the descriptions.
     if (!(await nodeSupports(client, 'vhostMetadataUpdate'))) await createSeparately(client, items)
     else
-      await withoutCreatorPermissions(client, names, (outcomeIfLost) =>
+      await createVhosts(client, names, (outcomeIfLost) =>
         client.post('/definitions', {vhosts: items}, {outcomeIfLost}),
       )
     return undefined

@@ -39,7 +39,7 @@ export class PermissionCleanupError extends ToolError {
  *   receives a function to pass as the `outcomeIfLost` option of `client.put` or `client.post`.
  * @throws PermissionCleanupError (3) if the permissions could not be reset; any error of `create`
  */
-export async function withoutCreatorPermissions(
+export async function createVhosts(
   client: HttpClient,
   vhosts: readonly string[],
   create: (outcomeIfLost: () => Promise<ChangeOutcome>) => Promise<unknown>,

@@ -7,7 +7,7 @@ import {AlreadyApplied} from '../../http/guards.js'
 import {path} from '../../http/path.js'
 import {repeatAfterDelay} from '../../http/revalidation.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
-import {withoutCreatorPermissions} from '../permissions/creators.js'
+import {createVhosts} from '../permissions/creators.js'
 import {readModifyWrite} from '../read_modify_write.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
@@ -70,7 +70,7 @@ export async function create(
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
     return isCreated || client.put(vhostPath, body, {outcomeIfLost}).catch(explainVhostLimit)
   }
-  await withoutCreatorPermissions(client, [name], send, keepsGrant).catch(ignoreError(AlreadyApplied))
+  await createVhosts(client, [name], send, keepsGrant).catch(ignoreError(AlreadyApplied))
 }
 
 function explainVhostLimit(error: unknown): never {

@@ -4,7 +4,7 @@ import * as bindings from '../../../../src/client/api/bindings/index.js'
 import {clearBeforeImport} from '../../../../src/client/api/exchanges/deletion_marks.js'
 import * as exchanges from '../../../../src/client/api/exchanges/index.js'
 import * as messages from '../../../../src/client/api/messages/index.js'
-import {withoutCreatorPermissions} from '../../../../src/client/api/permissions/creators.js'
+import {createVhosts} from '../../../../src/client/api/permissions/creators.js'
 import * as policies from '../../../../src/client/api/policies/index.js'
 import * as queues from '../../../../src/client/api/queues/index.js'
 import * as shovels from '../../../../src/client/api/shovels.js'
@@ -268,7 +268,7 @@ describe('the metadata of a virtual host', () => {
 })
 
 describe("the permissions of a virtual host's creator", () => {
-  const create = () => withoutCreatorPermissions(client, ['/'], async () => {})
+  const create = () => createVhosts(client, ['/'], async () => {})
 
   it('are kept if another client sets them while their removal is held up', async () => {
     broker.holdUp(/^DELETE/, () => broker.responses.set('/permissions/guest', {...fullAccess, configure: ''}))
@@ -296,7 +296,7 @@ describe("the permissions of a virtual host's creator", () => {
     const warn = vi.spyOn(client, 'warn')
     broker.on(/^GET \/permissions/, () => [200, fullAccess])
     broker.accept(/^(PUT|DELETE)/)
-    await withoutCreatorPermissions(client, ['ärzte', 'büro'], async () => {})
+    await createVhosts(client, ['ärzte', 'büro'], async () => {})
     expect(broker.writes.toSorted()).toEqual([
       'DELETE /permissions/%C3%A4rzte/guest',
       'PUT /permissions/b%C3%BCro/guest',
