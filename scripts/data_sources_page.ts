@@ -15,6 +15,7 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
     commands: 'list_queues check_queue describe_queue',
     notes: `- The other fields include \`consumers\`, \`memory\`, \`message_bytes\` and rates. For these, a command waits until a new queue has
   statistics, unless the queue is exclusive or auto-delete.
+- The queue of an MQTT subscriber with QoS 0 never has statistics. It stores no messages, and counts as in use while it exists.
 - Only classic queues count their messages on request. The counts of **quorum queues and streams** are statistics; rabbitmqctl's also
   lag, by up to five seconds. Before RabbitMQ 3.8, all counts, and the policy, are statistics.
 - Before 4.2.5, rmqctl derives \`operator_policy\` and \`effective_policy_definition\` from the current policies. It uses the statistics

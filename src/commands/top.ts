@@ -3,7 +3,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {TopApp} from '../cli/top/app.js'
 import {fetchSnapshot, getRefreshInterval} from '../cli/top/monitor.js'
-import {getDeliverRate, getPublishRate} from '../cli/top/queues.js'
+import {findCount, getDeliverRate, getPublishRate} from '../cli/top/queues.js'
 import {createViewState, type TopSnapshot, type TopViewState} from '../cli/top/state.js'
 import {drawScreen, reservedRows} from '../cli/top/view.js'
 import {clock} from '../lib/clock.js'
@@ -68,9 +68,9 @@ export default class Top extends ApiCommand<typeof Top> {
           ['vhost', queue.vhost],
           ['name', queue.name],
           ['type', queue.type],
-          ['messages_ready', queue.messages_ready ?? null],
-          ['messages_unacknowledged', queue.messages_unacknowledged ?? null],
-          ['consumers', queue.consumers ?? null],
+          ['messages_ready', findCount(queue, 'messages_ready') ?? null],
+          ['messages_unacknowledged', findCount(queue, 'messages_unacknowledged') ?? null],
+          ['consumers', findCount(queue, 'consumers') ?? null],
           ['publish_rate', getPublishRate(queue) ?? null],
           ['deliver_rate', getDeliverRate(queue) ?? null],
         ]),

@@ -5,6 +5,7 @@ import type {Json, JsonObject} from '../lib/json.js'
 import {compileBytePatterns} from './byte_pattern.js'
 import {type Capability, supports} from './capabilities.js'
 import type {NamedPolicy, Policy} from './policy.js'
+import {mqttQos0Type} from './queue_counts.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
 export type PolicyTarget = ({queue: string; type: string} | {exchange: string}) & {
@@ -204,7 +205,7 @@ const applyToByQueueType: Partial<Record<string, string>> = {
   classic: 'classic_queues',
   quorum: 'quorum_queues',
   stream: 'streams',
-  rabbit_mqtt_qos0_queue: 'qos0_queues',
+  [mqttQos0Type]: 'qos0_queues',
 }
 
 /**

@@ -67,12 +67,32 @@ export const withOutageState = (queue: Queue): Queue =>
 export const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'] as const
 
 /**
+ * The type of the queue of an MQTT subscriber with QoS 0 and a clean session (from 3.12 on), as rabbitmqctl prints it. The
+ * queue stands for the connection: it stores no messages, it is in use while it exists, and it never has statistics or a
+ * listed consumer.
+ *
+ * @see https://www.rabbitmq.com/docs/mqtt#qos0-queue-type
+ */
+export const mqttQos0Type = 'MQTT QoS 0'
+
+/**
+ * Completes the queue of an MQTT subscriber with QoS 0, in place. Depending on the request, the API has two names for its
+ * type, and may not report it as exclusive (3.13.7 to 4.3.6). Other queues are left unchanged.
+ */
+export function completeMqttQos0Queue(queue: Partial<Queue>): void {
+  if (queue.type !== mqttQos0Type && queue.type !== 'rabbit_mqtt_qos0_queue') return
+  queue.type = mqttQos0Type
+  queue.exclusive = true
+  if (isAvailable(queue)) queue.messages = 0
+}
+
+/**
  * Whether a queue may have more messages or consumers than the broker reports. The counts of quorum queues and streams are
  * seconds old, and so are counts taken from the statistics. Deleting with `if-empty` or `if-unused` is no substitute for a
  * current count: the broker rejects both for quorum queues, and ignores them for streams.
  */
 export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
-  queue.type !== 'classic' || queue[countsFromStatistics] !== undefined
+  queue.type !== mqttQos0Type && (queue.type !== 'classic' || queue[countsFromStatistics] !== undefined)
 
 type CountField = (typeof totalFields)[number] | 'message_bytes' | 'message_bytes_ready' | 'consumers' | 'channels'
 
@@ -83,9 +103,15 @@ type Counted = Partial<Record<CountField, number>> & Availability
  * or the queue is not running.
  */
 export function countOf(owner: Counted, field: CountField = 'messages'): Count {
+  if (!isAvailable(owner)) return 'unknown'
+  if (owner.type === mqttQos0Type) return field === 'consumers' ? 1 : 0
   const value = owner[field]
-  return typeof value === 'number' && isAvailable(owner) ? value : 'unknown'
+  return typeof value === 'number' ? value : 'unknown'
 }
+
+/** Returns the number of consumers of a running queue, given how many the API lists for it. */
+export const countConsumers = ({type}: Pick<Queue, 'type'>, listedCount = 0): number =>
+  type === mqttQos0Type ? 1 : listedCount
 
 /** Whether a count is known to be at least `limit`. `false` does not mean that it is lower. */
 export const isKnownToReach = (count: Count, limit: number): boolean => count !== 'unknown' && count >= limit

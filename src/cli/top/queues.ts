@@ -24,12 +24,18 @@ export const getSamples = (details: MetricDetails | undefined): number[] =>
 export const getPublishRate = ({message_stats: stats}: MonitoredQueue) => stats?.publish_details?.rate
 export const getDeliverRate = ({message_stats: stats}: MonitoredQueue) => stats?.deliver_get_details?.rate
 
+/** Returns a count of a queue, or `undefined` if it is unknown. */
+export function findCount(queue: MonitoredQueue, field: Parameters<typeof countOf>[1]): number | undefined {
+  const count = countOf(queue, field)
+  return count === 'unknown' ? undefined : count
+}
+
 /** Whether the queue has ready messages and no consumers. */
 const hasUnconsumedMessages = (queue: MonitoredQueue) =>
   countOf(queue, 'consumers') === 0 && isKnownToReach(countOf(queue, 'messages_ready'), 1)
 
 function formatReadyCount(queue: MonitoredQueue): string {
-  if (isAvailable(queue)) return formatCount(queue.messages_ready)
+  if (isAvailable(queue)) return formatCount(findCount(queue, 'messages_ready'))
   return queue.state === 'unresponsive' ? 'no reply' : 'down'
 }
 
@@ -42,13 +48,15 @@ const createQueueColumns = ({isAscii}: Viewport): (ScreenColumn<MonitoredQueue> 
     sort: 'messages_ready',
   },
   {
-    ...numberColumn('UNACKED', 8, (queue) => formatCount(queue.messages_unacknowledged)),
+    ...numberColumn('UNACKED', 8, (queue) => formatCount(findCount(queue, 'messages_unacknowledged'))),
     sort: 'messages_unacknowledged',
   },
   numberColumn('IN/S', 7, (queue) => formatPerSecond(getPublishRate(queue))),
   numberColumn('OUT/S', 7, (queue) => formatPerSecond(getDeliverRate(queue))),
   {
-    ...numberColumn('CONS', 5, (queue) => (hasUnconsumedMessages(queue) ? 'none' : formatCount(queue.consumers))),
+    ...numberColumn('CONS', 5, (queue) =>
+      hasUnconsumedMessages(queue) ? 'none' : formatCount(findCount(queue, 'consumers')),
+    ),
     style: (queue) => (hasUnconsumedMessages(queue) ? 'yellow' : undefined),
   },
   {

@@ -1,7 +1,7 @@
 import {countBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {Queue} from '../../model/queue.js'
-import {isAvailable} from '../../model/queue_counts.js'
+import {countConsumers, isAvailable} from '../../model/queue_counts.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import * as queues from './queues/index.js'
@@ -129,7 +129,7 @@ async function readWithCounts(
   const merged = listed.map((queue) => ({
     ...queue,
     // The consumer count of a queue that is down is unknown: its consumers return when it recovers.
-    ...(consumerCounts && isAvailable(queue) && {consumers: consumerCounts.get(queue.name) ?? 0}),
+    ...(consumerCounts && isAvailable(queue) && {consumers: countConsumers(queue, consumerCounts.get(queue.name))}),
   }))
   return queues.withLeaders(client, merged, fields)
 }

@@ -11,7 +11,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {ignoreStatus, translateStatus} from '../../lib/errors.js'
 import {prefetch} from '../../lib/parallel.js'
 import {replicaFields} from '../../model/queue.js'
-import {countOf, hasStaleCounts, isAvailable, totalFields} from '../../model/queue_counts.js'
+import {countOf, hasStaleCounts, isAvailable, mqttQos0Type, totalFields} from '../../model/queue_counts.js'
 import type {Binding} from '../../model/topology.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
 
@@ -33,6 +33,7 @@ const statisticsFields = [
     'message_bytes',
     'messages_dlx',
     'consumer_details',
+    'owner_pid_details.name',
     'messages_details.samples',
     'message_stats.publish_details.avg_rate',
   ],
@@ -63,7 +64,7 @@ async function fetchParts(client: HttpClient, vhost: string, name: string) {
   const policyFields = (await seesAllPolicies(client)) ? [] : ['effective_policy_definition']
   const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
   return Promise.all([
-    getStatistics<Partial<QueueDetails>>(client, {vhost, name}, query),
+    getStatistics<Partial<QueueDetails> & {owner_pid_details?: {name?: string}}>(client, {vhost, name}, query),
     listAttached(client, {vhost, name, kind: 'queue'}),
     queues.get(client, vhost, name, replicaFields),
   ])
@@ -75,17 +76,31 @@ async function addDetails(
   parts: ReturnType<typeof fetchParts>,
 ): Promise<QueueDetails> {
   const policies = (await seesAllPolicies(client)) ? [] : withEffectivePolicies(client, [queue])
-  const [[statistics, bindings, replicas], [withPolicies = queue]] = await Promise.all([
+  const [[{owner_pid_details: owner, ...statistics}, bindings, replicas], [withPolicies = queue]] = await Promise.all([
     parts.catch(translateStatus({404: () => queues.explainNotFound(client, queue.vhost, queue.name)})),
     policies,
   ])
   const {message_stats: _, ...live} = {...replicas, ...withPolicies}
   const details = {...statistics, ...live, bindings}
+  if (details.type === mqttQos0Type) details.consumer_details = [toMqttConsumer(queue, owner?.name ?? '')]
   if (isAvailable(details)) return details
   // The statistics keep the last values from before the outage.
   const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
   return Object.fromEntries(Object.entries(details).filter(isKept)) as QueueDetails
 }
+
+/** Describes the connection that owns an MQTT QoS 0 queue as the API describes other MQTT subscribers. */
+const toMqttConsumer = (queue: Consumer['queue'], connection: string): Consumer => ({
+  queue,
+  consumer_tag: 'mqtt',
+  ack_required: false,
+  exclusive: true,
+  prefetch_count: 0,
+  active: true,
+  activity_status: 'up',
+  arguments: {},
+  channel_details: {name: '', connection_name: connection},
+})
 
 /**
  * Fetches a quorum queue or a stream from the management statistics. This is a shortcut for brokers with many queues,

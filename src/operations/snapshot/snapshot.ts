@@ -23,7 +23,7 @@ import {mapConcurrently} from '../../lib/parallel.js'
 import type {NamedPolicy} from '../../model/policy.js'
 import {pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
-import {isAvailable} from '../../model/queue_counts.js'
+import {countConsumers, isAvailable} from '../../model/queue_counts.js'
 import {bindingFields} from '../../model/routing.js'
 import {type Binding, type Exchange, keyOf} from '../../model/topology.js'
 import {applicationFields} from '../state/clients.js'
@@ -364,5 +364,5 @@ export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Sna
 /** Sets `consumers` on each available queue. It changes the queues in place, because copies take much more memory. */
 function setConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): void {
   const counts = countBy(consumers, ({queue}) => keyOf(queue))
-  for (const queue of queues.filter(isAvailable)) queue.consumers = counts.get(keyOf(queue)) ?? 0
+  for (const queue of queues.filter(isAvailable)) queue.consumers = countConsumers(queue, counts.get(keyOf(queue)))
 }

@@ -15,7 +15,7 @@ import {awaitAll} from '../../lib/parallel.js'
 import type {QueueDefinition} from '../../model/behaviour/settings.js'
 import {affectsRoutes, federates} from '../../model/policy.js'
 import type {Queue} from '../../model/queue.js'
-import {type Count, QueueUnavailable} from '../../model/queue_counts.js'
+import {type Count, countConsumers, QueueUnavailable} from '../../model/queue_counts.js'
 import {timeLimits} from '../../model/retention.js'
 import type {Binding, Exchange} from '../../model/topology.js'
 import {type QueueRecord, VhostState} from '../../model/vhost_state.js'
@@ -93,8 +93,9 @@ async function loadAll(
     consumers.countByQueue(client, vhost).catch(ignoreError(StatisticsDisabled)),
     definitions.some(federates) ? parameters.listInVhost(client, vhost).catch(ignoreStatus(401, 403)) : [],
   ])
-  const countConsumers = ({name}: Queue) => [name, counts ? (counts.get(name) ?? 0) : 'unknown'] as const
-  const facts = {topology, consumers: new Map(listed.map(countConsumers)), upstreams}
+  const toEntry = (queue: Queue) =>
+    [queue.name, counts ? countConsumers(queue, counts.get(queue.name)) : 'unknown'] as const
+  const facts = {topology, consumers: new Map(listed.map(toEntry)), upstreams}
   return hasRoutes ? withOutages(client, state.withFacts(facts)) : state.withFacts(facts)
 }
 
@@ -131,7 +132,8 @@ async function loadNamed(
       if (deadLetterKey) wanted.queue.add(deadLetterKey)
     }
     const hasTimeLimit = retentions.some((each) => timeLimits.some((limit) => Number.isFinite(each.limit(limit))))
-    if (hasTimeLimit && !consumerCounts.has(name)) consumerCounts.set(name, await countConsumers(client, vhost, name))
+    if (hasTimeLimit && !consumerCounts.has(name))
+      consumerCounts.set(name, await fetchConsumerCount(client, vhost, name))
   }
   const loadExchange = async (name: string) => {
     topology.loadedExchanges.add(name)
@@ -169,7 +171,7 @@ async function fetchRecord(client: HttpClient, vhost: string, name: string): Pro
  */
 const toRecord = ({policy, ...queue}: Queue): QueueRecord => (policy ? {...queue, policy} : queue)
 
-async function countConsumers(client: HttpClient, vhost: string, name: string): Promise<Count> {
+async function fetchConsumerCount(client: HttpClient, vhost: string, name: string): Promise<Count> {
   const queue = await queues.find(client, vhost, name, ['name', 'consumers']).catch(ignoreError(QueueUnavailable))
   return queue?.consumers ?? 'unknown'
 }

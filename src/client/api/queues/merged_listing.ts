@@ -2,7 +2,13 @@
 
 import {ignoreError, TimedOut} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
-import {availabilityFields, isAvailable, totalFields, withOutageState} from '../../../model/queue_counts.js'
+import {
+  availabilityFields,
+  isAvailable,
+  mqttQos0Type,
+  totalFields,
+  withOutageState,
+} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
 import {selectFields, statisticsDelayMs} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
@@ -197,6 +203,7 @@ function createCompletenessTest(fields: readonly string[]): (queue: Queue) => bo
   const expectedOfStreams = fields.includes('members') ? [...expected, 'members' as const] : expected
   return (queue) =>
     (queue.type === 'stream' ? expectedOfStreams : expected).some((field) => queue[field] === undefined) &&
+    queue.type !== mqttQos0Type &&
     isAvailable(queue)
 }
 

@@ -1,7 +1,7 @@
 import {getOrCompute} from '../../../lib/collections.js'
 import {ignoreStatus, NoResponse, onStatus} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
-import {availabilityFields, countOf} from '../../../model/queue_counts.js'
+import {availabilityFields, completeMqttQos0Queue, countOf, hasStaleCounts} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
@@ -72,12 +72,13 @@ export async function queryQueue(
 }
 
 /**
- * Removes `members` and `online` from a queue in a response, unless they are lists. The API may return `''` for these fields
- * if they do not apply to the queue.
+ * Corrects a queue in a response, in place. It removes `members` and `online` unless they are lists, because the API may
+ * return `''` if they do not apply to the queue.
  */
 export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): T {
   for (const field of ['members', 'online'] as const)
     if (queue?.[field] !== undefined && !Array.isArray(queue[field])) delete queue[field]
+  if (queue) completeMqttQos0Queue(queue)
   return queue
 }
 
@@ -87,7 +88,7 @@ export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): 
  * leader is on another node, the responding node reports 0 or an outdated count (3.13.7, 4.2.5).
  */
 export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
-  countOf(queue, field) !== 'unknown' && (queue.type === 'classic' || (await countNodes(client)) === 1)
+  countOf(queue, field) !== 'unknown' && (!hasStaleCounts(queue) || (await countNodes(client)) === 1)
 
 /**
  * Whether the broker treats a classic queue whose node is down as missing, as it does before 3.13 (seen on 3.10.8):

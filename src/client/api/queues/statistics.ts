@@ -65,7 +65,7 @@ export async function listFirstPage(
     .catch(async (error) => {
       throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(client, vhost) : error
     })
-  return {items, total}
+  return {items: items.map(normalizeQueue), total}
 }
 
 /**
