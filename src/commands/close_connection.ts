@@ -43,7 +43,8 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   static override args = {
     name: Args.string({
       required: true,
-      description: 'Connection name or pid from list_connections, or the client address or client-provided name',
+      description:
+        'Connection name or pid from list_connections, or the client address, client-provided name or MQTT client ID',
     }),
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
@@ -56,7 +57,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     ConnectionNotFound: (name) => ({
       text: pidPattern.test(name)
         ? `there is no connection '${name}', and the management API does not accept process IDs: use the pid that rmqctl list_connections prints.`
-        : `there is no connection '${name}': run list_connections name to see all connections.`,
+        : `there is no connection '${name}': see list_connections, or list_mqtt_connections, list_stomp_connections and list_stream_connections.`,
       exit: 'dataError',
     }),
   }

@@ -39,7 +39,7 @@ describe('close_connection', () => {
       const {exitCode, stderr} = await run('close_connection', name, 'why', ...options)
       expect({exitCode, stderr}).toEqual({
         exitCode: 65,
-        stderr: `Error:\nthere is no connection '${name}': run list_connections name to see all connections.\n`,
+        stderr: `Error:\nthere is no connection '${name}': see list_connections, or list_mqtt_connections, list_stomp_connections and list_stream_connections.\n`,
       })
     })
   }
@@ -55,9 +55,11 @@ describe('close_connection', () => {
     expect(await run('-q', 'close_connection', name, 'why')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
-  const client = () =>
-    mockConnections('name,user_provided_name').reply(200, [
-      {name, user_provided_name: 'billing', protocol: 'AMQP 0-9-1'},
+  const client = (fields: object = {user_provided_name: 'billing'}) =>
+    mockConnections(
+      'name,user_provided_name,client_properties.connection_name,client_properties.client_id,container_id',
+    ).reply(200, [
+      {name, protocol: 'AMQP 0-9-1', ...fields},
       {name: '10.0.0.5:501234 -> 10.0.0.1:5672', user_provided_name: 'two', protocol: 'AMQP 0-9-1'},
       {name: '10.0.0.6:1 -> 10.0.0.1:5672', user_provided_name: 'two', protocol: 'AMQP 0-9-1'},
     ])
@@ -75,6 +77,16 @@ describe('close_connection', () => {
       expect(await run('-q', 'close_connection', input, 'why')).toEqual({exitCode: 0, stdout: '', stderr: note})
     })
   }
+
+  it.each([
+    {protocol: 'MQTT 3-1-1', client_properties: {client_id: 'sensor'}},
+    {protocol: 'AMQP 1-0', container_id: 'sensor'},
+  ])('finds a client of $protocol by its ID', async (fields) => {
+    remove('sensor').reply(404, notFound)
+    client(fields)
+    remove().reply(204)
+    expect(await run('-q', 'close_connection', 'sensor', 'why')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+  })
 
   it('closes none if the client has several', async () => {
     remove('two').reply(404, notFound)

@@ -220,7 +220,7 @@ describe('side by side: close_connection', () => {
     const {exitCode, stderr} = await runRmqctl(broker, ['close_connection', 'no/such "ä"', 'why'])
     expect({exitCode, stderr}).toEqual({
       exitCode: 65,
-      stderr: `Error:\nthere is no connection 'no/such "ä"': run list_connections name to see all connections.\n`,
+      stderr: `Error:\nthere is no connection 'no/such "ä"': see list_connections, or list_mqtt_connections, list_stomp_connections and list_stream_connections.\n`,
     })
   })
 

@@ -270,20 +270,33 @@ export async function withClientNames<T extends {user_provided_name?: string}>(
   })
 }
 
+/** The fields of a connection that `getClientName` reads. */
+export const clientNameFields = [
+  'user_provided_name',
+  'client_properties.connection_name',
+  'client_properties.client_id',
+  'container_id',
+]
+
+/** Returns the client-provided name of a connection, or `''`. It is the client ID in MQTT, and the container ID in AMQP 1.0. */
+export function getClientName(connection: Connection): string {
+  const {connection_name: name, client_id: clientId} = connection.client_properties ?? {}
+  return String(connection.user_provided_name || name || clientId || connection.container_id || '')
+}
+
 /**
  * Returns the names of the connections whose client address (such as `10.0.0.5:50123`) or client-provided name equals
  * `addressOrName`: `GET /api/connections`.
  */
 export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
-  const fields = ['name', 'user_provided_name']
+  const fields = ['name', ...clientNameFields]
   const hasAddress = ({name}: Connection) => name.startsWith(`${addressOrName} -> `)
   // Connection tracking has the addresses, so only a client-provided name is worth a wait.
   const connections = /^([\d.]+|\[\S+\]):\d+$/.test(addressOrName)
     ? await listKnown(client, fields)
     : await fetchConnections(client, {fields, needsStatistics: true})
-  return connections
-    .filter((each) => each.user_provided_name === addressOrName || hasAddress(each))
-    .map(({name}) => name)
+  const hasName = (each: Connection) => addressOrName !== '' && getClientName(each) === addressOrName
+  return connections.filter((each) => hasName(each) || hasAddress(each)).map(({name}) => name)
 }
 
 /**
