@@ -90,6 +90,25 @@ describe('convert_queues', () => {
     ])
   })
 
+  it('blocks the user of an AMQP 1.0 consumer, and no other AMQP 1.0 client', async () => {
+    const mockResponse = (path: string, body: object) => management().persist().get(path).query(true).reply(200, body)
+    const clients = [
+      {name: 'one', user: 'web', protocol: 'AMQP 1-0', queue: 'tasks'},
+      {name: 'two', user: 'reader', protocol: 'AMQP 1-0', queue: 'log'},
+    ]
+    mockResponse('/api/vhosts/%2F/connections', clients)
+    mockResponse(
+      '/api/consumers/%2F',
+      clients.map(({queue: name}) => ({queue: {name, vhost: '/'}, channel_details: {}})),
+    )
+    for (const {name, queue} of clients)
+      mockResponse(`/api/connections/${name}/sessions`, [{outgoing_links: [{queue_name: queue}]}])
+    broker({queues: [createClassicQueue('tasks'), createClassicQueue('log', {type: 'stream'})]})
+    const {exitCode, stdout, stderr} = await plan()
+    expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('the plan needs --disconnect.')})
+    expect(stdout).toMatch(/temporarily blocks clients of web$/m)
+  })
+
   it('skips a queue whose consumer is incompatible, if the others can still be declared', async () => {
     const settings = '[{rabbit,[{quorum_relaxed_checks_on_redeclaration,true}]}]'
     broker({

@@ -1,12 +1,20 @@
 import type {Channel} from '../../client/api/channels.js'
 import * as channels from '../../client/api/channels.js'
-import {type Connection, listAllProtocols} from '../../client/api/connections/index.js'
+import {
+  type Connection,
+  clientNameFields,
+  getClientName,
+  isAmqp10Client,
+  listAllProtocols,
+} from '../../client/api/connections/index.js'
+import {listConsumedQueues} from '../../client/api/connections/sessions.js'
 import * as consumers from '../../client/api/consumers.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as queues from '../../client/api/queues/index.js'
 import {hasRates} from '../../client/api/statistics.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {getOrCompute} from '../../lib/collections.js'
+import {getOrCompute, groupBy} from '../../lib/collections.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import type {ClientApplication} from '../../model/application.js'
 import {supports} from '../../model/capabilities.js'
 import {countPolls, findPollingChannels, pollFields} from '../../model/polling.js'
@@ -31,11 +39,8 @@ const isRealUser = (user: string) => user !== 'none' && user !== ''
 export const applicationFields = [
   'name',
   'user',
-  'user_provided_name',
-  ...['product', 'version', 'product_version', 'connection_name', 'client_id'].map(
-    (name) => `client_properties.${name}`,
-  ),
-  'container_id',
+  ...clientNameFields,
+  ...['product', 'version', 'product_version'].map((name) => `client_properties.${name}`),
   'peer_host',
 ] as const
 
@@ -47,12 +52,11 @@ export const listConnections = (client: HttpClient, vhost?: string): Promise<Con
 export function groupByApplication(connections: readonly Connection[]): ClientApplication[] {
   const applications = new Map<string, ClientApplication>()
   for (const connection of connections) {
-    const {product = '', connection_name: name = '', ...properties} = connection.client_properties ?? {}
+    const {product = '', ...properties} = connection.client_properties ?? {}
     // py-amqp reports its version as `product_version`.
     const {version = properties.product_version ?? ''} = properties
     const application = {
-      // MQTT clients identify themselves by `client_id`, and AMQP 1.0 clients by `container_id`.
-      name: String(connection.user_provided_name || name || properties.client_id || connection.container_id || ''),
+      name: getClientName(connection),
       product: [product, version].filter((text) => text !== '').join(' '),
       user: isRealUser(connection.user) ? connection.user : '',
       host: connection.peer_host ?? '',
@@ -95,12 +99,31 @@ export const listWithGlobalPrefetch = (
 async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
   const clientsByQueue = new Map<string, QueueClient[]>()
   const fields = ['queue.name', 'channel_details', 'exclusive']
-  for (const {queue, channel_details, exclusive} of await consumers.list(client, vhost, fields)) {
+  const listed = await consumers.list(client, vhost, fields)
+  for (const {queue, channel_details, exclusive} of await withAmqp10Owners(client, vhost, listed)) {
     const {user = '', name, connection_name: connection = name} = channel_details
     if (!isRealUser(user)) continue
     getOrCompute(clientsByQueue, queue.name, () => []).push({user, connection, consumer: {exclusive}})
   }
   return clientsByQueue
+}
+
+/**
+ * Adds the user and the connection to AMQP 1.0 consumers, whose `channel_details` are empty (4.0 to 4.3.6):
+ * `GET /api/vhosts/{vhost}/connections` and the sessions of each AMQP 1.0 connection, if there is such a consumer.
+ */
+async function withAmqp10Owners(client: HttpClient, vhost: string, listed: readonly consumers.Consumer[]) {
+  const hasOwner = ({channel_details: {user}}: consumers.Consumer) => user !== undefined
+  if (listed.every(hasOwner)) return listed
+  const connections = (await listAllProtocols(client, ['name', 'user', 'protocol'], vhost)).filter(isAmqp10Client)
+  const links = await mapConcurrently(connections, async ({name, user}) =>
+    (await listConsumedQueues(client, name)).map((queue) => ({queue, owner: {name, user, connection_name: name}})),
+  )
+  const linksByQueue = groupBy(links.flat(), ({queue}) => queue)
+  return listed.map((consumer) => {
+    const link = hasOwner(consumer) ? undefined : linksByQueue.get(consumer.queue.name)?.pop()
+    return link ? {...consumer, channel_details: link.owner} : consumer
+  })
 }
 
 /**

@@ -80,7 +80,7 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
     poll(drainAgain, {until: Boolean, intervalMs: 250, timeoutMs: drainTimeoutMs}),
   )
   if (isDrained) return
-  const channelNames = (await consumers.listOfQueue(client, item)).map(({channel_details: {name}}) => name)
+  const channelNames = (await consumers.listOfQueue(client, item)).flatMap(({channel_details: {name}}) => name || [])
   const clientList = channelNames.length > 0 ? `: ${channelNames.slice(0, 5).join(', ')}` : ''
   const message = `'${item.name}' was not replaced, because clients still use it${clientList}. It is unchanged.`
   throw new ToolError(message, 'unavailable')
