@@ -90,6 +90,14 @@ describe('convert_queues', () => {
     ])
   })
 
+  it('converts a durable STOMP subscription, which follows the default type, but not one of MQTT', async () => {
+    broker({queues: [createClassicQueue('stomp-subscription-a'), createClassicQueue('mqtt-subscription-aqos1')]})
+    expect(await plan()).toMatchObject({
+      lines: [expect.stringMatching(/± queue +stomp-subscription-a/), expect.stringMatching(/~ vhost/)],
+      stderr: expect.stringContaining('"mqtt-subscription-aqos1" stays classic'),
+    })
+  })
+
   it('blocks the user of an AMQP 1.0 consumer, and no other AMQP 1.0 client', async () => {
     const mockResponse = (path: string, body: object) => management().persist().get(path).query(true).reply(200, body)
     const clients = [

@@ -12,8 +12,14 @@ import {toMap} from './values.js'
 const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments']
 
 /** Whether a name is that of a durable queue that a plugin declares, such as the subscription of an offline MQTT client. */
-export const isPluginQueue = (name: string): boolean =>
+const isPluginQueue = (name: string): boolean =>
   /^(?:mqtt-subscription-|mqtt-will-|stomp-subscription-|sharding: |federation: )/.test(name)
+
+/**
+ * Whether a plugin chooses the type of a queue. The STOMP plugin does not: like an application, it redeclares a durable
+ * subscription with the default type of the virtual host (3.13.7 to 4.3.6).
+ */
+export const hasPluginType = (name: string): boolean => isPluginQueue(name) && !name.startsWith('stomp-')
 
 /**
  * Defines how `apply` validates, reads, creates and deletes queues. Queues are immutable, except through policies. A

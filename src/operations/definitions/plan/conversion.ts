@@ -21,7 +21,7 @@ import {loadWholeVhost} from '../../state/load.js'
 import {isTemporary} from '../../temporary.js'
 import {queue} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
-import {isPluginQueue, toLiveItem, toQueueDefinition} from '../kinds/queues.js'
+import {hasPluginType, toLiveItem, toQueueDefinition} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
 import type {LoadedVhost} from './effects.js'
 import {toResourceRef} from './live_state.js'
@@ -218,7 +218,7 @@ export function findConversionBlocker({name, durable, auto_delete, exclusive}: J
   if (exclusive === true) return 'exclusive'
   if (auto_delete === true) return 'auto-delete'
   if (durable !== true) return 'not durable'
-  return isPluginQueue(String(name)) || queue.isBuiltIn?.({name: name as Json}) ? 'managed by RabbitMQ' : undefined
+  return hasPluginType(String(name)) || queue.isBuiltIn?.({name: name as Json}) ? 'managed by RabbitMQ' : undefined
 }
 
 const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[]): string[] =>

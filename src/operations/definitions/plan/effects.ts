@@ -31,7 +31,7 @@ import {assumeChangeRisks, measureChangeRisks} from '../../state/risks.js'
 import {isRmqctlObject, isTemporary} from '../../temporary.js'
 import {binding, exchange, operatorPolicy, policy, queue, sortByKindAndName, vhost} from '../kinds/index.js'
 import {itemKeyOf, nameOf} from '../kinds/kind.js'
-import {isPluginQueue} from '../kinds/queues.js'
+import {hasPluginType} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
 import {loadAffectedState} from './affected_state.js'
 import {fetchLinkRisks} from './links.js'
@@ -252,7 +252,7 @@ async function withDefaultTypeEffects(client: HttpClient, changes: readonly Chan
       kind === queue && (action === 'delete' || differences.some(({path}) => path === 'type')),
   )
   const retypedNames = new Set(retyped.map(({item}) => item.name))
-  const kept = state.queues.filter(({name}) => !retypedNames.has(name) && !isRmqctlObject(name) && !isPluginQueue(name))
+  const kept = state.queues.filter(({name}) => !retypedNames.has(name) && !isRmqctlObject(name) && !hasPluginType(name))
   const behaviour = [...compareFutureQueues(state, declarations), ...compareKeptQueues(kept, declarations)]
   return changes.map((change) => (change === vhostChange ? withEffects(change, {behaviour}) : change))
 }
