@@ -151,6 +151,7 @@ const stateProject = (state: State) => ({
     name: `${state.version} ${state.name}`,
     include: [
       'test/compatibility/commands.test.ts',
+      ...(state.isStock ? ['test/compatibility/protocols.test.ts'] : []),
       ...(/^3\.[689]\./.test(state.version) ? ['test/compatibility/migrate.test.ts'] : []),
     ],
     provide: {version: state.version, hasDefaultIntervals: true, state},

@@ -105,7 +105,8 @@ export async function startFixture(state: State) {
 
 export type Fixture = Awaited<ReturnType<typeof startFixture>>
 
-async function populate(first: Broker, last: Broker, isStock: boolean): Promise<void> {
+/** Creates the users and the objects of `sharedVhost` that the cases read. */
+export async function populate(first: Broker, last: Broker, isStock: boolean): Promise<void> {
   const put = (path: string, body: object) => sendRequest(first, 'PUT', path, body)
   await put('/users/worker', {password: 's3cret', tags: ''})
   await put('/users/watcher', {password: 's3cret', tags: 'monitoring'})

@@ -44,7 +44,12 @@ export async function useScratchVhost(broker: Broker, vhost = `case${++scratchCo
  *
  * @returns the command line, and a function that replaces the placeholders in a text
  */
-export async function prepareCase({directory}: Fixture, {id, flags}: Command, testCase: Case, context: CaseContext) {
+export async function prepareCase(
+  {directory}: Pick<Fixture, 'directory'>,
+  {id, flags}: Command,
+  testCase: Case,
+  context: CaseContext,
+) {
   const {broker, vhost} = context
   const values = {vhost, node: broker.node, port: broker.amqpPort, file: join(directory, 'definitions.json')}
   // After a slash, the name is part of a path or a URI.
