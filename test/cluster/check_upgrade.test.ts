@@ -173,19 +173,13 @@ describe.runIf(isNewest)('a node of 4.3', () => {
   it('does not start with a queue that is neither durable nor exclusive, unless it permits them', async () => {
     await declare('located', locator)
     await declare('tmp', {durable: false})
-    configure((text) =>
-      text.replace(permit('transient_nonexcl_queues'), 'deprecated_features.permit.transient_nonexcl_queues = false'),
-    )
+    configure((text) => text.replace(permit('transient_nonexcl_queues'), ''))
     await broker.rabbitmqctl('shutdown')
     const firstRestart = cluster.restart(broker)
     await waitForBroker('refuse to start', async () =>
       /failed_to_deny_deprecated_features.*transient_nonexcl_queues/s.test(output()),
     )
-    configure((text) =>
-      text
-        .replace('transient_nonexcl_queues = false', 'transient_nonexcl_queues = true')
-        .replace(permit('queue_master_locator'), ''),
-    )
+    configure((text) => text.replace(permit('queue_master_locator'), permit('transient_nonexcl_queues')))
     await cluster.restart(broker)
     await firstRestart
   })

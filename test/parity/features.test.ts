@@ -72,7 +72,7 @@ describe.runIf(hasDeprecatedFeatures)('a broker with injected feature flags', ()
   const tool = 'rabbitmq-diagnostics'
 
   beforeAll(async () => {
-    broker = await startBroker({version})
+    broker = await startBroker({version, config: ['deprecated_features.permit.transient_nonexcl_queues = true']})
   })
   afterAll(() => broker?.stop())
 
@@ -125,7 +125,6 @@ describe.runIf(hasDeprecatedFeatures)('a broker with injected feature flags', ()
       }
 
   it('reports that a deprecated feature is in use', async () => {
-    // 4.3 refuses to declare such a queue, unless its settings allow it.
     const {status} = await callApi(broker, 'PUT', used.path, used.body)
     expect(status).toBe(201)
     for (const extra of [[], ['-q'], ['-s'], json]) {

@@ -99,7 +99,8 @@ const definitions = JSON.stringify({queues: [{name: 'imported', durable: true, a
 
 const cases: RabbitmqadminCase[] = [
   inVhost('declare', 'queue', 'name=new'),
-  inVhost('declare', 'queue', 'name=ä/b "c"', 'durable=false', 'auto_delete=true'),
+  inVhost('declare', 'queue', 'name=ä/b "c"', 'auto_delete=true'),
+  inVhost('declare', 'queue', 'name=new', 'durable=false'),
   inVhost('declare', 'queue', 'name=new', 'arguments={"x-max-length":10,"x-note":"ä"}'),
   inVhost('declare', 'queue', 'name=new', 'queue_type=quorum'),
   inVhost('declare', 'queue', 'name=new', 'queue_type=quorum', 'arguments={"x-max-length":10}'),

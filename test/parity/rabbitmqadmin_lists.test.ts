@@ -5,6 +5,7 @@ import {openClients} from '../helpers/live/clients.js'
 import {pollComparison} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 import {
   compareOutcomes,
   expectSame,
@@ -35,7 +36,8 @@ beforeAll(async () => {
   })
   const queueArguments = {'x-max-length': 5, 'x-overflow': 'reject-publish'}
   await callApi(broker, 'PUT', `/queues/${v}/adm%20%E6%97%A5%F0%9F%90%B0`, {durable: true, arguments: queueArguments})
-  await callApi(broker, 'PUT', `/queues/${v}/plain`, {durable: false, auto_delete: true})
+  // 4.3 refuses a transient queue.
+  await callApi(broker, 'PUT', `/queues/${v}/plain`, {durable: isVersionAtLeast('4.3'), auto_delete: true})
   await callApi(broker, 'PUT', `/exchanges/${v}/adm%20e`, {type: 'topic', durable: true})
   await callApi(broker, 'POST', `/bindings/${v}/e/adm%20e/q/plain`, {routing_key: 'a.#', arguments: {x: [1, 2.5, 'ä']}})
   clients = await openClients(broker)

@@ -251,7 +251,7 @@ describe('side by side: federation links', () => {
       value: {uri: 'amqp://guest:s3cret@127.0.0.1:1', 'reconnect-delay': 3600},
     })
     await put(`/exchanges/${v}/fed.x`, {type: 'topic'})
-    await put(`/queues/${v}/fed%20%C3%A4`, {})
+    await put(`/queues/${v}/fed%20%C3%A4`, {durable: true})
   })
   afterAll(async () => {
     await callApi(broker, 'DELETE', `/policies/${v}/lnk`)

@@ -16,6 +16,7 @@ import {expectNoLoss, Worker} from './worker.js'
 
 const version = inject('version')
 const isOld = version === '3.10.8'
+const hasTransientQueues = !isVersionAtLeast('4.3')
 afterAll(async () => {
   for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy', 'late', 'counted', 'rejecting', 'resumed'])
     await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
@@ -35,7 +36,7 @@ const kinds: Record<string, {durable?: boolean; auto_delete?: boolean; arguments
   letters: {arguments: {'x-dead-letter-exchange': 'events', 'x-message-ttl': 3_600_000}},
   priorities: {arguments: {'x-max-priority': 5}},
   lazy: {arguments: {'x-queue-mode': 'lazy'}},
-  transient: {durable: false},
+  ...(hasTransientQueues && {transient: {durable: false}}),
   passing: {auto_delete: true},
   quorum: {arguments: {'x-queue-type': 'quorum'}},
 }
@@ -92,13 +93,13 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const before = await bindingsOf(vhost)
     await waitForConsumers(broker, vhost, ['jobs', ...pythonLibraries])
     const checked = await runRmqctlInNewProcess(broker, ['check_upgrade', '4.3'], asRmqctl)
-    if (version !== '4.3') expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
+    if (hasTransientQueues) expect(checked.stdout).toMatch(/^blocker +queues "transient", /m)
     const refused = await convert(vhost, '--disconnect')
     expect(refused).toMatchObject({exitCode: 2, stderr: expect.stringContaining('with x-max-priority fail with 406')})
     // These clients declare their queues without a type, and 3.10.8 cannot change the default.
     const options = ['--ignore-clients', ...(isOld ? ['--match', `^(?!(jobs|${pythonLibraries.join('|')})$).`] : [])]
     const first = await convert(vhost, ...options)
-    expect(first.stderr).toContain('stay classic, because they are not durable.')
+    if (hasTransientQueues) expect(first.stderr).toContain('stay classic, because they are not durable.')
     expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('the plan needs --disconnect.')})
     expect(first.stdout).toContain('temporarily blocks clients of worker')
     if (isOld)

@@ -60,7 +60,7 @@ const exists = async (...parts: string[]) => (await callApi(broker, 'GET', path(
 beforeAll(async () => {
   await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
   await callApi(broker, 'PUT', `/permissions/${vhost}/guest`, {configure: '.*', write: '.*', read: '.*'})
-  await callApi(broker, 'PUT', path(vhost, 'b'), {})
+  await callApi(broker, 'PUT', path(vhost, 'b'), {durable: true})
 })
 afterAll(async () => {
   await proxies.close()
@@ -75,7 +75,7 @@ describe.each(pathPreservingProxies)('behind %s', (_, start) => {
   let url = ''
   beforeAll(async () => {
     url = await start()
-    for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
+    for (const name of names) await callApi(broker, 'PUT', path('/', name), {durable: true})
   })
 
   it('reaches the object that the command names', async () => {
@@ -113,7 +113,7 @@ describe.each(altering)('behind %s', (_, start, message) => {
   let url = ''
   beforeAll(async () => {
     url = await start()
-    for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
+    for (const name of names) await callApi(broker, 'PUT', path('/', name), {durable: true})
   })
 
   for (const args of [
@@ -173,7 +173,7 @@ it('does not take the response to the probe for a rejection if nginx hides the h
     'nginx',
     `proxy_hide_header Vary; proxy_hide_header Content-Security-Policy; ${nginxPlain}`,
   )
-  for (const name of ['gwa/b', 'gwa%2Fb']) await callApi(broker, 'PUT', path('/', name), {})
+  for (const name of ['gwa/b', 'gwa%2Fb']) await callApi(broker, 'PUT', path('/', name), {durable: true})
   expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 0})
   expect([await exists('/', 'gwa/b'), await exists('/', 'gwa%2Fb')]).toEqual([true, false])
   expect(await through(url, 'delete_queue', 'gwa/b')).toMatchObject({exitCode: 0})
@@ -196,7 +196,7 @@ describe('behind a reverse proxy that allows only some paths', () => {
   const letThrough = (paths: string, refusal: string) =>
     `location ~ ^/api/(${paths}) { proxy_pass ${behind}; } location / { default_type application/json; ${refusal}; }`
 
-  beforeAll(() => callApi(broker, 'PUT', path('/', 'gwa/b'), {}))
+  beforeAll(() => callApi(broker, 'PUT', path('/', 'gwa/b'), {durable: true}))
 
   for (const [description, refusal] of refusals) {
     it(`never mistakes ${description} for an empty list`, async () => {
@@ -229,7 +229,7 @@ describe('behind a reverse proxy that allows only some paths', () => {
 it('refuses a name that contains %2F if Apache decodes it', async () => {
   const lines = `AllowEncodedSlashes NoDecode\nProxyPass "/" "${behind}/"`
   const url = await proxies.start('apache2', lines)
-  for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
+  for (const name of names) await callApi(broker, 'PUT', path('/', name), {durable: true})
   expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 78})
   expect(await through(url, 'delete_queue', 'gwa%2fb')).toMatchObject({exitCode: 78})
   expect(await exists('/', 'gwa/b')).toBe(true)

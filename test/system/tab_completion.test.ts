@@ -108,7 +108,9 @@ for (const [name, {argv, prompt, load}] of Object.entries(shells)) {
     ])('completes %s to lines that run unchanged', async (_, all) => {
       await open(broker.url)
       for (const queue of [...Object.keys(all), 'other'])
-        await callApi(broker, 'PUT', `/queues/${encodeURIComponent(vhost)}/${encodeURIComponent(queue)}`, {})
+        await callApi(broker, 'PUT', `/queues/${encodeURIComponent(vhost)}/${encodeURIComponent(queue)}`, {
+          durable: true,
+        })
       for (const [queue, start] of Object.entries(all)) {
         await terminal.type(`rmqctl -q delete_queue -p tab`)
         await terminal.press('Tab')

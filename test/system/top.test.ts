@@ -22,7 +22,7 @@ const publish = async (queue: string, times: number) => {
 beforeAll(async () => {
   await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
   for (const name of ['idle', 'busy', 'ä b'])
-    await callApi(broker, 'PUT', `/queues/${vhost}/${encodeURIComponent(name)}`, {})
+    await callApi(broker, 'PUT', `/queues/${vhost}/${encodeURIComponent(name)}`, {durable: true})
   await publish('idle', 1)
 })
 afterAll(() => callApi(broker, 'DELETE', `/vhosts/${vhost}`))

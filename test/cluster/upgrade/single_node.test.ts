@@ -9,7 +9,7 @@ import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
 import {runCtl} from '../../safety/nodes.js'
-import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
+import {eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
 
 const subscriptionTtl = 'mqtt.subscription_ttl = 3600000'
 const classicQueuesV1 = 'classic_queue.default_version = 1'
@@ -361,7 +361,6 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
 
     it('moves the metadata to Khepri, and keeps the messages', async () => {
       upgrade.predicted('khepri')
-      upgrade.addSettings(node, denyTransientQueues)
       await upgrade.upgrade('4.3', node)
       expect(await upgrade.request('GET', '/feature-flags')).toContainEqual(
         expect.objectContaining({name: 'khepri_db', state: 'enabled'}),

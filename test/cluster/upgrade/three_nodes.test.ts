@@ -3,7 +3,7 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
-import {denyTransientQueues, eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
+import {eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
 
 const ttl = {'message-ttl': 86_400_000}
 
@@ -165,9 +165,7 @@ describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}
     await upgrade.predict('4.3')
     expect(listNames(upgrade.predicted('transient-queues'))).toEqual(['tmp'])
     await upgrade.stop(mq1)
-    upgrade.addSettings(mq1, denyTransientQueues)
     expect(await upgrade.boot(mq1, '4.3')).toMatch(/failed_to_deny_deprecated_features,\s*\[transient_nonexcl_queues\]/)
-    upgrade.removeSettings(mq1, denyTransientQueues)
     upgrade.addSettings(mq1, 'deprecated_features.permit.transient_nonexcl_queues = true')
     expect(await upgrade.boot(mq1, '4.3')).toBe('started')
     expect(await drainQueue(mq1, 'legacy', 'reports')).toEqual(ids)

@@ -203,6 +203,3 @@ export class UpgradeFixture {
 const directoryOf = ({directory, node}: Broker) => join(directory, node.replace(/@.*/, ''))
 
 const configFileOf = (node: Broker) => join(directoryOf(node), 'rabbitmq.conf')
-
-/** Debian's packages of 4.3 permit these queues, unlike those of RabbitMQ. */
-export const denyTransientQueues = 'deprecated_features.permit.transient_nonexcl_queues = false'

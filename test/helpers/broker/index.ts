@@ -13,6 +13,7 @@ import {InstallationNotFound, locateInstallation} from './locate.js'
 import type {Logger} from './machine.js'
 import type {CliTools, ClusterSettings, Installation, NodePorts, NodeSettings, ProcessSpec} from './plan.js'
 import {findFreePorts} from './ports.js'
+import {writeStockDefaults} from './stock_defaults.js'
 import {type BrokerVersion, matchesVersion} from './versions.js'
 
 /** Describes a running node. It is serializable, so it can be passed to another process. */
@@ -176,6 +177,7 @@ function launch(
     mkdirSync(directory)
     const isKnownSetting = (line: string) => !line.startsWith('stream.') || !matchesVersion('3.8', version)
     write(`${name}/rabbitmq.conf`, `${configLines.filter(isKnownSetting).join('\n')}\n`)
+    writeStockDefaults(join(directory, 'rabbitmq.conf'), version)
     // 3.6 reads only Erlang terms, and appends the extension to RABBITMQ_CONFIG_FILE.
     if (matchesVersion('3.6', version)) write(`${name}/rabbitmq.conf.config`, buildClassicConfig(listenAddress, ports))
     write(`${name}/advanced.config`, hasDefaultIntervals ? '[].\n' : fastTicksConfig)
@@ -296,6 +298,7 @@ async function start(installation: Installation, ports: NodePorts[], options: St
   const startWithVersion = (broker: Broker, version: BrokerVersion) => {
     const index = brokers.indexOf(broker)
     const {plan, tools} = locateInstallation(console.error, version).launch(settings)
+    writeStockDefaults(join((settings[index] as NodeSettings).directory, 'rabbitmq.conf'), version)
     commands[index] = plan.processes.at(index - settings.length) as ProcessSpec
     Object.assign(broker, attachBroker({...broker, version, tools: tools[index] as CliTools}))
     startProcess(commands[index])

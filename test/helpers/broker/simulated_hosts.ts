@@ -20,6 +20,7 @@ import {
 import {locateInstallation} from './locate.js'
 import type {CliTools, ClusterSettings, NodeSettings} from './plan.js'
 import {findFreePorts} from './ports.js'
+import {writeStockDefaults} from './stock_defaults.js'
 import type {BrokerVersion} from './versions.js'
 
 /**
@@ -88,6 +89,7 @@ export async function createSimulatedHosts(version: BrokerVersion, size: number)
       join(directory, 'rabbitmq.conf'),
       `${buildNodeConfig(installation.listenAddress, ports).join('\n')}\n`,
     )
+    writeStockDefaults(join(directory, 'rabbitmq.conf'), version)
     writeFileSync(join(directory, 'enabled_plugins'), `[${defaultPlugins.join(',')}].\n`)
     writeHostPrograms(directory, nodeTools[i] as CliTools, process.env.PATH ?? '')
   }

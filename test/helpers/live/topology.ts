@@ -3,6 +3,7 @@ import amqp, {type Channel, type ChannelModel} from 'amqplib'
 
 import {callApi} from '../broker/api.js'
 import type {Broker, CommandOutcome} from '../broker/index.js'
+import {meetsMinVersion} from '../broker/versions.js'
 
 /** Each layer escapes some of these characters differently. */
 export const specialVhost = 'ä/b "c"'
@@ -119,7 +120,12 @@ export async function buildTopology(broker: Broker): Promise<ChannelModel> {
   const channel = await connection.createConfirmChannel()
   for (const name of specialNames) await channel.assertQueue(name, {durable: true})
   await channel.assertQueue('arguments', {arguments: argumentsOfEveryType})
-  await channel.assertQueue('transient', {durable: false, autoDelete: true})
+  // From 4.3 on, a transient queue must be exclusive.
+  await channel.assertQueue('transient', {
+    durable: false,
+    autoDelete: true,
+    exclusive: meetsMinVersion('4.3', broker.version),
+  })
   await channel.assertQueue('exclusive', {exclusive: true})
   await channel.assertQueue('quorum', {arguments: {'x-queue-type': 'quorum'}})
   await channel.assertQueue('stream', {arguments: {'x-queue-type': 'stream'}})
