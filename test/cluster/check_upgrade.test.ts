@@ -121,7 +121,7 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
           ['rejected-arguments', ['old'], ['old-client']],
         ],
       })
-      expect(found.rules).toContain('global-prefetch')
+      expect(found.rules).toContain(hasMirroring ? 'global-prefetch' : 'possible-global-prefetch')
       if (hasMirroring) expect(found.rules).toContain('inapplicable-policies')
       const next = await checkUpgrade()
       expect(next.serious.map(([rule]) => rule)).toEqual(rulesOfNextUpgrade[version])
@@ -152,7 +152,7 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
       const {stdout} = await runRmqctl(broker, ['check_upgrade', '4.3'], {...asRmqctl, env})
       expect(stdout).toMatch(/^unknown +user 'watcher' cannot see virtual hosts that it has no access to/m)
       if (!hasMirroring)
-        expect(stdout).toMatch(/^blocker +some queues that this user cannot see are neither durable nor/m)
+        expect(stdout).toMatch(/^blocker +the broker reports queues, perhaps hidden from this user, that are neither/m)
     })
   })
 })

@@ -76,8 +76,8 @@ export function listExternalApplications(connections: readonly Connection[]): Cl
 
 /**
  * Returns the names of the connections that use global QoS (a per-channel prefetch limit), which quorum queues reject
- * before 4.3. From 4.0 on the API does not report it, so this returns the connections of py-amqp (and thus Celery),
- * which sets it.
+ * before 4.3. From 4.0 on the API does not report it, so the result is a guess: all connections of py-amqp, with which
+ * Celery sets it, but oslo.messaging does not.
  */
 export const listWithGlobalPrefetch = (
   version: string,

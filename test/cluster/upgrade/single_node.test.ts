@@ -348,13 +348,9 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
       await eventually(async () => expect(consumer.hasTimedOut).toBe(true))
 
       const socket = await openAmqp10(node.amqpPort, 'amqp10')
-      await upgrade.predict('4.3', 'passive-declares', 'global-prefetch', 'amqp-1.0-addresses')
+      await upgrade.predict('4.3', 'possible-passive-declares', 'possible-global-prefetch', 'amqp-1.0-addresses')
       socket.destroy()
-      for (const output of [
-        await upgrade.followAdvice('passive-declares'),
-        await upgrade.followAdvice('possible-passive-declares'),
-      ])
-        expect(output).toContain('monitor')
+      expect(await upgrade.followAdvice('possible-passive-declares')).toContain('monitor')
       expect(await upgrade.followAdvice('locator-policies')).toContain('queue-master-locator')
       await upgrade.closeConnections()
     })
@@ -369,8 +365,8 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
     })
 
     it('refuses passive declares of users without a permission, until they have one', async () => {
-      expect(upgrade.predicted('passive-declares')).toMatchObject([{clients: [{name: 'monitor'}]}])
-      expect(upgrade.predicted('possible-passive-declares')).toMatchObject([{clients: [{name: 'publisher'}]}])
+      const [{clients}] = upgrade.predicted('possible-passive-declares')
+      expect(clients.map(({name}) => name).sort()).toEqual(['monitor', 'publisher'])
       for (const user of ['monitor', 'publisher'])
         await expect((await openAs(user)).checkQueue('orders')).rejects.toThrow('403')
       await expect((await openAs('monitor')).checkExchange('amq.topic')).rejects.toThrow('403')
@@ -404,7 +400,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
     })
 
     it('applies a global prefetch limit to each consumer', async () => {
-      upgrade.predicted('global-prefetch')
+      upgrade.predicted('possible-global-prefetch')
       expect(await countPrefetched()).toBe(2)
     })
 

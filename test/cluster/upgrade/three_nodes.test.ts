@@ -71,6 +71,11 @@ describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}
   }, 400_000)
   afterAll(() => upgrade?.end())
 
+  it('names the application that the broker reports to use global QoS', async () => {
+    await upgrade.predict('4.3', 'global-prefetch')
+    expect(upgrade.predicted('global-prefetch')).toMatchObject([{clients: [{name: 'celery'}]}])
+  })
+
   it('synchronises every queue with the suggested commands', async () => {
     await upgrade.predict('4.2', 'global-prefetch-on-mirrored-queues')
     await eventually(async () => expect(await upgrade.find('unsynchronised-mirrors')).toHaveLength(4))

@@ -1,12 +1,12 @@
 import {type Connection, isAmqp10Client} from '../../../client/api/connections/index.js'
 import {groupBy} from '../../../lib/collections.js'
 import {selectPlural} from '../../../lib/text.js'
-import {isAtLeast} from '../../../model/capabilities.js'
+import {isAtLeast, supports} from '../../../model/capabilities.js'
 import type {Queue} from '../../../model/queue.js'
 import {keyOf} from '../../../model/topology.js'
 import {listWithGlobalPrefetch} from '../../state/clients.js'
 import {listMirroredQueues, toQueueFindings} from './queues.js'
-import {clusterFinding, type UpgradeRule} from './rule.js'
+import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const connectionNames = (connections: readonly Connection[]) => connections.map(({name}) => name)
 
@@ -36,10 +36,12 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
   name: 'global-prefetch-on-mirrored-queues',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#global-qos, seen on 3.10.8 and 4.0.5',
-  find({cluster, from}) {
-    const {connections, channels, consumers} = cluster.snapshot
-    const names = new Set<string | undefined>(listWithGlobalPrefetch(from, connections, channels))
-    const affectedConsumers = consumers.filter(({channel_details: channel}) => names.has(channel.connection_name))
+  find({cluster}) {
+    const {channels, consumers} = cluster.snapshot
+    const names = new Set<string | undefined>(
+      channels.flatMap(({name, global_prefetch_count: limit}) => (limit ? [name] : [])),
+    )
+    const affectedConsumers = consumers.filter(({channel_details: channel}) => names.has(channel.name))
     const consumersByQueue = groupBy(affectedConsumers, ({queue}) => keyOf(queue))
     const listConnections = (queue: Queue) =>
       consumersByQueue.get(keyOf(queue))?.map(({channel_details: channel}) => channel.connection_name) ?? []
@@ -51,19 +53,32 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
   },
 }
 
+function findGlobalPrefetch({cluster, from, permittedFeatures}: UpgradeContext, subject: string) {
+  const {connections, channels} = cluster.snapshot
+  const names = permittedFeatures?.has('global_qos') ? [] : listWithGlobalPrefetch(from, connections, channels)
+  if (names.length === 0) return []
+  return clusterFinding(`${subject}: 4.3 applies it to each consumer, so they may get more messages at a time`, {
+    clients: cluster.findApplications(names),
+  })
+}
+
 export const globalPrefetchRule: UpgradeRule = {
   name: 'global-prefetch',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen on 4.3.6',
-  find({cluster, from, permittedFeatures}) {
-    const {connections, channels} = cluster.snapshot
-    const names = permittedFeatures?.has('global_qos') ? [] : listWithGlobalPrefetch(from, connections, channels)
-    if (names.length === 0) return []
-    return clusterFinding(
-      'applications use global QoS prefetch: 4.3 applies it to each consumer, so they may get more messages at a time',
-      {clients: cluster.findApplications(names)},
-    )
-  },
+  find: (upgrade) =>
+    supports(upgrade.from, 'globalPrefetchReport')
+      ? findGlobalPrefetch(upgrade, 'applications use global QoS prefetch')
+      : [],
+}
+
+export const possibleGlobalPrefetchRule: UpgradeRule = {
+  ...globalPrefetchRule,
+  name: 'possible-global-prefetch',
+  find: (upgrade) =>
+    supports(upgrade.from, 'globalPrefetchReport')
+      ? []
+      : findGlobalPrefetch(upgrade, 'whether py-amqp applications use global QoS prefetch, as Celery can'),
 }
 
 export const amqpAddressV1Rule: UpgradeRule = {

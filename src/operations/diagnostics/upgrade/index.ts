@@ -18,7 +18,10 @@ import {findUpgradePath} from './versions.js'
 
 const inCategory = (category: Finding['category'], rules: UpgradeRule[]) => rules.map((rule) => ({...rule, category}))
 
-/** The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. */
+/**
+ * The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. A rule that infers what an
+ * application does, as from its library or its permissions, belongs in `unknown`, and its message starts with "whether".
+ */
 export const upgradeRules = [
   ...inCategory('blocker', [
     ...readinessRules,
@@ -37,7 +40,6 @@ export const upgradeRules = [
     clients.globalPrefetchOnMirrorsRule,
     queues.unsynchronisedMirrorsRule,
     queues.undefinedQueueTypeRule,
-    permissions.passiveDeclaresRule,
     clients.frameMaxRule,
     nodes.delayedMessagesRule,
     queues.rejectedArgumentsRule,
@@ -65,6 +67,7 @@ export const upgradeRules = [
     unknown.xDeathRule,
     clients.amqpAddressV1Rule,
     clients.amqpDurabilityRule,
+    clients.possibleGlobalPrefetchRule,
     permissions.possiblePassiveDeclaresRule,
     settings.uncheckedSettingsRule,
     nodes.thirdPartyPluginsRule,
@@ -96,13 +99,13 @@ export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
  * version.
  */
 const applicationRules: readonly UpgradeRule[] = [
-  permissions.passiveDeclaresRule,
   clients.frameMaxRule,
   bindings.topicWildcardsRule,
   clients.globalPrefetchRule,
   unknown.xDeathRule,
   clients.amqpAddressV1Rule,
   clients.amqpDurabilityRule,
+  clients.possibleGlobalPrefetchRule,
   permissions.possiblePassiveDeclaresRule,
 ]
 

@@ -7,12 +7,10 @@ import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {supports} from '../../../model/capabilities.js'
 import {keyOf} from '../../../model/topology.js'
 import type {Snapshot} from '../../snapshot/snapshot.js'
-import {type FindingSubject, type RuleFinding, vhostSubject} from '../finding.js'
+import type {FindingSubject} from '../finding.js'
 import {formatSubjects} from '../text.js'
 import {isAmqp091Client} from './clients.js'
 import {toNewestPatch, type UpgradeContext, type UpgradeRule} from './rule.js'
-
-const source = 'release notes of 4.2.6, 4.2.7, 4.3.0 and 4.3.1, seen on 4.3.6'
 
 const allPermissions = ['configure', 'write', 'read'] as const
 
@@ -48,12 +46,6 @@ interface AffectedUser {
    * tell what the user's permissions allow.
    */
   example?: FindingSubject | undefined
-  /**
-   * Whether the user's clients are reported as certain to break after the upgrade, rather than as possibly affected.
-   * True if the user has an open channel but no permission on any queue or exchange. Such a channel is useful only for
-   * passive declares, which the new version denies to this user.
-   */
-  isCertain: boolean
 }
 
 /** Groups the exchanges and the non-exclusive queues by virtual host. Only its own connection can declare an exclusive queue. */
@@ -108,7 +100,6 @@ function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
   const objectsByVhost = groupObjects(cluster.snapshot)
   const toKey = ({vhost = '', user}: {vhost?: string; user: string}) => keyOf({vhost, name: user})
   const connectionsByUser = groupBy(cluster.snapshot.connections.filter(isAmqp091Client), toKey)
-  const usersWithChannels = new Set(cluster.snapshot.channels.map(toKey))
   const listConnections = (key: string) => connectionsByUser.get(key)?.map(({name}) => name) ?? []
 
   const budgets = new Map(grants.map(({vhost}) => [vhost, new MatchBudget()]))
@@ -120,14 +111,13 @@ function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
     const connections = listConnections(toKey(grant))
     // Monitoring users have such an entry only to see the virtual host in the management API.
     if (hasNoPermission && connections.length === 0) return []
-    const isCertain = hasNoPermission && usersWithChannels.has(toKey(grant))
-    return [{user: grant.user, vhost: grant.vhost, connections, example, isCertain}]
+    return [{user: grant.user, vhost: grant.vhost, connections, example}]
   })
   // OAuth 2, LDAP and the HTTP backend keep their permissions outside the broker.
   const grantees = new Set(grants.map(toKey))
   const externalUsers = [...connectionsByUser]
     .filter(([key]) => !grantees.has(key))
-    .map(([key, [{user, vhost = ''}]]) => ({user, vhost, connections: listConnections(key), isCertain: false}))
+    .map(([key, [{user, vhost = ''}]]) => ({user, vhost, connections: listConnections(key)}))
   return [...internalUsers, ...externalUsers]
 }
 
@@ -136,42 +126,20 @@ const describeRequirement = ({to}: UpgradeContext) =>
     ? 'the configure permission'
     : 'a permission (configure, write or read)'
 
-function toFindings(
-  upgrade: UpgradeContext,
-  {isCertain}: Pick<AffectedUser, 'isCertain'>,
-  describe: (users: [AffectedUser, ...AffectedUser[]], names: string) => Pick<RuleFinding, 'message' | 'objects'>,
-): RuleFinding[] {
-  const users = listAffectedUsers(upgrade).filter((user) => user.isCertain === isCertain)
-  return groupValues(users, ({vhost}) => vhost).map((group) => ({
-    ...describe(
-      group,
-      `${selectPlural(group, 'user', 'users')} ${formatList(group.map(({user}) => JSON.stringify(user)).sort(), 5)}`,
-    ),
-    clients: upgrade.cluster.findApplications(group.flatMap(({connections}) => connections)),
-    command: ['list_permissions', '-p', group[0].vhost],
-  }))
-}
-
-export const passiveDeclaresRule: UpgradeRule = {
-  name: 'passive-declares',
-  source,
-  find: (upgrade) =>
-    toFindings(upgrade, {isCertain: true}, ([{vhost}], names) => ({
-      objects: [vhostSubject(vhost)],
-      message: `has clients of ${names} with no permission on any queue or exchange, which can only declare passively: on ${upgrade.to} they get 403 ACCESS_REFUSED, so grant ${describeRequirement(upgrade)} on what they declare`,
-    })),
-}
-
 export const possiblePassiveDeclaresRule: UpgradeRule = {
   name: 'possible-passive-declares',
-  source,
+  source: 'release notes of 4.2.6, 4.2.7, 4.3.0 and 4.3.1, seen on 4.3.6',
   find: (upgrade) =>
-    toFindings(upgrade, {isCertain: false}, (users, names) => {
+    groupValues(listAffectedUsers(upgrade), ({vhost}) => vhost).map((users) => {
+      const [{vhost}] = users
+      const names = formatList(users.map(({user}) => JSON.stringify(user)).sort(), 5)
       const example = users.find((user) => user.example)?.example
-      const subject = example ? formatSubjects([example]) : `those in vhost ${JSON.stringify(users[0].vhost)}`
+      const subject = example ? formatSubjects([example]) : `those in vhost ${JSON.stringify(vhost)}`
       return {
         objects: [],
-        message: `whether clients of ${names} passively declare queues or exchanges on which they lack ${describeRequirement(upgrade)}, such as ${subject}: on ${upgrade.to} they get 403 ACCESS_REFUSED`,
+        message: `whether clients of ${selectPlural(users, 'user', 'users')} ${names} passively declare queues or exchanges on which they lack ${describeRequirement(upgrade)}, such as ${subject}: on ${upgrade.to} they get 403 ACCESS_REFUSED`,
+        clients: upgrade.cluster.findApplications(users.flatMap(({connections}) => connections)),
+        command: ['list_permissions', '-p', vhost],
       }
     }),
 }

@@ -67,7 +67,9 @@ export const transientQueuesRule: UpgradeRule = {
       'declare them as durable or exclusive, or set deprecated_features.permit.transient_nonexcl_queues = true in rabbitmq.conf'
     const isInUse = upgrade.usedDeprecatedFeatures?.includes(transientFeature)
     if (queues.length === 0 && isInUse && !upgrade.permittedFeatures?.has(transientFeature))
-      return clusterFinding(`some queues that this user cannot see are ${transientProblem}: ${advice}`)
+      return clusterFinding(
+        `the broker reports queues, perhaps hidden from this user, that are ${transientProblem}: ${advice}`,
+      )
     const otherQueues = queues.filter((queue) => !isCeleryQueue(queue))
     return toQueueFindings(upgrade.cluster, otherQueues, (group) => ({
       message: `${selectPlural(group, 'is', 'are')} ${transientProblem}: ${advice}`,
@@ -99,7 +101,7 @@ export const celeryQueuesRule: UpgradeRule = {
   source: `${transientSource}, https://github.com/celery/celery/pull/10290`,
   find: (upgrade) =>
     toQueueFindings(upgrade.cluster, listTransientQueues(upgrade).filter(isCeleryQueue), (queues) => ({
-      message: `${selectPlural(queues, 'is', 'are')} ${transientProblem}: set control_queue_exclusive and event_queue_exclusive in Celery 5.6 or later`,
+      message: `${selectPlural(queues, 'is', 'are')} ${transientProblem}: the name suggests Celery, so set control_queue_exclusive and event_queue_exclusive in Celery 5.6 or later`,
     })),
 }
 

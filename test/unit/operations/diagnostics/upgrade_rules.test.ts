@@ -67,10 +67,10 @@ const client = (name: string, extra: Partial<Connection> = {}) =>
     frame_max: 131_072,
     ...extra,
   }) as Connection
-const consumer = (name: string, connection: string) =>
+const consumer = (name: string, connection: string, channel = 1) =>
   ({
     queue: {name, vhost: '/'},
-    channel_details: {name: `${connection} (1)`, connection_name: connection},
+    channel_details: {name: `${connection} (${channel})`, connection_name: connection},
   }) as ConsumerSnapshot
 const globally = (connection: string) =>
   ({
@@ -254,7 +254,7 @@ const found: Record<string, Case[]> = {
       from: '4.0.5',
       to: '4.3',
       extra: {usedDeprecatedFeatures: ['transient_nonexcl_queues']},
-      message: /^some queues that this user cannot see are neither durable/,
+      message: /^the broker reports queues, perhaps hidden from this user, that are neither durable/,
     },
   ],
   'celery-queues': [
@@ -262,7 +262,8 @@ const found: Record<string, Case[]> = {
       from: '3.10.8',
       to: '4.3',
       now: {queues: [queue('a@b.celery.pidbox', {durable: false}), queue('celeryev.1', {durable: false})]},
-      message: /^queues "a@b\.celery\.pidbox", "celeryev\.1" .* control_queue_exclusive/,
+      message:
+        /^queues "a@b\.celery\.pidbox", "celeryev\.1" .*: the name suggests Celery, so set control_queue_exclusive/,
     },
   ],
   'mirrored-queues': [
@@ -296,7 +297,7 @@ const found: Record<string, Case[]> = {
         queues: [queue('q'), queue('other')],
         nodes: threeNodes,
         policies: mirroring,
-        consumers: [consumer('q', 'one'), consumer('q', 'two'), consumer('other', 'two')],
+        consumers: [consumer('q', 'one'), consumer('q', 'two'), consumer('other', 'two'), consumer('other', 'one', 2)],
         connections: [client('one'), client('two')],
         channels: [globally('one')],
       },
@@ -495,14 +496,16 @@ const found: Record<string, Case[]> = {
       command: 'list_policies -p /',
     },
   ],
-  'global-prefetch': [
+  'possible-global-prefetch': [
     {
       from: '4.2.1',
       to: '4.3',
       now: {connections: [client('one', {client_properties: {product: 'py-amqp'}}), client('two')]},
-      message: /^applications use global QoS prefetch/,
+      message: /^whether py-amqp applications use global QoS prefetch/,
       clients: ['app of one'],
     },
+  ],
+  'global-prefetch': [
     {
       from: '3.10.8',
       to: '4.3',
@@ -640,21 +643,6 @@ const found: Record<string, Case[]> = {
       now: {queues: [queue('t', {...undefinedType, durable: false})]},
       extra: {vhosts: [brokenVhost]},
       message: /: change the queues together with the default/,
-    },
-  ],
-  'passive-declares': [
-    {
-      from: '4.2.5',
-      to: '4.3',
-      now: {
-        queues: [queue('q')],
-        connections: [client('one'), client('two', {user: 'other'})],
-        channels: ['web', 'other'].map(channelOf),
-      },
-      extra: {grants: [grant('web'), grant('other', {read: '.*'})]},
-      message: /^vhost "\/" has clients of user "web" with no permission on any queue or exchange, .* 403/,
-      clients: ['app of one'],
-      command: 'list_permissions -p /',
     },
   ],
   'possible-passive-declares': [
@@ -803,11 +791,13 @@ describe('the upgrade rules', () => {
   })
 
   it.each([
-    ['^\\w', 'possible-passive-declares'],
-    ['^[b-z]', 'passive-declares'],
-  ])('report the permission %s on a non-ASCII name under %s', (prefix, rule) => {
-    const now = {queues: [queue('ärzte')], connections: [client('one')], channels: [channelOf('web')]}
-    expect(listRules('4.2.5', '4.3', now, {grants: [grant('web', {read: `${prefix}.*rzte`})]})).toContain(rule)
+    ['^\\w', true],
+    ['^[b-z]', false],
+  ])('determine whether the permission %s may match a non-ASCII name', (prefix, mayMatch) => {
+    const grants = [grant('web', {read: `${prefix}.*rzte`})]
+    // A user without a connection is reported unless it is known to have no permission.
+    const rules = listRules('4.2.5', '4.3', {queues: [queue('ärzte')]}, {grants})
+    expect(rules.includes('possible-passive-declares')).toBe(mayMatch)
   })
 
   it('ignore a user with neither a permission nor a connection', () => {
@@ -815,13 +805,30 @@ describe('the upgrade rules', () => {
     expect(listRules('4.2.5', '4.3', {queues: [queue('q')]}, extra)).not.toContain('possible-passive-declares')
   })
 
-  it('do not block for a restricted client that has no channel or may declare its own queues', () => {
-    const now = {queues: [queue('q')], connections: [client('one')]}
-    expect(listRules('4.2.5', '4.3', now, {grants: [grant('web')]})).not.toContain('passive-declares')
+  it('report a user without a connection that may declare its own queues', () => {
     const grants = [grant('web', {configure: '^amq\\.gen'})]
-    expect(listRules('4.2.5', '4.3', {...now, channels: [channelOf('web')]}, {grants})).not.toContain(
-      'passive-declares',
+    expect(listRules('4.2.5', '4.3', {queues: [queue('q')]}, {grants})).toContain('possible-passive-declares')
+  })
+
+  it('ask about what they infer from a library or from permissions, instead of stating it', () => {
+    const connections = [client('one', {client_properties: {product: 'py-amqp'}})]
+    const now = {queues: [queue('q')], connections, channels: [channelOf('web')]}
+    const extra = {grants: [grant('web')], featureFlags: [flag('khepri_db', 'enabled')]}
+    expect(examine('4.2.5', '4.3', now, extra)).toMatchObject(
+      ['possible-global-prefetch', 'possible-passive-declares'].map((rule) => ({
+        rule,
+        category: 'unknown',
+        message: expect.stringMatching(/^whether /),
+      })),
     )
+  })
+
+  it('do not guess global QoS if the broker reports it', () => {
+    const connections = [client('one', {client_properties: {product: 'py-amqp'}})]
+    const listQosRules = (channels: ChannelSnapshot[]) =>
+      listRules('3.13.7', '4.3', {connections, channels}).filter((rule) => rule.includes('prefetch'))
+    expect(listQosRules([])).toEqual([])
+    expect(listQosRules([globally('one')])).toEqual(['global-prefetch'])
   })
 
   it('ignore the queues of MQTT clients up to 3.11, which are exclusive later', () => {
