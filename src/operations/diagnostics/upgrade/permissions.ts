@@ -1,3 +1,4 @@
+import type {Connection} from '../../../client/api/connections/index.js'
 import type {Grant, Permissions} from '../../../client/api/permissions/index.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
@@ -85,6 +86,9 @@ function assessGrant(
   }
 }
 
+/** Whether a connection is known to use a protocol without passive declares: any but AMQP 0-9-1 and 0-8. */
+const lacksPassiveDeclares = ({protocol}: Connection) => protocol !== undefined && !/^(AMQP|Direct) 0/.test(protocol)
+
 /**
  * Lists the users who may be unable to declare a queue or an exchange passively after the upgrade, because the new version
  * requires stricter permissions for that. The API does not show who uses passive declares, so the result is based on
@@ -100,6 +104,7 @@ function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
   const objectsByVhost = groupObjects(cluster.snapshot)
   const toKey = ({vhost = '', user}: {vhost?: string; user: string}) => keyOf({vhost, name: user})
   const connectionsByUser = groupBy(cluster.snapshot.connections.filter(isAmqp091Client), toKey)
+  const usersOfOtherProtocols = new Set(cluster.snapshot.connections.filter(lacksPassiveDeclares).map(toKey))
   const listConnections = (key: string) => connectionsByUser.get(key)?.map(({name}) => name) ?? []
 
   const budgets = new Map(grants.map(({vhost}) => [vhost, new MatchBudget()]))
@@ -109,8 +114,8 @@ function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
     if (!assessment) return []
     const {example, hasNoPermission = false} = assessment
     const connections = listConnections(toKey(grant))
-    // Monitoring users have such an entry only to see the virtual host in the management API.
-    if (hasNoPermission && connections.length === 0) return []
+    // Monitoring users have an entry without permissions only to see the virtual host in the management API.
+    if (connections.length === 0 && (hasNoPermission || usersOfOtherProtocols.has(toKey(grant)))) return []
     return [{user: grant.user, vhost: grant.vhost, connections, example}]
   })
   // OAuth 2, LDAP and the HTTP backend keep their permissions outside the broker.

@@ -805,6 +805,20 @@ describe('the upgrade rules', () => {
     expect(listRules('4.2.5', '4.3', {queues: [queue('q')]}, extra)).not.toContain('possible-passive-declares')
   })
 
+  it.each([
+    [['MQTT 3-1-1', 'STOMP 1.2', 'stream', 'AMQP 1-0', 'AMQP 1.0', 'Web MQTT 5-0'], false],
+    [['MQTT 3-1-1', 'AMQP 0-9-1'], true],
+    [['Direct 0-9-1'], true],
+    [[undefined], true],
+  ])('determine whether a user that connects with %j may declare passively', (protocols, mayDeclare) => {
+    const now = {
+      queues: [queue('q')],
+      connections: protocols.map((protocol, i) => client(`${i}`, {protocol} as Connection)),
+    }
+    const rules = listRules('4.2.5', '4.3', now, {grants: [grant('web', {read: '^amq\\.'})]})
+    expect(rules.includes('possible-passive-declares')).toBe(mayDeclare)
+  })
+
   it('report a user without a connection that may declare its own queues', () => {
     const grants = [grant('web', {configure: '^amq\\.gen'})]
     expect(listRules('4.2.5', '4.3', {queues: [queue('q')]}, {grants})).toContain('possible-passive-declares')
