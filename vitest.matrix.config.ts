@@ -76,6 +76,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/upgrade/flags_and_bindings': ['3.13.7'],
   'cluster/upgrade/ram_node': ['3.13.7'],
   'cluster/upgrade/single_node': ['3.13.7'],
+  'cluster/upgrade/stomp': ['3.13.7'],
   'cluster/upgrade/three_nodes': ['3.13.7'],
   'cluster/upgrade/two_nodes': ['3.13.7'],
 

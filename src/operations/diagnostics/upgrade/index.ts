@@ -33,6 +33,7 @@ export const upgradeRules = [
     nodes.ramNodesRule,
     queues.transientQueuesRule,
     queues.celeryQueuesRule,
+    queues.stompSubscriptionsRule,
     mirroring.mirroringPoliciesRule,
   ]),
   ...inCategory('breaking', [

@@ -1,3 +1,4 @@
+import {isKhepriEnabled} from '../../../client/api/features.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
@@ -26,6 +27,7 @@ export const toQueueFindings = (
   }))
 
 const transientFeature = 'transient_nonexcl_queues'
+const transientPermit = `deprecated_features.permit.${transientFeature} = true`
 
 /**
  * Whether a queue is an MQTT subscription queue on RabbitMQ 3.11 or earlier. Such a queue need not be reported as transient
@@ -55,6 +57,9 @@ const transientProblem = 'neither durable nor exclusive, but 4.3 rejects such qu
 
 const isCeleryQueue = ({name}: Queue) => /^celeryev\.|\.celery\.pidbox$/.test(name)
 
+/** Whether a queue is that of a STOMP subscription. Before 4.3, one to `/topic` is neither durable nor exclusive. */
+const isStompSubscription = ({name, auto_delete}: Queue) => auto_delete && name.startsWith('stomp-subscription-')
+
 const transientSource = 'https://www.rabbitmq.com/docs/deprecated-features, release notes of 4.3.0, seen on 4.3.6'
 
 export const transientQueuesRule: UpgradeRule = {
@@ -63,14 +68,13 @@ export const transientQueuesRule: UpgradeRule = {
   source: transientSource,
   find(upgrade) {
     const queues = listTransientQueues(upgrade)
-    const advice =
-      'declare them as durable or exclusive, or set deprecated_features.permit.transient_nonexcl_queues = true in rabbitmq.conf'
+    const advice = `declare them as durable or exclusive, or set ${transientPermit} in rabbitmq.conf`
     const isInUse = upgrade.usedDeprecatedFeatures?.includes(transientFeature)
     if (queues.length === 0 && isInUse && !upgrade.permittedFeatures?.has(transientFeature))
       return clusterFinding(
         `the broker reports queues, perhaps hidden from this user, that are ${transientProblem}: ${advice}`,
       )
-    const otherQueues = queues.filter((queue) => !isCeleryQueue(queue))
+    const otherQueues = queues.filter((queue) => !isCeleryQueue(queue) && !isStompSubscription(queue))
     return toQueueFindings(upgrade.cluster, otherQueues, (group) => ({
       message: `${selectPlural(group, 'is', 'are')} ${transientProblem}: ${advice}`,
       command: buildCleanupCommand(upgrade.cluster, group),
@@ -103,6 +107,23 @@ export const celeryQueuesRule: UpgradeRule = {
     toQueueFindings(upgrade.cluster, listTransientQueues(upgrade).filter(isCeleryQueue), (queues) => ({
       message: `${selectPlural(queues, 'is', 'are')} ${transientProblem}: the name suggests Celery, so set control_queue_exclusive and event_queue_exclusive in Celery 5.6 or later`,
     })),
+}
+
+/**
+ * Reports STOMP subscriptions that keep a 4.3 node from starting. Their clients need no change, because 4.3 declares
+ * the queue as exclusive. A single node with Mnesia discards the queue when it stops, whereas Khepri keeps it.
+ */
+export const stompSubscriptionsRule: UpgradeRule = {
+  name: 'stomp-subscriptions',
+  since: '4.3',
+  source: 'release notes of 4.3.0, seen from 4.2.5 to 4.3.6',
+  find(upgrade) {
+    const {cluster, featureFlags} = upgrade
+    if (cluster.snapshot.nodes.length === 1 && featureFlags && !featureFlags.some(isKhepriEnabled)) return []
+    return toQueueFindings(cluster, listTransientQueues(upgrade).filter(isStompSubscription), (queues) => ({
+      message: `${selectPlural(queues, 'is', 'are')} neither durable nor exclusive, and 4.3 may fail to start with such queues, although STOMP clients work with it unchanged: for the upgrade, disconnect the subscribers, or set ${transientPermit} in rabbitmq.conf`,
+    }))
+  },
 }
 
 /**

@@ -95,6 +95,7 @@ const binding = (source: string, key: string) =>
 const undefinedType = {arguments: {'x-queue-type': 'undefined'}}
 const brokenVhost = {name: '/', metadata: {default_queue_type: 'undefined'}}
 const abandoned = {durable: false, messages: 0, consumers: 0}
+const subscription = queue('stomp-subscription-a', {durable: false, auto_delete: true})
 const listTransientQueues = 'list_queues -p / --where durable=false --where exclusive=false name messages consumers'
 
 /** Finds out what an upgrade does to a cluster that has only what is given. */
@@ -266,6 +267,17 @@ const found: Record<string, Case[]> = {
         /^queues "a@b\.celery\.pidbox", "celeryev\.1" .*: the name suggests Celery, so set control_queue_exclusive/,
     },
   ],
+  'stomp-subscriptions': [
+    {nodes: nodes('disc'), featureFlags: [flag('khepri_db', 'enabled')]},
+    {nodes: nodes('disc'), featureFlags: undefined},
+    {nodes: threeNodes, featureFlags: [flag('khepri_db', 'disabled')]},
+  ].map(({nodes, featureFlags}) => ({
+    from: '4.2.5',
+    to: '4.3',
+    now: {nodes, queues: [subscription, {...subscription, name: 'stomp-subscription-b', durable: true}]},
+    extra: {featureFlags},
+    message: /^queue "stomp-subscription-a" is .* STOMP clients work with it unchanged: for the upgrade, disconnect/,
+  })),
   'mirrored-queues': [
     {
       from: '3.13.7',
@@ -851,6 +863,17 @@ describe('the upgrade rules', () => {
     expect(rules('3.11.28')).not.toContain('transient-queues')
     expect(rules('3.12.14')).toContain('transient-queues')
   })
+
+  it.each(['3.13.7', '4.2.5'])(
+    'do not block for a STOMP subscription that a single %s node with Mnesia discards',
+    (from) => {
+      const extra = {featureFlags: [], usedDeprecatedFeatures: ['transient_nonexcl_queues']}
+      const listErrors = (queues: Queue[]) =>
+        examine(from, '4.3', {nodes: nodes('disc'), queues}, extra).filter(({severity}) => severity === 'error')
+      expect(listErrors([subscription])).toEqual([])
+      expect(listErrors([{...subscription, auto_delete: false}])).toMatchObject([{rule: 'transient-queues'}])
+    },
+  )
 
   it('group a thousand queues into one finding', () => {
     const queues = Array.from({length: 1000}, (_, i) => queue(`t${i}`, {durable: false}))
