@@ -12,7 +12,7 @@ import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 
-const bootFailure = 'nodes running 4.0 or later will not start in this cluster'
+const bootFailure = 'nodes running 4.0 or later will not start in a cluster'
 
 /**
  * Reports policies with `ha-mode` on a cluster of several nodes. While one exists, a node that is upgraded to 4.0 cannot

@@ -410,7 +410,7 @@ const found: Record<string, Case[]> = {
       to: '4.2',
       now: {nodes: threeNodes, policies: mirroring},
       message:
-        /^policy "p" has ha-mode, so nodes running 4\.0 or later will not start in this cluster: remove the ha-\* keys$/,
+        /^policy "p" has ha-mode, so nodes running 4\.0 or later will not start in a cluster: remove the ha-\* keys$/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
     {
