@@ -28,6 +28,12 @@ export interface Queue {
   messages?: number
   messages_ready?: number
   messages_unacknowledged?: number
+  /**
+   * The requeued messages that a quorum queue withholds until they are due (4.3); only the statistics have this count. They
+   * are neither ready nor unacknowledged, but count towards `messages`, `message_bytes_ready` and the length limits, and a
+   * purge deletes them. See `Retention.retryDelay`; an AMQP 1.0 consumer can also delay a message in any quorum queue.
+   */
+  messages_delayed?: number
   messages_ready_ram?: number
   messages_unacknowledged_ram?: number
   messages_ram?: number

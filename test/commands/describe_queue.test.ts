@@ -159,6 +159,11 @@ describe('describe_queue', () => {
     expect(stdout.includes('could not be checked for stuck consumers')).toBe(isReported)
   })
 
+  it('counts delayed messages', async () => {
+    serve({'/api/queues/orders/invoices': {...details, messages_delayed: 3}})
+    expect((await run('describe_queue', '-p', vhost, name)).stdout).toContain('50 unacknowledged, 3 delayed\n')
+  })
+
   it('prints all details of a queue in human-readable form', async () => {
     serve()
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({

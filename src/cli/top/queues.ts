@@ -89,6 +89,7 @@ export function drawQueueTable(
 export function drawQueueDetails(queue: MonitoredQueue, {columns, rows, isAscii}: Viewport): ScreenLine[] {
   const {vhost, name, type, state = '', policy, members, node, leader, memory, consumers} = queue
   const {messages_ready: ready, messages_unacknowledged: unacknowledged} = queue
+  const delayed = queue.messages_delayed ? `, ${formatCount(queue.messages_delayed)} delayed` : ''
   const values = getMessageHistory(queue)
   const [publishRate, deliverRate] = [getPublishRate(queue), getDeliverRate(queue)].map(formatPerSecond)
   const properties: [string, string][] = [
@@ -101,7 +102,9 @@ export function drawQueueDetails(queue: MonitoredQueue, {columns, rows, isAscii}
     ['consumers', formatCount(consumers)],
     [
       'messages',
-      ready === undefined ? 'unknown' : `${formatCount(ready)} ready, ${formatCount(unacknowledged)} unacknowledged`,
+      ready === undefined
+        ? 'unknown'
+        : `${formatCount(ready)} ready, ${formatCount(unacknowledged)} unacknowledged${delayed}`,
     ],
     ['msg/s', `${publishRate || '-'} in, ${deliverRate || '-'} out`],
   ]

@@ -127,7 +127,8 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
   const pollers = cluster.findPollingChannels(queue)
   if (pollers.length === 0) return takesMessages && !hasPollingStopped(queue)
   // Such a worker is busy with a message, or has nothing to do.
-  return takesMessages || queue.messages_ready === 0 || queue.messages_ready !== queue.messages
+  const {messages, messages_ready: ready, messages_delayed: delayed = 0} = queue
+  return takesMessages || ready === 0 || (ready !== undefined && ready + delayed !== messages)
 }
 
 /**

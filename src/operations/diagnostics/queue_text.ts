@@ -36,8 +36,9 @@ function formatMessageCounts(queue: QueueDescription['queue']): string {
   if (messages === 'unknown' || ready === 'unknown') return 'unknown'
   if (messages === 0) return 'none'
   const {messages_unacknowledged: unacked = messages - ready} = queue
+  const delayed = queue.messages_delayed ? `, ${formatCount(queue.messages_delayed)} delayed` : ''
   const deadLetters = queue.messages_dlx ? `, ${formatQuantity(queue.messages_dlx, 'unconfirmed dead letter')}` : ''
-  return `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(unacked)} unacknowledged${deadLetters}`
+  return `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(unacked)} unacknowledged${delayed}${deadLetters}`
 }
 
 const getRates = ({message_stats: stats}: QueueDescription['queue']) => ({

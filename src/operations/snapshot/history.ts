@@ -38,7 +38,7 @@ export type QueueSnapshot = Queue & {
   longHistory?: RateStats<'deliver_get' | 'ack'> | undefined
   /** The dead letters that a quorum queue with the `at-least-once` strategy holds until they are confirmed. */
   messages_dlx?: number
-  /** The average body size of the ready messages, in bytes. */
+  /** The average body size of the ready and delayed messages, in bytes. */
   averageMessageBytes?: number
   /** Set if statistics samples were requested for the queue, but the broker has none yet. */
   lacksHistory?: true
@@ -131,7 +131,8 @@ export async function awaitChannelCounts(
 const queueHistoryQuery = {
   ...lastMinuteQuery,
   columns: [
-    ...['vhost', 'name', 'messages_ready', 'message_bytes_ready', 'messages_dlx', 'messages_details.samples'],
+    ...['vhost', 'name', 'messages_ready', 'message_bytes_ready', 'messages_details.samples'],
+    ...['messages_dlx', 'messages_delayed'],
     ...['deliver', 'deliver_no_ack', 'ack', 'publish', 'publish_details.avg_rate'].map(
       (name) => `message_stats.${name}`,
     ),
@@ -159,7 +160,8 @@ export async function addQueueHistories(
     const history = histories.get(keyOf(queue))
     if (!history) return []
     // The count of the statistics is older than that of the queue, but belongs to the bytes.
-    const {messages_ready: count, ...statistics} = history
+    const {messages_ready: ready, ...statistics} = history
+    const count = ready === undefined ? undefined : ready + (statistics.messages_delayed ?? 0)
     if (statistics.message_bytes_ready === undefined) return {...merge(queue, statistics), lacksHistory: true}
     return {...merge(queue, statistics), averageMessageBytes: count ? statistics.message_bytes_ready / count : 0}
   })

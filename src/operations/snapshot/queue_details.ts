@@ -32,6 +32,7 @@ const statisticsFields = [
   ...[
     'message_bytes',
     'messages_dlx',
+    'messages_delayed',
     'consumer_details',
     'owner_pid_details.name',
     'messages_details.samples',

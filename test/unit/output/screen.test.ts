@@ -2,6 +2,7 @@ import {PassThrough} from 'node:stream'
 import {describe, expect, it, vi} from 'vitest'
 import {TopApp} from '../../../src/cli/top/app.js'
 import {getRefreshInterval, subtractLatency} from '../../../src/cli/top/monitor.js'
+import {drawQueueDetails} from '../../../src/cli/top/queues.js'
 import {
   applyKey,
   createViewState,
@@ -278,4 +279,13 @@ it('top stops polling if the user quits during a refresh', async () => {
   app.onKey('q')
   await vi.advanceTimersByTimeAsync(60_000)
   expect(fetchSnapshot).toHaveBeenCalledTimes(1)
+})
+
+it.each([
+  [3, '2 ready, 0 unacknowledged, 3 delayed'],
+  [0, '2 ready, 0 unacknowledged'],
+])('shows %i delayed messages in the details of a queue', (delayed, text) => {
+  const counts = {messages_ready: 2, messages_unacknowledged: 0, messages_delayed: delayed}
+  const queue = {vhost: '/', name: 'jobs', type: 'quorum', ...counts}
+  expect(drawQueueDetails(queue, {columns: 80, rows: 24, isAscii: true}).flat()).toContain(text)
 })

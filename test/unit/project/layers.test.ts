@@ -153,7 +153,8 @@ describe('src', () => {
   })
 
   it('never defaults a count of a queue, channel or connection to 0', () => {
-    const field = String.raw`(messages(?!_dlx)(_\w+)?|message_bytes\w*|consumers|consumer_count|channels)`
+    // Only quorum queues report dead letters and delayed messages.
+    const field = String.raw`(messages(?!_dlx|_delayed)(_\w+)?|message_bytes\w*|consumers|consumer_count|channels)`
     const defaultsToZero = new RegExp(String.raw`\b${field}(('\]|\))? (\?\?|\|\|) 0\b|(: \w+)? = 0\s*[,})])`)
     for (const sample of ['queue.consumers ?? 0', 'Number(messages) || 0', '{messages_ready: n = 0}', '{channels = 0,'])
       expect(sample).toMatch(defaultsToZero)

@@ -91,7 +91,7 @@ export const getStatistics = <T>(
   query: Record<string, string>,
 ) => client.get<T>(path`/queues/${queue.vhost}/${queue.name}`, query)
 
-const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
+const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_delayed,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
 /**
  * How long `top` waits for a classic queue to report its message counts. The 15-second default of `queryQueue` would stall

@@ -18,7 +18,7 @@ export function findReachedLimit(
   queue: QueueSnapshot,
 ): {limit: number; text: string} | undefined {
   // Only a quorum queue with the `at-least-once` strategy holds dead letters.
-  const length = sumOf([countOf(queue, 'messages_ready'), queue.messages_dlx ?? 0])
+  const length = sumOf([countOf(queue, 'messages_ready'), queue.messages_dlx ?? 0, queue.messages_delayed ?? 0])
   if (queue.type === 'stream' || length === 0) return undefined
   const retention = cluster.retention(queue)
   const [maxLength, maxBytes] = [retention.limit('max-length'), retention.limit('max-length-bytes')]

@@ -756,6 +756,27 @@ describe('a quorum queue that may hold dead letters', () => {
   })
 })
 
+describe('a quorum queue with delayed messages', () => {
+  it.each([
+    [3, ['queue-full']],
+    [2, []],
+  ])('counts %i of them towards its length limit', (delayed, rules) => {
+    const counts = {messages: 2 + delayed, messages_ready: 2, messages_delayed: delayed}
+    const orders = queue('orders', {type: 'quorum', arguments: {'x-max-length': 5}, consumers: 1, ...counts})
+    expect(find({queues: [orders]}).map(({rule}) => rule)).toEqual(rules)
+  })
+
+  it.each([
+    [3, ['no-consumer']],
+    [2, []],
+  ])('does not take %i of 3 other messages for the work of a polling client', (delayed, rules) => {
+    const counts = {messages: 5, messages_ready: 2, messages_delayed: delayed, messages_unacknowledged: 3 - delayed}
+    const queues = [queue('orders', {type: 'quorum', message_stats: {get: 3}, ...counts})]
+    const channels = [{name: 'c', vhost: '/', messages_unacknowledged: 0, message_stats: {get: 3}}] as ChannelSnapshot[]
+    expect(find({queues, channels}).map(({rule}) => rule)).toEqual(rules)
+  })
+})
+
 describe('the findings of several snapshots', () => {
   it('are in the order of the rules, with one for each alarm and the clients of all', () => {
     const findInVhost = (vhost: string) =>
