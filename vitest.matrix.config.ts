@@ -23,6 +23,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/migration_tenants': ['4.2.5'],
   'safety/model_properties': ['3.13.7', '4.2.5', '4.3'],
   'safety/creator_permissions': ['3.13.7', '4.2.5', '4.3'],
+  'safety/delayed_retry': ['4.3'],
   'safety/delayed_writes': ['4.2.5'],
   'safety/doctor': ['3.13.7', '4.2.5'],
   'safety/dumps': ['3.10.8', '3.13.7', '4.2.5', '4.3'],

@@ -12,12 +12,22 @@ import type {HttpClient} from '../client/http/client.js'
 import {runCheck} from '../client/http/revalidation.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
+import {describeRetryDelay} from '../model/retention.js'
 import {describeRisk} from '../model/risks/risk.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {describeDeadLettering} from '../operations/messages/move/delivery_limit.js'
-import {type Peek, type PeekPlan, planPeek, selectExceeded, withPeeks} from '../operations/messages/peek.js'
+import {
+  findPeekDelay,
+  type Peek,
+  type PeekPlan,
+  planPeek,
+  selectExceeded,
+  withPeeks,
+} from '../operations/messages/peek.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
+import {fetchFreshDepth} from '../operations/state/counts.js'
+import {warnOfDelayed} from '../operations/state/delayed_messages.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
@@ -33,7 +43,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that can change their order and count towards the delivery limit. For details, see 'rmqctl help reference/messages'"
+    "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that can change their order, delay them, and count towards the delivery limit. For details, see 'rmqctl help reference/messages'"
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
@@ -58,7 +68,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     }),
     'allow-data-loss': Flags.boolean({
       summary:
-        'Allow fetching more than 30 messages that a quorum queue may drop at its delivery limit, removing messages that cannot be restored exactly from JSON, removing messages before they are printed if a quorum queue reorders them, or rejecting while the dead-letter queue is down',
+        'Allow fetching more than 30 messages that a quorum queue may drop at its delivery limit, removing messages that cannot be restored exactly from JSON, removing messages before they are printed if a quorum queue reorders or delays them, or rejecting while the dead-letter queue is down',
     }),
     'output-file': Flags.string({
       exclusive: ['raw', 'truncate'],
@@ -127,7 +137,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const ackMode = this.#ackMode
     const peekCount = ackMode !== 'keep' && this.#isChunked ? 1 : count
     const requiredCount = isLossAllowed ? 0 : peekCount
-    const plan = await planPeek(this.client, queue, requiredCount)
+    const plan = await planPeek(this.client, queue, requiredCount, ackMode !== 'keep')
+    if (plan.hasRetryDelay) await this.#checkRetryDelay(queue, plan)
     const isCapped = requiredCount > plan.maxCount
     // A generous --count is harmless for a short queue. The count may be stale, so the request is capped too.
     if (isCapped && (plan.maxCount === 0 || (await this.#isLongerThan(plan.maxCount))))
@@ -142,6 +153,26 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
         `${pluralize(remainingCount, 'more message was', 'more messages were')} not fetched: ${describeCap(plan)}`,
         'partial',
       )
+  }
+
+  /**
+   * Warns if fetching will delay messages, and of the delayed messages that a removal or a backup omits.
+   *
+   * @throws ToolError (2) if reading messages before their removal would delay them, so that others would be removed
+   */
+  async #checkRetryDelay(queue: queues.Queue, plan: PeekPlan): Promise<void> {
+    const {count, 'allow-data-loss': isLossAllowed} = this.flags
+    const isRemoval = this.#ackMode !== 'keep'
+    const delay = findPeekDelay(plan, count)
+    if (delay && isRemoval && !isLossAllowed)
+      throw new ToolError(
+        `nothing was fetched: ${describeRetryDelay(queue.name, delay)}, and rmqctl cannot suspend it. To remove messages before they are printed, add --allow-data-loss.`,
+        'differs',
+      )
+    if (delay && !isRemoval) this.warn(`${describeRetryDelay(queue.name, delay)}.`)
+    if (!isRemoval && !this.#file) return
+    const depth = await fetchFreshDepth(this.client, queue, ({messages_ready: ready}) => ready >= count)
+    await warnOfDelayed(this.client, queue, depth, count)
   }
 
   get #ackMode() {

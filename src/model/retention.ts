@@ -1,5 +1,6 @@
 import {getOrCompute} from '../lib/collections.js'
 import type {Json} from '../lib/json.js'
+import {formatDuration} from '../lib/numbers.js'
 import {supports} from './capabilities.js'
 import type {EffectivePolicy} from './effective_policy.js'
 import type {Queue} from './queue.js'
@@ -18,6 +19,23 @@ export const lengthLimits = ['max-length', 'max-length-bytes'] as const
 export const timeLimits = ['expires', 'message-ttl', 'max-age'] as const
 
 export type RetentionLimit = (typeof retentionLimits)[number]
+
+/** How a quorum queue delays requeued messages: by `minMs` times their failed deliveries, up to `maxMs`. */
+export interface RetryDelay {
+  minMs: number
+  maxMs: number
+  /**
+   * Whether that includes `basic.nack`, which the management API sends. The type `failed` covers only `basic.reject` and a
+   * closed channel, such as that of a shovel that ends.
+   */
+  includesNacks: boolean
+}
+
+/** Describes the delayed retry of queue `name`, as a clause. */
+export function describeRetryDelay(name: string, {minMs, maxMs}: RetryDelay): string {
+  const range = minMs < maxMs ? `${formatDuration(minMs)} to ` : ''
+  return `'${name}' has delayed retry, which can withhold requeued messages from consumers for ${range}${formatDuration(maxMs)}`
+}
 
 /** The effective retention settings of a queue, from its policies and arguments. */
 export class Retention {
@@ -125,6 +143,20 @@ export class Retention {
   get deadLettersAtLeastOnce(): boolean {
     const isRequested = this.#queue.type === 'quorum' && this.get('dead-letter-strategy') === 'at-least-once'
     return isRequested && !this.dropsOldest && this.deadLetterExchange !== undefined
+  }
+
+  /**
+   * The queue's delayed retry, if any. The type of a policy takes precedence over that of an argument, and the lower delays
+   * apply (rabbit_quorum_queue.erl, seen on 4.3.6).
+   */
+  get retryDelay(): RetryDelay | undefined {
+    if (this.#queue.type !== 'quorum' || !supports(this.#version, 'quorumRedeliverySettings')) return undefined
+    const [policy, args] = [this.#policy.definition, this.#queue.arguments]
+    const getLower = (name: string) => Math.min(toNumber(policy[name]), toNumber(args[`x-${name}`])) || Number.NaN
+    const type = String(policy['delayed-retry-type'] ?? args['x-delayed-retry-type'])
+    const [minMs, maxMs] = [getLower('delayed-retry-min'), getLower('delayed-retry-max')]
+    if (!['all', 'failed', 'returned'].includes(type) || !Number.isFinite(minMs)) return undefined
+    return {minMs, maxMs: Number.isFinite(maxMs) ? maxMs : minMs, includesNacks: type !== 'failed'}
   }
 
   /** Whether the queue may be a delay queue: it has a message TTL and a dead letter exchange. */

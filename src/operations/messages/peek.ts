@@ -5,14 +5,17 @@ import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
 import {supports} from '../../model/capabilities.js'
 import type {Queue} from '../../model/queue.js'
+import type {RetryDelay} from '../../model/retention.js'
 import type {Context} from '../../output/context.js'
 import {checkTag} from '../preflight.js'
 import {
   clearTemporaryPolicy,
   type DeliveryLimitPlan,
   fetchDeadLetterQueues,
+  findRetryDelay,
   listPermanentRetentions,
   raiseDeliveryLimit,
+  suspendRetryDelay,
   toDeliveryLimitPlan,
   toRiskyPlan,
 } from './move/delivery_limit.js'
@@ -59,6 +62,8 @@ export interface PeekPlan extends DeliveryLimitPlan {
    * - `all`: they usually go to the tail of the queue (later versions, if the queue has no delivery limit).
    */
   reorders?: 'redelivered' | 'requeued' | 'all' | undefined
+  /** Whether the queue has delayed retry, even if `temporaryPolicy` suspends it. */
+  hasRetryDelay?: boolean
 }
 
 /** The `PeekPlan` for a queue that has no delivery limit and keeps requeued messages in order, such as a classic queue. */
@@ -73,28 +78,40 @@ export const plainPeek: PeekPlan = {
  * Determines how to keep a queue from dropping messages at its delivery limit when they are fetched and requeued.
  * Changes nothing.
  *
- * @param requiredCount how many messages the caller wants per peek. If that many are allowed only with a dead-letter
+ * @param minCount how many messages the caller wants per peek. If that many are allowed only with a dead-letter
  *   queue (see `PeekPlan.maxCount`), the room in the dead-letter queues is measured, which can take seconds.
+ * @param isRemoval whether the peeked messages are removed next, so that they must not be delayed
  */
-export async function planPeek(client: HttpClient, queue: Queue, requiredCount = 0): Promise<PeekPlan> {
+export async function planPeek(client: HttpClient, queue: Queue, minCount = 0, isRemoval = false): Promise<PeekPlan> {
   if (queue.type !== 'quorum') return plainPeek
   const rules = await fetchPolicyRules(client, queue.vhost)
-  const limits = listPermanentRetentions(queue, rules).map((each) => each.limit('delivery-limit'))
+  const retentions = listPermanentRetentions(queue, rules)
+  const limits = retentions.map((each) => each.limit('delivery-limit'))
+  const retryDelay = findRetryDelay(retentions)
   const raising = toDeliveryLimitPlan(queue, rules)
-  const reason =
-    raising.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
+  const wanted = isRemoval ? suspendRetryDelay(raising, queue, rules) : {...raising, retryDelay}
+  const reason = wanted.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
+  const withoutPolicy = raising.temporaryPolicy ? toRiskyPlan(queue, `and ${reason}`) : raising
   const plan: PeekPlan = {
     ...plainPeek,
-    ...(reason ? toRiskyPlan(queue, `and ${reason}`) : raising),
+    ...(reason ? {...withoutPolicy, retryDelay} : wanted),
+    hasRetryDelay: retryDelay !== undefined,
     limit: Math.min(...new Set(limits)),
     uncounted: supports(rules.version, 'uncountedRequeues') ? smallPeekCount : 0,
     reorders: findReordering(rules.version, limits),
   }
   if (!plan.risk) return plan
   const maxCount = plan.limit === 0 ? 0 : smallPeekCount
-  const deadLetterQueues = await fetchDeadLetterQueues(client, queue, {mayWait: requiredCount > maxCount})
+  const deadLetterQueues = await fetchDeadLetterQueues(client, queue, {mayWait: minCount > maxCount})
   return deadLetterQueues.length > 0 ? {...plan, deadLetterQueues} : {...plan, maxCount}
 }
+
+/**
+ * Returns the delayed retry that a peek at `count` messages can trigger, if any. A requeue that counts as a
+ * delivery is a failure to the queue.
+ */
+export const findPeekDelay = ({retryDelay, uncounted}: PeekPlan, count: number): RetryDelay | undefined =>
+  retryDelay?.includesNacks || count > uncounted ? retryDelay : undefined
 
 function findReordering(version: string, limits: readonly number[]): PeekPlan['reorders'] {
   if (!supports(version, 'requeueAtTail')) return 'requeued'

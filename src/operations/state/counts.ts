@@ -21,7 +21,7 @@ export interface ResourceRef {
   name: string
 }
 
-/** The message counts of a queue, all of them known. */
+/** The message counts of a queue, all of them known. `messages` also includes delayed messages and unconfirmed dead letters. */
 export type QueueDepth = Pick<Required<Queue>, 'type' | 'messages' | 'messages_ready' | 'messages_unacknowledged'>
 
 /**
@@ -37,7 +37,8 @@ export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef)
   if (queue[countsFromStatistics]) await assertSupported(client, ['currentCounts'])
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
   if (messages === 'unknown' || ready === 'unknown') throw new QueueUnavailable(queue)
-  return {type: queue.type, messages, messages_ready: ready, messages_unacknowledged: messages - ready}
+  const reported = queue.type === 'quorum' ? queue.messages_unacknowledged : undefined
+  return {type: queue.type, messages, messages_ready: ready, messages_unacknowledged: reported ?? messages - ready}
 }
 
 /**

@@ -6,7 +6,7 @@ import {getOrCompute} from '../../../lib/collections.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
-import {type Peek, type PeekPlan, selectExceeded} from '../peek.js'
+import {findPeekDelay, type Peek, type PeekPlan, selectExceeded} from '../peek.js'
 import {BackupFileError} from './backup_file.js'
 import {RecoveryBuffer} from './recovery_buffer.js'
 
@@ -27,7 +27,7 @@ export interface DrainOptions {
   findBlocker: (message: Received) => Promise<string | undefined>
   /**
    * Whether --allow-data-loss is given. If so, messages that cannot be peeked at safely are removed first and saved
-   * afterwards. This can happen in a queue that puts requeued messages at its tail.
+   * afterwards. This can happen in a queue that delays requeued messages, or puts them at its tail.
    */
   isLossAllowed: boolean
   plan: PeekPlan
@@ -86,7 +86,7 @@ export class Drain {
     const {isLossAllowed, isChunked, count, plan} = options
     const isPeekUseless =
       plan.reorders === 'all' || (plan.risk && plan.limit === 0) || (!isChunked && count > plan.maxCount)
-    this.#removesFirst = isLossAllowed && isPeekUseless
+    this.#removesFirst = isLossAllowed && (isPeekUseless || findPeekDelay(plan, count) !== undefined)
   }
 
   /** The number of messages that are still to be removed. */

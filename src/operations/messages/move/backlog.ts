@@ -2,6 +2,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import type {Context} from '../../../output/context.js'
 import {fetchDepth, fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
+import {warnOfDelayed} from '../../state/delayed_messages.js'
 import type {DeliveryLimitPlan} from './delivery_limit.js'
 import {peekAtQuorumQueue} from './peek_all.js'
 
@@ -18,7 +19,7 @@ export interface Backlog extends QueueDepth {
 
 /**
  * Counts the messages in the source queue of a move. A quorum queue refreshes its counts only every few seconds, so
- * this normally waits for a refresh.
+ * this normally waits for a refresh. Warns of delayed messages that the move will leave behind.
  *
  * A move that temporarily raises the queue's delivery limit waits for a refresh when it ends, so the next move finds
  * current counts. For such a move, the wait at the start is skipped in two cases:
@@ -43,5 +44,7 @@ export async function countBacklog(
     if (isSingle && (await peekAtQuorumQueue(client, context, source, 1))?.length === 1) return {...last, since}
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
-  return {...(await context.io.withProgress(activity, () => fetchFreshDepth(client, source))), since}
+  const depth = await context.io.withProgress(activity, () => fetchFreshDepth(client, source))
+  await warnOfDelayed(client, source, depth, wanted)
+  return {...depth, since}
 }

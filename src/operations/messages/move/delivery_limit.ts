@@ -5,12 +5,14 @@ import * as queues from '../../../client/api/queues/index.js'
 import * as shovels from '../../../client/api/shovels.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
+import type {JsonObject} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
 import {toExactPattern} from '../../../model/byte_pattern.js'
-import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
+import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
-import {Retention} from '../../../model/retention.js'
+import {Retention, type RetryDelay} from '../../../model/retention.js'
 import {followExceededLimit, inferContents} from '../../../model/risks/requeues.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -30,15 +32,17 @@ export const raisedLimit = 1_000_000
 
 type SourceQueue = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 
-/** How a move deals with the delivery limit of its source. Empty if there is no limit. */
+/** How a move deals with the delivery limit and the delayed retry of its source. Empty if it has neither. */
 export interface DeliveryLimitPlan {
-  /** A copy of the queue's policy that raises the limit, and applies to this queue only. */
+  /** A copy of the queue's policy that raises the limit or suspends delayed retry, and applies to this queue only. */
   temporaryPolicy?: NamedPolicy
   /**
    * Set if rmqctl cannot raise the source queue's delivery limit, so that the queue may drop or dead-letter messages
    * that the move requeues.
    */
   risk?: Risk
+  /** The queue's delayed retry, unless `temporaryPolicy` suspends it. */
+  retryDelay?: RetryDelay | undefined
 }
 
 /**
@@ -54,23 +58,23 @@ export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): Deliver
 })
 
 /**
- * Lists the policies of a queue's virtual host, except the temporary policies of moves out of the queue, which can be
- * deleted at any time.
+ * Returns the policies that may apply to a queue once `added` are set. Ignores the temporary policies of moves out of the
+ * queue, which can be deleted at any time.
  */
-const listPermanentPolicies = (queue: SourceQueue, rules: PolicyRules) =>
-  rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
+function resolvePolicies(queue: SourceQueue, rules: PolicyRules, added: readonly NamedPolicy[] = []) {
+  const permanent = rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
+  return resolvePossiblePolicies({queue: queue.name, type: queue.type}, {...rules, policies: [...permanent, ...added]})
+}
 
 /**
  * Returns the limits and dead-letter settings that a queue has without the temporary policy that a move sets on it.
  * There is one result for each policy that may apply. The queue's `effective_policy_definition` is not used, because it
  * lags by up to one statistics interval.
+ *
+ * @param added policies to regard as set
  */
-export function listPermanentRetentions(queue: SourceQueue, rules: PolicyRules): Retention[] {
-  const permanentRules = {...rules, policies: listPermanentPolicies(queue, rules)}
-  return resolvePossiblePolicies({queue: queue.name, type: queue.type}, permanentRules).map(
-    (policy) => new Retention(queue, policy, rules.version),
-  )
-}
+export const listPermanentRetentions = (queue: SourceQueue, rules: PolicyRules, added?: readonly NamedPolicy[]) =>
+  resolvePolicies(queue, rules, added).map((policy) => new Retention(queue, policy, rules.version))
 
 /**
  * Returns the names of the queues to which `queue` dead-letters the messages that exceed its delivery limit. Returns an
@@ -105,12 +109,15 @@ export const describeDeadLettering = (name: string, deadLetterQueues: readonly s
   `messages that reach the delivery limit of '${name}' meanwhile go to ${formatList(deadLetterQueues.map((each) => `'${each}'`))}`
 
 /**
- * Determines how to keep a queue from dropping requeued messages. Changes nothing.
+ * Determines how to keep a queue from dropping or delaying requeued messages. Changes nothing.
  *
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
-export const planDeliveryLimit = async (client: HttpClient, queue: SourceQueue): Promise<DeliveryLimitPlan> =>
-  queue.type === 'quorum' ? toDeliveryLimitPlan(queue, await fetchPolicyRules(client, queue.vhost)) : {}
+export async function planDeliveryLimit(client: HttpClient, queue: SourceQueue): Promise<DeliveryLimitPlan> {
+  if (queue.type !== 'quorum') return {}
+  const rules = await fetchPolicyRules(client, queue.vhost)
+  return suspendRetryDelay(toDeliveryLimitPlan(queue, rules), queue, rules)
+}
 
 /**
  * Determines from the given policies whether a quorum queue has a delivery limit, which the requeues of a move could
@@ -118,27 +125,55 @@ export const planDeliveryLimit = async (client: HttpClient, queue: SourceQueue):
  * raise it or it is uncertain which policy applies.
  */
 export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
-  const {vhost, name, type} = queue
-  const permanentPolicies = listPermanentPolicies(queue, rules)
-  const resolve = (policies: NamedPolicy[]) => resolvePossiblePolicies({queue: name, type}, {...rules, policies})
-  const isLimited = (policy: EffectivePolicy) =>
-    new Retention(queue, policy, rules.version).limit('delivery-limit') < raisedLimit
-  const candidates = resolve(permanentPolicies)
-  if (!candidates.some(isLimited)) return {}
+  const isLimited = (retention: Retention) => retention.limit('delivery-limit') < raisedLimit
+  if (!listPermanentRetentions(queue, rules).some(isLimited)) return {}
+  const temporaryPolicy = copyPolicy(queue, rules)
+  if (!temporaryPolicy) return toRiskyPlan(queue, 'which cannot be raised because it is uncertain which policy applies')
+  if (!listPermanentRetentions(queue, rules, [temporaryPolicy]).some(isLimited)) return {temporaryPolicy}
+  return toRiskyPlan(queue, 'which cannot be raised because a queue argument or an operator policy sets it')
+}
 
-  const [policy, ...alternatives] = new Set(candidates.map((candidate) => candidate.policy))
-  if (alternatives.length > 0)
-    return toRiskyPlan(queue, 'which cannot be raised because it is uncertain which policy applies')
-  const temporaryPolicy = {
-    vhost,
+/**
+ * Extends `plan` so that its policy also suspends the queue's delayed retry. Sets `retryDelay` instead if an operator policy
+ * prevents that, or it is uncertain which policy applies.
+ */
+export function suspendRetryDelay(plan: DeliveryLimitPlan, queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
+  const retryDelay = findRetryDelay(listPermanentRetentions(queue, rules))
+  if (!retryDelay) return plan
+  const temporaryPolicy = copyPolicy(queue, rules, {'delayed-retry-type': 'disabled'})
+  const isSuspended = temporaryPolicy && !findRetryDelay(listPermanentRetentions(queue, rules, [temporaryPolicy]))
+  return isSuspended ? {...plan, temporaryPolicy} : {...plan, retryDelay}
+}
+
+/**
+ * Checks that no operator policy gives delayed retry to the temporary quorum queue `name`. rmqctl deletes such a queue once
+ * it has no ready message, and `countReady` itself would delay one.
+ *
+ * @throws ToolError (69)
+ */
+export function assertNoRetryDelay({vhost, name}: ResourceRef, rules: PolicyRules): void {
+  const queue = {vhost, name, type: 'quorum', arguments: {}}
+  if (!findRetryDelay(listPermanentRetentions(queue, {...rules, policies: []}))) return
+  const reason = 'the delayed retry of an operator policy would make a temporary queue lose messages'
+  throw new ToolError(`${reason}. Exclude rmqctl-* from that policy.`, 'unavailable')
+}
+
+/** Returns the delayed retry that a queue with one of these `retentions` may have. */
+export const findRetryDelay = (retentions: readonly Retention[]) =>
+  retentions.find((each) => each.retryDelay)?.retryDelay
+
+/** Copies a queue's policy with a raised delivery limit and `overrides`. Returns `undefined` if several policies may apply. */
+function copyPolicy(queue: SourceQueue, rules: PolicyRules, overrides: JsonObject = {}): NamedPolicy | undefined {
+  const [policy, ...alternatives] = new Set(resolvePolicies(queue, rules).map((candidate) => candidate.policy))
+  if (alternatives.length > 0) return undefined
+  return {
+    vhost: queue.vhost,
     name: generateMoveName(queue),
-    pattern: toExactPattern(name),
+    pattern: toExactPattern(queue.name),
     'apply-to': 'queues',
     priority: Number(policy?.priority ?? 0) + 1,
-    definition: {...policy?.definition, 'delivery-limit': raisedLimit},
+    definition: {...policy?.definition, 'delivery-limit': raisedLimit, ...overrides},
   }
-  if (!resolve([...permanentPolicies, temporaryPolicy]).some(isLimited)) return {temporaryPolicy}
-  return toRiskyPlan(queue, 'which cannot be raised because a queue argument or an operator policy sets it')
 }
 
 /**

@@ -198,8 +198,8 @@ class Move {
   /**
    * Decides how many messages one shovel may move, normally `defaultChunkSize`. A single shovel may move all messages
    * in two cases:
-   * - The source has a delivery limit that cannot be raised. Each shovel requeues the extra messages that it has
-   *   prefetched, which counts towards that limit.
+   * - The source has a delivery limit or delayed retry that no policy can lift. Each shovel requeues the extra messages
+   *   that it has prefetched, which counts towards that limit and delays them.
    * - Each shovel may leave duplicates in the source; see `mayMissAcknowledgements`.
    */
   async #planLargestChunk(): Promise<Chunk> {
@@ -207,7 +207,7 @@ class Move {
     const {total} = this.result
     const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(this.client, source))
     // Each shovel requeues the messages that it has prefetched beyond its chunk.
-    return {size: source.risk || isCancellable ? total : defaultChunkSize, isCancellable}
+    return {size: source.risk || source.retryDelay || isCancellable ? total : defaultChunkSize, isCancellable}
   }
 
   /** Sizes the next chunk so that it fits into the destination. @returns `undefined` if the destination is full */

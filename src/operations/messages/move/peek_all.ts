@@ -40,7 +40,7 @@ const maxOrderedPeek = 30
  * Fetches and requeues up to 30 messages of a quorum queue, without their payloads. The queue's delivery limit is
  * raised meanwhile.
  *
- * @returns `undefined` in a dry run, if a peek would drop or reorder messages, or if the API rejects the request (400)
+ * @returns `undefined` in a dry run, if a peek would drop, delay or reorder messages, or if the API rejects the request (400)
  *   or cannot return the messages
  */
 export async function peekAtQuorumQueue(
@@ -50,7 +50,7 @@ export async function peekAtQuorumQueue(
   readyCount: number,
 ): Promise<messages.ReceivedMessage[] | undefined> {
   // Without a delivery limit, a queue requeues at its tail.
-  if (source.risk || (!source.temporaryPolicy && readyCount > maxOrderedPeek)) return undefined
+  if (source.risk || source.retryDelay || (!source.temporaryPolicy && readyCount > maxOrderedPeek)) return undefined
   // A peek at only some of the redelivered messages would put them behind the others.
   const get = () => messages.get(client, source, {count: maxOrderedPeek, ackMode: 'keep', truncate: 0})
   try {

@@ -7,7 +7,7 @@ import {preflight} from '../../preflight.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {overridePriority} from '../../temporary.js'
-import {raisedLimit} from './delivery_limit.js'
+import {assertNoRetryDelay, raisedLimit} from './delivery_limit.js'
 import {dataLossError} from './errors.js'
 import {assertUnselectedFit, type HeaderFilter, smallestSelection} from './header_filter.js'
 import {type Staging, toStagingPrefix} from './staging_queues.js'
@@ -58,6 +58,7 @@ export async function planStagingQueues(
   const {filter, total, selected = smallestSelection.messages} = options
   if (filter) await assertUnselectedFit(client, source, retention, total - selected)
   const isReplicated = type === 'quorum' || Boolean(mirrors?.length)
+  if (isReplicated) assertNoRetryDelay({...source, name: `${toStagingPrefix(staging.name)}-0`}, state.facts.rules)
   const args = omitUndefined({
     'x-queue-type': isReplicated ? 'quorum' : 'classic',
     'x-delivery-limit': isReplicated ? raisedLimit : undefined,

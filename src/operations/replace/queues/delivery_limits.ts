@@ -15,6 +15,7 @@ import {
   type DeliveryLimitPlan,
   describeDeadLettering,
   fetchDeadLetterQueues,
+  suspendRetryDelay,
   toDeliveryLimitPlan,
   toRiskyPlan,
 } from '../../messages/move/delivery_limit.js'
@@ -36,7 +37,7 @@ const maxQueuesPerPolicy = 100
  * Plans how to keep a delivery limit from dropping messages while a queue is replaced. Moving messages to the temporary
  * queue and back can requeue them, which counts towards the limit.
  *
- * @returns a policy if one is needed to raise the limit of `queue`, and a risk of message loss if the limit of `queue`
+ * @returns a policy if one is needed to raise the limit of `queue` or suspend its delayed retry, and a risk of message loss if the limit of `queue`
  *   or of its temporary queue cannot be raised. `mayDeadLetter` is true if only `queue` itself is at risk, so that its
  *   dead-letter queue may keep the dropped messages.
  */
@@ -46,7 +47,7 @@ export function planReplacementLimits(
 ): DeliveryLimitPlan & {mayDeadLetter?: boolean} {
   const {name, type} = queue
   if (type === 'stream') return {}
-  const plan = type === 'quorum' ? toDeliveryLimitPlan(queue, rules) : {}
+  const plan = type === 'quorum' ? suspendRetryDelay(toDeliveryLimitPlan(queue, rules), queue, rules) : {}
   const reason = 'because an operator policy with a delivery-limit also matches rmqctl-queue-*, its temporary queue'
   return limitsTemporaryQueue(name, rules)
     ? {...toRiskyPlan(queue, reason), ...plan}

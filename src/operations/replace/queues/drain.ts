@@ -6,6 +6,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import {isAvailable, isElecting} from '../../../model/queue_counts.js'
 import {countReady, fetchDepth, fetchQuorumRefreshMs} from '../../state/counts.js'
+import {describeDelayed} from '../../state/delayed_messages.js'
 import {listBindingCopies, moveBindings} from '../bindings.js'
 import {hasOldQueue} from './definition.js'
 import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
@@ -64,7 +65,7 @@ function moveOut(group: QueueGroup, member: QueueReplacement): Promise<boolean> 
 /**
  * Repeatedly moves any new bindings and messages of a queue being replaced to its temporary queue, until `isDone` holds.
  *
- * @throws ToolError (69) after a timeout, because clients still use the queue
+ * @throws ToolError (69) after a timeout, because clients still use the queue or it has delayed messages
  */
 export async function drainUntil(group: QueueGroup, member: QueueReplacement, isDone: () => Promise<boolean>) {
   const {client} = group
@@ -82,8 +83,9 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
   if (isDrained) return
   const channelNames = (await consumers.listOfQueue(client, item)).flatMap(({channel_details: {name}}) => name || [])
   const clientList = channelNames.length > 0 ? `: ${channelNames.slice(0, 5).join(', ')}` : ''
-  const message = `'${item.name}' was not replaced, because clients still use it${clientList}. It is unchanged.`
-  throw new ToolError(message, 'unavailable')
+  const delayed = await describeDelayed(client, item, await fetchDepth(client, item))
+  const reason = delayed ? `${delayed}: try again after the delay` : `clients still use it${clientList}`
+  throw new ToolError(`'${item.name}' was not replaced, because ${reason}. It is unchanged.`, 'unavailable')
 }
 
 /**

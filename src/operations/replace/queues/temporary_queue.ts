@@ -6,6 +6,7 @@ import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
 import {declareLastingExchange} from '../../messages/lasting_exchange.js'
+import {assertNoRetryDelay} from '../../messages/move/delivery_limit.js'
 import {canCheckPermissions} from '../../preflight.js'
 import {countReady, fetchDepth} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
@@ -34,6 +35,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   const state = await loadVhost(client, vhost, {declaredQueues: members.map(define)})
   await group.forEach(members, async (member) => {
     const {item, tempQueue, movedAt} = member
+    assertNoRetryDelay(tempQueue, state.facts.rules)
     if (item.allowsLoss) return
     const incoming = {source: item, messages: counts.get(member) as number, mustFit: true, elsewhere: unknownVolume}
     const risks = await measureArrivalRisks(client, state, [tempQueue.name], incoming, movedAt)

@@ -1,0 +1,27 @@
+import * as queues from '../../client/api/queues/index.js'
+import {nodeSupports} from '../../client/api/versions.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {pluralize} from '../../lib/text.js'
+import type {QueueDepth, ResourceRef} from './counts.js'
+import {loadVhost} from './load.js'
+
+/**
+ * Says, as a clause, how many delayed messages a queue with the counts `depth` holds; `undefined` if none. Sends no request
+ * if all messages are ready or unacknowledged.
+ */
+export async function describeDelayed(client: HttpClient, {vhost, name}: ResourceRef, depth: QueueDepth) {
+  const withheld = depth.messages - depth.messages_ready - depth.messages_unacknowledged
+  if (withheld <= 0 || !(await nodeSupports(client, 'quorumRedeliverySettings'))) return undefined
+  const state = await loadVhost(client, vhost, {queues: [name]})
+  // Only the statistics, which lag further, tell delayed messages from unconfirmed dead letters.
+  const isAmbiguous = !state.findQueue(name) || state.retention(name).deadLettersAtLeastOnce
+  const statistics = isAmbiguous ? await queues.find(client, vhost, name, ['messages_delayed']) : undefined
+  const count = isAmbiguous ? statistics?.messages_delayed : withheld
+  return count ? `${pluralize(count, 'message is', 'messages are')} delayed for a retry` : undefined
+}
+
+/** Warns if a command that wants `wanted` messages of a queue gets fewer, and leaves delayed ones behind. */
+export async function warnOfDelayed(client: HttpClient, queue: ResourceRef, depth: QueueDepth, wanted: number) {
+  const reason = depth.messages_ready < wanted && (await describeDelayed(client, queue, depth))
+  if (reason) client.warn(`${reason}, and will remain in '${queue.name}'. Run the command again after the delay.`)
+}

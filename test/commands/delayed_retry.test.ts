@@ -1,0 +1,221 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
+import {quorum} from '../helpers/replacement.js'
+import {run} from '../helpers/run.js'
+
+const retry = {'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 600_000}
+const retryPolicy = {'delayed-retry-type': 'all', 'delayed-retry-min': 600_000}
+const atLeastOnce = {
+  'x-dead-letter-exchange': '',
+  'x-dead-letter-routing-key': 'other',
+  'x-dead-letter-strategy': 'at-least-once',
+  'x-overflow': 'reject-publish',
+}
+
+let broker: FakeBroker
+beforeEach(() => {
+  useFakeClock()
+})
+
+/** Starts a broker with the queues `jobs` and `other`. `withheld` messages are neither ready nor unacknowledged. */
+function addJobs(args: Record<string, unknown>, {ready = 2, withheld = 0, version = '4.3.6'} = {}) {
+  broker = new FakeBroker(version)
+  broker.addQueue('other', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'jobs'})
+  const queue = broker.addQueue('jobs', createMessages(ready, {'x-last-death-queue': 'other'}), {...quorum, ...args})
+  Object.defineProperty(queue.overrides, 'messages', {enumerable: true, get: () => queue.messages.length + withheld})
+  return queue
+}
+
+const toPolicy = (pattern: string, definition: object) =>
+  ({vhost: '/', name: 'retry', pattern, 'apply-to': 'queues', priority: 0, definition}) as const
+const setOperatorPolicy = (pattern: string) =>
+  broker.on(/^GET \/operator-policies/, () => [200, [toPolicy(pattern, retryPolicy)]])
+const dropPolicymakerTag = () => broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['management']}])
+
+/** Returns a function that lists the policy definitions in effect when `jobs` was first read. */
+function capturePolicies() {
+  let definitions: unknown[] | undefined
+  const capture = () => {
+    definitions ??= [...broker.policies.values()].map(({definition}) => definition)
+  }
+  broker.on(/^POST \/queues\/jobs/, capture)
+  broker.on(/^PUT \/parameters/, ({value}) => {
+    if (JSON.stringify(value).includes('"src-queue":"jobs"')) capture()
+  })
+  return () => definitions
+}
+
+const rmqctl = (line: string) => run('-q', ...line.split(' '))
+const replaceJobs = (...options: string[]) =>
+  run('apply', '--replace', ...options, writeDefinitionsFile('queues: [{name: jobs, type: classic}]'))
+const suspension = expect.objectContaining({'delayed-retry-type': 'disabled'})
+const toWarning = (delay: string) =>
+  `Warning: 'jobs' has delayed retry, which can withhold requeued messages from consumers for ${delay}.\n`
+
+describe('get_messages', () => {
+  it.each([
+    [retry, '', '10 minutes'],
+    [retry, ' --dry-run', '10 minutes'],
+    [{...retry, 'x-delayed-retry-type': 'returned'}, '', '10 minutes'],
+    [{...retry, 'x-delayed-retry-type': 'failed'}, ' --count=31', '10 minutes'],
+    [{...retry, 'x-delayed-retry-max': 3_600_000}, '', '10 minutes to 1 hour'],
+    [{...retry, 'x-delayed-retry-max': 1000}, '', '1 second'],
+  ])('names the delay of %j%s', async (args, options, delay) => {
+    addJobs(args)
+    const stderr = expect.stringContaining(toWarning(delay))
+    expect(await rmqctl(`get_messages jobs${options}`)).toMatchObject({exitCode: 0, stderr})
+  })
+
+  it.each([
+    [{}, '4.3.6'],
+    [{...retry, 'x-delayed-retry-type': 'failed'}, '4.3.6'],
+    [{...retry, 'x-delayed-retry-type': 'disabled'}, '4.3.6'],
+    [{...retry, 'x-delayed-retry-min': 0}, '4.3.6'],
+    [{'x-delayed-retry-type': 'all'}, '4.3.6'],
+    [retry, '4.2.5'],
+  ])('does not warn for %j on %s', async (args, version) => {
+    addJobs(args, {version})
+    expect(await rmqctl('get_messages jobs')).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it.each([
+    [{'delayed-retry-type': 'disabled'}, ''],
+    [{'delayed-retry-min': 5000}, toWarning('5 seconds')],
+    [{'delayed-retry-min': 900_000}, toWarning('10 minutes')],
+  ])('combines the arguments with the policy %j', async (definition, stderr) => {
+    addJobs(retry)
+    broker.policies.set('retry', toPolicy('^jobs$', definition))
+    expect(await rmqctl('get_messages jobs')).toMatchObject({stderr})
+  })
+
+  describe.each([
+    ['the policymaker tag is missing', dropPolicymakerTag],
+    ['an operator policy sets it', () => setOperatorPolicy('^jobs$')],
+  ])('--remove, if it cannot suspend delayed retry because %s,', (_, prepare) => {
+    beforeEach(() => {
+      addJobs(retry)
+      prepare()
+    })
+
+    it('fetches nothing', async () => {
+      const stderr = expect.stringContaining('cannot suspend it')
+      expect(await rmqctl('get_messages jobs --remove')).toMatchObject({exitCode: 2, stderr})
+      expect(broker.writes).toEqual([])
+    })
+
+    it('requeues nothing with --allow-data-loss', async () => {
+      const modes: unknown[] = []
+      broker.on(/^POST \/queues/, ({ackmode}) => void modes.push(ackmode))
+      expect(await rmqctl('get_messages jobs --remove --allow-data-loss')).toMatchObject({exitCode: 0})
+      expect(modes).toEqual(['ack_requeue_false'])
+    })
+  })
+})
+
+describe.each(['move_messages jobs other', 'requeue_messages jobs', 'get_messages jobs --remove'])('%s', (line) => {
+  const warning = "Warning: 3 messages are delayed for a retry, and will remain in 'jobs'."
+
+  it.each(['', ' --dry-run'])('says that delayed messages remain%s', async (option) => {
+    addJobs(retry, {withheld: 3})
+    const stderr = expect.stringContaining(warning)
+    expect(await rmqctl(`${line} --count=5${option}`)).toMatchObject({exitCode: 0, stderr})
+  })
+
+  it('does not mention them if enough are ready', async () => {
+    addJobs(retry, {withheld: 3})
+    expect(await rmqctl(`${line} --count=2`)).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it('does not take unacknowledged messages for delayed ones', async () => {
+    addJobs(retry, {withheld: 3}).overrides.messages_unacknowledged = 3
+    expect(await rmqctl(`${line} --count=5`)).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
+  it.each([
+    ['4.3.6', 3, true],
+    ['4.3.6', 0, false],
+    ['4.2.5', undefined, false],
+  ])('tells them from unconfirmed dead letters on %s: %s of 7', async (version, delayed, warns) => {
+    addJobs({...retry, ...atLeastOnce}, {withheld: 7, version}).overrides.messages_delayed = delayed
+    const {stderr} = await rmqctl(`${line} --count=5`)
+    expect([stderr.includes(warning), stderr.includes('delayed')]).toEqual([warns, warns])
+  })
+
+  it.each([{}, {'x-delivery-limit': -1}, {'x-delivery-limit': 5, ...atLeastOnce}])(
+    'suspends delayed retry meanwhile, with %j',
+    async (args) => {
+      addJobs({...retry, ...args})
+      const listPolicies = capturePolicies()
+      expect(await rmqctl(`${line} --count=2`)).toMatchObject({exitCode: 0})
+      expect(listPolicies()).toContainEqual(suspension)
+      expect(broker.leftovers).toEqual([])
+    },
+  )
+
+  it('suspends nothing for a queue without it', async () => {
+    addJobs({})
+    const listPolicies = capturePolicies()
+    await rmqctl(`${line} --count=1`)
+    expect(listPolicies()).toContainEqual({'delivery-limit': 1_000_000})
+  })
+})
+
+describe('a move that cannot suspend delayed retry', () => {
+  it('uses one shovel, since each would delay what it has prefetched', async () => {
+    addJobs({}, {ready: 1500})
+    setOperatorPolicy('^jobs$')
+    await rmqctl('move_messages jobs other')
+    expect(broker.startedShovels).toMatchObject([{'src-delete-after': 1500}])
+  })
+
+  it('does not peek at a single message', async () => {
+    addJobs({}, {ready: 1})
+    setOperatorPolicy('^jobs$')
+    expect(await rmqctl('move_messages jobs other')).toMatchObject({stdout: '1 message moved\n'})
+    expect(broker.writes).not.toContain('POST /queues/jobs/get')
+  })
+})
+
+describe('a replacement', () => {
+  it('keeps a queue with delayed messages, and does not blame clients', async () => {
+    addJobs(retry, {withheld: 3})
+    const {stdout, stderr} = await replaceJobs()
+    expect(stdout + stderr).toContain('not replaced, because 3 messages are delayed for a retry')
+    expect(broker.writes).not.toContain('DELETE /queues/jobs')
+    expect(broker.getPayloads('jobs')).toEqual(['m1', 'm2'])
+  })
+
+  it('suspends delayed retry', async () => {
+    addJobs(retry)
+    const listPolicies = capturePolicies()
+    expect(await replaceJobs()).toMatchObject({exitCode: 0})
+    expect(listPolicies()).toContainEqual(suspension)
+  })
+})
+
+describe.each([
+  ['a replacement', 2, replaceJobs],
+  ['a move by header', 69, (...options: string[]) => run('move_messages', 'jobs', 'other', '--header=a=b', ...options)],
+])('%s under an operator policy with delayed retry', (_, refusalCode, start) => {
+  it.each([[[]], [['--allow-data-loss']]])(
+    'moves nothing if it matches the temporary queues, with %j',
+    async (flags) => {
+      addJobs({})
+      setOperatorPolicy('.*')
+      const {exitCode, stdout, stderr} = await start(...flags)
+      expect([exitCode, stdout + stderr]).toEqual([
+        refusalCode,
+        expect.stringContaining('Exclude rmqctl-* from that policy'),
+      ])
+      expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+    },
+  )
+
+  it('proceeds otherwise', async () => {
+    addJobs({})
+    setOperatorPolicy('^jobs$')
+    expect(await start()).toMatchObject({exitCode: 0})
+  })
+})
