@@ -15,6 +15,7 @@ import {previewRequeue, requeueMessages} from '../operations/messages/move/reque
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
+import {countWithheld} from '../operations/state/delayed_messages.js'
 import {PartitionGuard} from '../operations/state/partitions.js'
 import {confirm} from '../output/prompt.js'
 
@@ -110,7 +111,8 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
       this.printer.printNotes(describeLastingExchanges(client))
-      if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, !!this.flags.count))
+      const isLimited = this.flags.count !== undefined || countWithheld(backlog) > 0
+      if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, isLimited))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (filter && total > 0 && requeued.size + unmatched === 0) this.io.warn(noMatchWarning)
       return unmatched > 0 ? createRemainderError(client, source, outcome) : undefined

@@ -162,6 +162,14 @@ describe.each(['move_messages jobs other', 'requeue_messages jobs', 'get_message
   })
 })
 
+it.each([
+  [3, "0 of the 2 messages processed remained in 'jobs'"],
+  [0, "0 messages remained in 'jobs'"],
+])('requeue_messages says what remains beside %i delayed messages', async (withheld, text) => {
+  addJobs(retry, {withheld})
+  expect((await rmqctl('requeue_messages jobs')).stdout).toContain(text)
+})
+
 describe('a move that cannot suspend delayed retry', () => {
   it('uses one shovel, since each would delay what it has prefetched', async () => {
     addJobs({}, {ready: 1500})

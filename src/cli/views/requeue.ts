@@ -10,7 +10,7 @@ import {fromJson} from '../../output/columns.js'
  * Formats how many messages `requeue_messages` has returned to each queue of origin and how many remain in `source`, as
  * text, as an object and as rows.
  *
- * @param isLimited whether `--count` has limited the number of messages
+ * @param isLimited whether messages were left out, because of `--count` or because the queue withholds them
  */
 export function formatRequeueResult(source: ResourceRef, {result, requeued}: RequeueResult, isLimited: boolean) {
   const remaining = result.returned + (result.isStarved ? result.rejected : Math.max(0, result.total - result.moved))

@@ -154,7 +154,7 @@ export function suspendRetryDelay(plan: DeliveryLimitPlan, queue: SourceQueue, r
 export function assertNoRetryDelay({vhost, name}: ResourceRef, rules: PolicyRules): void {
   const queue = {vhost, name, type: 'quorum', arguments: {}}
   if (!findRetryDelay(listPermanentRetentions(queue, {...rules, policies: []}))) return
-  const reason = 'the delayed retry of an operator policy would make a temporary queue lose messages'
+  const reason = 'the delayed retry of an operator policy could make a temporary queue lose messages'
   throw new ToolError(`${reason}. Exclude rmqctl-* from that policy.`, 'unavailable')
 }
 
