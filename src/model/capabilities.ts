@@ -387,6 +387,8 @@ const capabilities = {
    * Also, a replica cannot be added or removed during another membership change.
    */
   raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
+  /** A topic permission can be set only for an exchange that exists. */
+  topicPermissionsNeedExchange: {since: '4.3.2', source: 'rabbit_auth_backend_internal.erl'},
   /** A binding key of a topic exchange can have at most two `#` wildcards. */
   topicWildcardLimit: {since: '4.3.5', source: 'release notes of 4.3.5'},
   /**

@@ -30,6 +30,21 @@ describe('migrate plan', () => {
     )
   })
 
+  it.each([
+    ['4.3.1', 0, /^(?!.*needs the exchange)/s],
+    ['4.3.2', 65, /topic permission "app on gone" needs the exchange "gone"/],
+  ])('exits on %s with %i for a topic permission without its exchange', async (version, exitCode, reason) => {
+    const app = {name: 'app', tags: [], password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256'}
+    const restriction = {vhost: '/', user: 'app', exchange: 'gone', write: '^a', read: '^a'}
+    const common = {'/api/vhosts': [{name: '/'}], '/api/users': [app], '/api/users/app': app}
+    const overview = {cluster_name: 'green', rabbitmq_version: version, node: 'rabbit@green', exchange_types: []}
+    mockClusters({
+      blue: {...common, '/api/vhosts/%2F/topic-permissions': [restriction]},
+      green: {...common, '/api/overview': overview},
+    })
+    expect(await runMigrate('plan')).toMatchObject({exitCode, stderr: expect.stringMatching(reason)})
+  })
+
   const sameCluster = {
     '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
     '/api/nodes': [{name: 'rabbit@one', running: true, os_pid: '1', uptime: 5000}],

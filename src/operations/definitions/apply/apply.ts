@@ -2,8 +2,8 @@ import {AlreadyApplied} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {ignoreError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {binding, kinds, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
-import type {Kind} from '../kinds/kind.js'
+import {binding, kinds, permission, policy, queue, topicPermission, user, vhost, vhostLimits} from '../kinds/index.js'
+import {itemKeyOf, type Kind} from '../kinds/kind.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import {type Change, isPolicyKind} from '../plan/plan.js'
 import {selectNewRoutes} from '../plan/risks.js'
@@ -29,7 +29,7 @@ type Stage = () => Promise<void>
  * Splits a plan into sequential stages: creations and updates by object type in dependency order, then deletions in
  * reverse order, and last any change to the user that rmqctl is logged in as. Old policies are deleted as soon as the
  * new ones exist. Virtual host limits are raised or removed early, and new dead-letter and alternate routes are created
- * before the policies.
+ * before the policies. Access that topic permissions restrict is granted after them, and revoked before them.
  */
 function buildStages(execution: Execution): Stage[] {
   const {changes, username} = execution
@@ -37,6 +37,11 @@ function buildStages(execution: Execution): Stage[] {
   // A limit that could block new queues is removed before they are created.
   const isLimitRemoval = ({kind, action}: Change) => kind === vhostLimits && action === 'delete'
   const defaultTypeChanges = changes.filter((change) => isDefaultTypeSwitch(change, changes))
+  const toGrantKey = ({item}: Change) => itemKeyOf(permission, item)
+  // rmqctl needs its own permissions to declare and delete exchanges.
+  const topicChanges = changes.filter(({kind, item}) => kind === topicPermission && item.user !== username)
+  const restrictedKeys = new Set(topicChanges.map(toGrantKey))
+  const isRestricted = (change: Change) => change.kind === permission && restrictedKeys.has(toGrantKey(change))
   const selectChanges = (kind: Kind, isDeletion: boolean) => [
     ...changes.filter(
       (change) =>
@@ -44,6 +49,7 @@ function buildStages(execution: Execution): Stage[] {
         (change.action === 'delete') === isDeletion &&
         !isCurrentUser(change) &&
         !isLimitRemoval(change) &&
+        !isRestricted(change) &&
         !defaultTypeChanges.includes(change),
     ),
     ...(kind === queue && !isDeletion ? defaultTypeChanges : []),
@@ -58,10 +64,12 @@ function buildStages(execution: Execution): Stage[] {
     const changesToRevalidate = stageChanges.filter((change) => !isGrantInNewVhost(change))
     return () => applyStage(execution, stageChanges, clock.now(), changesToRevalidate)
   }
+  const createRestrictedStage = (isDeletion: boolean) =>
+    createStage(changes.filter((change) => isRestricted(change) && (change.action === 'delete') === isDeletion))
   const routes = selectNewRoutes(changes)
   const routeStages = [queue, binding].map((kind) => createStage(routes.filter((change) => change.kind === kind)))
   const [vhostStage, ...otherStages] = kinds.flatMap((kind) => [
-    ...(kind === policy ? routeStages : []),
+    ...(kind === policy ? [createRestrictedStage(false), ...routeStages] : []),
     isPolicyKind(kind)
       ? () => applyPolicyChanges(execution, [...selectChanges(kind, false), ...selectChanges(kind, true)])
       : createStage(selectChanges(kind, false)),
@@ -71,6 +79,7 @@ function buildStages(execution: Execution): Stage[] {
     createStage(changes.filter(isLimitRemoval)),
     () => raiseLimits(execution, selectChanges(vhostLimits, false)),
     ...otherStages,
+    createRestrictedStage(true),
     ...kinds
       .filter((kind) => !isPolicyKind(kind))
       .toReversed()

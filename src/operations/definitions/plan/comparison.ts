@@ -25,7 +25,7 @@ import {exchange, kinds, parameter, permission, queue, vhost as vhostKind} from 
 import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
-import {listDependencies} from './dependencies.js'
+import {listDependencies, listRestrictedExchanges} from './dependencies.js'
 import {type AnalysisOptions, analyseChanges} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 import {fetchLiveState, type LiveState, toResourceRef} from './live_state.js'
@@ -225,6 +225,7 @@ async function fetchPlan(
   const items = [
     ...listedItems,
     ...dependencies.filter(({kind, item}) => !(kind === exchange && kind.isBuiltIn?.(item))),
+    ...listedItems.flatMap(({kind, item}) => listRestrictedExchanges(kind, item)),
   ]
   const [live, caller, nodeVersions] = await Promise.all([
     fetchLiveState(client, {vhosts: [...desired.vhosts], kinds: listedKinds, items, states}),

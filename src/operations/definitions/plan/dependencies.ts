@@ -4,9 +4,10 @@ import {groupBy} from '../../../lib/collections.js'
 import {ProblemList, type ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
+import {supports} from '../../../model/capabilities.js'
 import {binding, exchange, permission, queue, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
-import {toMap} from '../kinds/values.js'
+import {listDifferences, toMap} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import {describeItem} from '../load/naming.js'
 import type {LiveState} from './live_state.js'
@@ -19,9 +20,39 @@ function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: L
   return desired.present.has(key) || (!desired.absent.has(key) && live?.find(kind, item) !== undefined)
 }
 
-/** Returns the first missing object that another depends on, such as the queue of a binding, or `undefined`. */
-export const findMissingDependency = ({kind, item}: DesiredItem, desired: DesiredState, live: LiveState) =>
-  listDependencies(kind, item).find((dependency) => !willExist(dependency, desired, live))
+/**
+ * Returns the first missing object that another depends on, such as the queue of a binding, or `undefined`.
+ *
+ * @param versions those of the running nodes
+ */
+export function findMissingDependency(
+  {kind, item}: DesiredItem,
+  desired: DesiredState,
+  live: LiveState,
+  versions: readonly string[],
+): DefinitionItem | undefined {
+  const missing = listDependencies(kind, item).find((dependency) => !willExist(dependency, desired, live))
+  const [restricted] = listRestrictedExchanges(kind, item)
+  if (missing || !restricted) return missing
+  if (!versions.some((version) => supports(version, 'topicPermissionsNeedExchange'))) return undefined
+  const key = itemKeyOf(exchange, restricted.item)
+  // The broker deletes the topic permissions of an exchange with it.
+  if (live.find(exchange, restricted.item)) return desired.absent.has(key) ? restricted : undefined
+  const livePermission = live.find(kind, item)
+  const isUnchanged = livePermission && listDifferences(item, livePermission).length === 0
+  return desired.present.has(key) || isUnchanged ? undefined : restricted
+}
+
+/** Lists the dependencies of an object, and the exchange of a topic permission, which Khepri deletes with the exchange. */
+export const listNeeded = ({kind, item}: DefinitionItem): DefinitionItem[] =>
+  listDependencies(kind, item).concat(listRestrictedExchanges(kind, item))
+
+/** Lists the exchange of a topic permission, unless every virtual host has it. Empty for other objects. */
+export const listRestrictedExchanges = (kind: Kind, item: JsonObject): DefinitionItem[] =>
+  kind === topicPermission &&
+  !/^(amq\.(direct|fanout|headers|match|topic|rabbitmq\.trace))?$/.test(String(item.exchange))
+    ? [{kind: exchange, item: {vhost: item.vhost ?? '', name: item.exchange ?? ''}}]
+    : []
 
 /**
  * Lists the objects that must exist before `item` can be created, such as the virtual host, source and destination of a
@@ -44,11 +75,9 @@ export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[]
  * its queue.
  */
 export async function createMissingDependencyError(
-  items: readonly DesiredItem[],
+  pairs: readonly {each: DesiredItem; missing: DefinitionItem}[],
   desired: DesiredState,
-  live: LiveState,
 ): Promise<ToolError> {
-  const pairs = items.map((each) => ({each, missing: findMissingDependency(each, desired, live) as DefinitionItem}))
   const lines = await formatMissingDependencies(pairs, ({kind, item}) => {
     if (desired.absent.has(itemKeyOf(kind, item))) return ', which is listed under absent: list both there, or neither'
     const advice = ` (add it to the files as vhosts: [{name: ${JSON.stringify(item.name)}}], or create it with add_vhost)`

@@ -22,7 +22,7 @@ import {
 import {type Difference, listDifferences} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
-import {createMissingDependencyError, findMissingDependency, listDependencies} from './dependencies.js'
+import {createMissingDependencyError, findMissingDependency, listDependencies, listNeeded} from './dependencies.js'
 import type {LiveState} from './live_state.js'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
@@ -242,11 +242,14 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
   const isSelected = ({kind, item}: DesiredItem) => options.isSelected(kind, item)
   const absent = [...desired.absent.values()].filter(isSelected)
   const validItems: DesiredItem[] = []
-  const danglingItems: DesiredItem[] = []
-  for (const entry of desired.present.values())
-    if (isSelected(entry)) (findMissingDependency(entry, desired, live) ? danglingItems : validItems).push(entry)
-  const invalidItems = danglingItems.filter((entry) => !(entry.isExported && entry.kind === binding))
-  if (invalidItems.length > 0) throw await createMissingDependencyError(invalidItems, desired, live)
+  const danglingItems: {each: DesiredItem; missing: DefinitionItem}[] = []
+  for (const each of [...desired.present.values()].filter(isSelected)) {
+    const missing = findMissingDependency(each, desired, live, options.versions)
+    if (missing) danglingItems.push({each, missing})
+    else validItems.push(each)
+  }
+  const invalidItems = danglingItems.filter(({each}) => !(each.isExported && each.kind === binding))
+  if (invalidItems.length > 0) throw await createMissingDependencyError(invalidItems, desired)
 
   const comparisons = validItems.map((entry) => planChange(entry, live, options.versions))
   const changes = comparisons.filter((change) => change !== undefined)
@@ -332,7 +335,7 @@ function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveS
   if (unmanaged.length === 0) return []
 
   // An object that a listed item depends on, such as the queue of a binding, counts as mentioned.
-  const dependencies = [...present.values()].flatMap(({kind, item}) => listDependencies(kind, item))
+  const dependencies = [...present.values()].flatMap(listNeeded)
   const dependencyKeys = new Set(dependencies.map(({kind, item}) => itemKeyOf(kind, item)))
   return unmanaged.filter(({kind, item}) => !dependencyKeys.has(itemKeyOf(kind, item)))
 }
