@@ -121,9 +121,67 @@ describe('apply', () => {
     createBrokerWithoutPermissions().on(/^POST \/definitions/, () => [204])
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain(
-      'failed: the broker did not create any of the queues: it defers them until the cluster reaches ',
+      'failed: the broker skipped queues of the import and gave no reason. One possible cause is ',
     )
     expect(exitCode).toBe(2)
+  })
+
+  it.each([1, 30])(
+    "shows the broker's reason for a queue that an import would skip, after %i others",
+    async (count) => {
+      const broker = new FakeBroker()
+      broker.on(/^PUT \/queues\/z/, () => [400, {error: 'bad_request', reason: 'queue limit in cluster is reached'}])
+      broker.on(/^POST \/definitions/, ({queues}) => {
+        for (const {name} of queues as {name: string}[]) if (name !== 'z') broker.addQueue(name)
+        return [204]
+      })
+      const queues = [...Array.from({length: count}, (_, index) => ({name: `q${index}`})), {name: 'z'}]
+      expect(await run('apply', writeDefinitionsFile(JSON.stringify({queues})))).toMatchObject({
+        exitCode: 3,
+        stdout: expect.stringContaining(`failed: queue limit in cluster is reached\n${count} created, 1 failed.`),
+      })
+    },
+  )
+
+  describe('with a topic permission', () => {
+    const grant = {vhost: '/', user: 'app', configure: '', write: '.*', read: '.*'}
+    const restriction = {vhost: '/', user: 'app', exchange: 'events', write: '^a', read: '^a'}
+    const apply = (definitions: object) => run('apply', writeDefinitionsFile(JSON.stringify(definitions)))
+
+    /** The broker has the user, but not the exchange, and rejects every change of a topic permission. */
+    function createBroker(version: string, isGranted: boolean): FakeBroker {
+      const broker = new FakeBroker(version)
+      broker.on(/^GET \/users\/app$/, () => [200, {name: 'app', tags: [], password_hash: '', hashing_algorithm: 'x'}])
+      broker.on(/^GET \/permissions\/app$/, () => (isGranted ? [200, grant] : [404, notFound]))
+      broker.on(/^GET \/vhosts\/topic-permissions$/, () => [200, isGranted ? [restriction] : []])
+      broker.on(/^(PUT|DELETE) \/topic-permissions/, () => [400, {error: 'bad_request', reason: 'rejected'}])
+      broker.on(/^(PUT|DELETE) \/permissions/, () => [204])
+      return broker
+    }
+
+    it.each([
+      ['4.3.1', 2, ['PUT /topic-permissions/app']],
+      ['4.3.2', 65, []],
+    ])('grants no access on %s unless the restriction is set', async (version, exitCode, writes) => {
+      const broker = createBroker(version, false)
+      expect(await apply({permissions: [grant], topic_permissions: [restriction]})).toMatchObject({exitCode})
+      expect(broker.writes).toEqual(writes)
+    })
+
+    it('revokes the access before the restriction', async () => {
+      const broker = createBroker('4.3.2', true)
+      await apply({rmqctl: {absent: {permissions: [grant], topic_permissions: [restriction]}}})
+      expect(broker.writes).toEqual(['DELETE /permissions/app', 'DELETE /topic-permissions/app/events'])
+    })
+
+    it.each([
+      ['^a', 0],
+      ['^b', 65],
+    ])('needs the exchange of an existing one only to change it: write %s', async (write, exitCode) => {
+      const broker = createBroker('4.3.2', true)
+      expect(await apply({topic_permissions: [{...restriction, write}]})).toMatchObject({exitCode})
+      expect(broker.writes).toEqual([])
+    })
   })
 
   it('changes nothing if the version refuses an argument of a new queue', async () => {

@@ -25,17 +25,14 @@ describe('purge_queue', () => {
   })
 
   it.each([
-    [
-      '^billing',
-      `Access refused.\n${grantAdvice()}If the user's permissions already match the name, check max-connections`,
-    ],
-    ['.*', 'Access refused.\nThe user has permissions'],
-  ])('names the likely cause of a refusal if the read pattern is %s', async (read, hint) => {
+    ['^billing', grantAdvice()],
+    ['.*', ''],
+  ])('suggests permissions only if they could cure a refusal: the read pattern is %s', async (read, advice) => {
     purge('orders').reply(401, {error: 'not_authorised', reason: 'Access refused.'})
     management().get('/api/permissions/orders/guest').reply(200, {configure: '.*', write: '.*', read})
     mockWhoami(['administrator'])
     const outcome = await run('purge_queue', '-p', 'orders', 'q')
-    expect(outcome).toMatchObject({exitCode: 77, stderr: expect.stringContaining(hint)})
+    expect([outcome.exitCode, outcome.stderr.split('Access refused.\n')[1]]).toEqual([77, advice])
   })
 
   it('quotes names for the shell in its advice', async () => {

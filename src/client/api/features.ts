@@ -117,3 +117,14 @@ async function enable(client: HttpClient, name: string): Promise<void> {
 export async function listDeprecated(client: HttpClient, scope: 'all' | 'used'): Promise<DeprecatedFeature[]> {
   return client.list<DeprecatedFeature>(`/deprecated-features${scope === 'used' ? '/used' : ''}`, {}, {name: 'string'})
 }
+
+/** Whether the serving node is known to deny queues that are neither durable nor exclusive: `GET /api/deprecated-features`. */
+export async function deniesTransientQueues(client: HttpClient): Promise<boolean> {
+  if (!(await nodeSupports(client, 'deprecatedFeatureStates'))) return false
+  const all = await listDeprecated(client, 'all')
+  return all.some(({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied')
+}
+
+/** The cause and the remedy, where the broker gives none, if `deniesTransientQueues` is true. */
+export const transientQueueDenial =
+  'the broker denies transient queues. Make them durable, or set deprecated_features.permit.transient_nonexcl_queues = true in rabbitmq.conf.'

@@ -1,5 +1,6 @@
 import {unescape as percentDecode} from 'node:querystring'
 import {HttpError, ToolError} from '../../lib/errors.js'
+import type {HttpRequest} from './endpoint.js'
 
 /**
  * A refusal (77) that permissions in a virtual host would cure. It is thrown, or is the `cause` of the HttpError. A command
@@ -8,13 +9,13 @@ import {HttpError, ToolError} from '../../lib/errors.js'
 export class MissingPermission extends ToolError {
   /**
    * @param url the management API that refused, since a command may use two clusters
-   * @param mayBeConnectionLimit whether the broker gives the same reason if `max-connections` is reached
+   * @param otherCause what else makes the broker give the same reason
    */
   constructor(
     readonly url: string,
     readonly vhost: string,
     message: string,
-    readonly mayBeConnectionLimit = false,
+    readonly otherCause?: 'connection-limit' | 'missing-vhost' | 'reserved-name' | 'unknown',
   ) {
     super(message, 'noPermission', {denial: 'permission'})
   }
@@ -28,18 +29,23 @@ export class MissingPermission extends ToolError {
   /**
    * Recognises the broker's refusal of a request for a missing permission (rabbit_web_dispatch_access_control.erl,
    * rabbit_access_control.erl, rabbit_shovel_parameters.erl). Topic permissions do not count.
-   *
-   * @param path the path of the request, including `/api`
    */
-  static from(url: string, path: string, error: ToolError): MissingPermission | undefined {
+  static from(url: string, {method, path}: HttpRequest, error: ToolError): MissingPermission | undefined {
     if (!HttpError.is(error, 400, 401, 403)) return undefined
     const {reason, message} = error
     const shovelVhost = /may not connect to vhost "(.*)"/.exec(reason)?.[1]
-    if (shovelVhost !== undefined) return new MissingPermission(url, shovelVhost, message)
+    if (shovelVhost !== undefined) return new MissingPermission(url, shovelVhost, message, 'missing-vhost')
     const segment = vhostSegment.exec(path)?.[1]
     if (segment === undefined || !permissionReason.test(reason)) return undefined
-    return new MissingPermission(url, percentDecode(segment), message, reason === 'Access refused.')
+    const otherCause = reason === 'Access refused.' ? findOtherCause(`${method} ${path}`) : undefined
+    return new MissingPermission(url, percentDecode(segment), message, otherCause)
   }
+}
+
+/** Only publishing, fetching and the aliveness test open an AMQP connection of the user (rabbit_mgmt_util.erl). */
+function findOtherCause(request: string) {
+  if (/^PUT \/api\/\w+\/[^/]+\/amq\./.test(request)) return 'reserved-name'
+  return /^POST .*\/(publish|get)$|^GET \/api\/aliveness-test/.test(request) ? 'connection-limit' : 'unknown'
 }
 
 const permissionReason =

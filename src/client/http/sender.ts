@@ -78,7 +78,7 @@ export class Sender {
     if (isWrite && isFailedLogin(response)) throw refusedWriteError(request, response)
     if ([400, 404, 405].includes(response.status)) await this.#assertEndpointExists(request)
     const error = findDisabledPluginError(request.path, response) ?? toResponseError(request, response)
-    error.cause ??= MissingPermission.from(this.#failover.current.url, request.path, error)
+    error.cause ??= MissingPermission.from(this.#failover.current.url, request, error)
     if (this.#isAmbiguousNotFound(request, response)) await this.#assertApiReached(request, response, error)
     if (isWrite && isGatewayError(response)) throw toUnknownOutcome(error, request, response.status !== 504)
     throw error

@@ -12,7 +12,6 @@ import {formatList} from '../../lib/text.js'
 import {resolveDefaultType} from '../../model/behaviour/clients.js'
 import {describePreservingPolicies} from '../../model/behaviour/policies.js'
 import {listPossibleSettings} from '../../model/behaviour/settings.js'
-import {supports} from '../../model/capabilities.js'
 import {isRejectedKey, type NamedPolicy} from '../../model/policy.js'
 import {listRejectedArguments} from '../../model/queue_arguments.js'
 import {toExport} from '../definitions/apply/undo.js'
@@ -106,11 +105,11 @@ async function fetchTarget(
 ): Promise<MigrationTarget> {
   const {rabbitmq_version: version} = await overview.get(client)
   const oldUsers = listNames(oldItems, user).map((name) => ({name}))
-  const [types, users, vhosts, deprecated, inheritedType = 'classic'] = await Promise.all([
+  const [types, users, vhosts, rejectsTransientQueues, inheritedType = 'classic'] = await Promise.all([
     exchanges.listTypes(client),
     fetchItems(client, user, oldUsers),
     listNamedVhosts(client, listNames(oldItems, vhost), ['default_queue_type']),
-    supports(version, 'deprecatedFeatureStates') ? features.listDeprecated(client, 'all') : [],
+    features.deniesTransientQueues(client),
     overview.findDefaultQueueType(client),
   ])
   return {
@@ -119,9 +118,7 @@ async function fetchTarget(
     vhosts: new Map(vhosts.map(({name, default_queue_type: type}) => [name, type])),
     inheritedType,
     exchangeTypes: new Set(types),
-    rejectsTransientQueues: deprecated.some(
-      ({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied',
-    ),
+    rejectsTransientQueues,
     queueType,
   }
 }

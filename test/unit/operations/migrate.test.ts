@@ -177,7 +177,7 @@ describe('a link', () => {
   it('gets no shovel if the broker has skipped its binding', async () => {
     mockClusters({blue: {}, green: bound})
     const writes = recordWrites()
-    await expect(createLinks(connect(), '/', [queue], [], access)).rejects.toThrow('did not create')
+    await expect(createLinks(connect(), '/', [queue], [], access)).rejects.toThrow('skipped bindings')
     expect(writes.get('green POST /definitions')).not.toHaveProperty('parameters')
   })
 

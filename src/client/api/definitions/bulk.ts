@@ -9,7 +9,7 @@ import {noStatistics} from '../statistics.js'
 /**
  * Creates many objects of one category, such as `queues`, in a single request: `POST /api/definitions`. Existing
  * queues, exchanges and bindings are unchanged, but runtime parameters are replaced. The broker responds with 204 even
- * if it skips queues and bindings because the cluster is below its target size; see `assertCreated`.
+ * if it skips all queues and bindings (see `assertCreated`), or single queues, such as transient ones on 4.3.
  *
  * @throws HttpError (400) if the broker rejects an object; others may have been created
  */
@@ -37,7 +37,7 @@ export const isVhostPossiblyStarting = (error: unknown): boolean =>
   (HttpError.is(error, 400) && error.reason.includes('queue_supervisor_not_found'))
 
 /**
- * Verifies that an import created its queues or bindings, by fetching the first of `items`: `GET /api/queues/{vhost}/{name}`
+ * Verifies that an import created its queues or bindings, by fetching the first durable one: `GET /api/queues/{vhost}/{name}`
  * or `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. While fewer nodes are running than
  * `cluster_formation.target_cluster_size_hint`, the broker skips all queues and bindings of an import and responds with 204
  * (3.10.8 to 4.3.6).
@@ -45,7 +45,7 @@ export const isVhostPossiblyStarting = (error: unknown): boolean =>
  * @throws ToolError (69) if they were skipped
  */
 export async function assertCreated(client: HttpClient, category: string, items: readonly JsonObject[]): Promise<void> {
-  const [item] = items
+  const item = items.find(({durable}) => durable !== false)
   if (!item || (category !== 'queues' && category !== 'bindings')) return
   const isCreated =
     category === 'queues'
@@ -53,7 +53,7 @@ export async function assertCreated(client: HttpClient, category: string, items:
       : (await bindings.listBetween(client, item as bindings.BindingIdentity)).length > 0
   if (!isCreated)
     throw new ImportSkippedError(
-      `the broker did not create any of the ${category}: it defers them until the cluster reaches cluster_formation.target_cluster_size_hint nodes.`,
+      `the broker skipped ${category} of the import and gave no reason. One possible cause is that fewer nodes are running than cluster_formation.target_cluster_size_hint.`,
       'unavailable',
     )
 }

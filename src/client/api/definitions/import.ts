@@ -1,11 +1,13 @@
 import {HttpError, ignoreError, NothingChanged, ToolError} from '../../../lib/errors.js'
 import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
+import {formatList} from '../../../lib/text.js'
 import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
 import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {rejectionError, suggestComponentPlugin, VhostNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.js'
 import * as deletionMarks from '../exchanges/deletion_marks.js'
+import {deniesTransientQueues, transientQueueDenial} from '../features.js'
 import {listNamedVhosts} from '../lookup.js'
 import {createVhosts, PermissionCleanupError} from '../permissions/creators.js'
 import * as session from '../session/index.js'
@@ -79,6 +81,9 @@ export async function assertImportable(
         `${describeOwner(item)} is imported with text, although ${reason ?? `the argument '${name}' may stand for null`}.`,
       )
   }
+  const transientQueues = getItems(definitions, 'queues').filter(({durable}) => durable === false)
+  if (transientQueues.length > 0 && (await deniesTransientQueues(client).catch(ignoreError(ToolError))))
+    client.warn(`the import skips ${formatList(transientQueues.map(describeOwner), 5)}: ${transientQueueDenial}`)
   const newItems = (category: string) => (category === 'vhosts' ? newVhosts : getItems(definitions, category))
   const names = Object.keys(identityFields).flatMap((category) =>
     newItems(category).flatMap((item) => listItemFeatures(category, item)),

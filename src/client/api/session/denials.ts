@@ -2,7 +2,8 @@ import {type Denial, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {HttpClient} from '../../http/client.js'
 import type {MissingPermission} from '../../http/missing_permission.js'
 import {find as findGrant, isFullAccess} from '../permissions/grant.js'
-import {describeGrant, parseTags, whoami} from './index.js'
+import {exists as vhostExists} from '../vhosts/access.js'
+import {canMonitor, describeGrant, parseTags, whoami} from './index.js'
 
 /**
  * Tells whether an error means that the broker has refused the login (`login`) or that the user lacks a permission
@@ -23,13 +24,18 @@ export async function findDenial(
 }
 
 /**
- * Lists what cures a refusal, one line each: `GET /api/whoami`, and `GET /api/permissions/{vhost}/{user}` if the cause may be a
- * connection limit instead. The API carries out requests such as publishing over an AMQP connection of the user.
+ * Lists what cures a refusal, one line each: `GET /api/whoami`, and `GET /api/vhosts/{vhost}` or
+ * `GET /api/permissions/{vhost}/{user}` if it may have another cause than a missing permission.
  */
-export async function listRemedies(client: HttpClient, {vhost, mayBeConnectionLimit}: MissingPermission) {
-  const {name} = await whoami(client)
-  const grant = mayBeConnectionLimit && (await findGrant(client, vhost, name).catch(ignoreError(ToolError)))
+export async function listRemedies(client: HttpClient, {vhost, otherCause}: MissingPermission) {
+  if (otherCause === 'reserved-name') return ["Names that start with 'amq.' are reserved. Choose another name."]
+  const user = await whoami(client)
+  // The API hides virtual hosts from a user without the monitoring tag.
+  if (otherCause === 'missing-vhost' && canMonitor(user) && !(await vhostExists(client, vhost)))
+    return [`Virtual host '${vhost}' does not exist.`]
+  const grant = otherCause && (await findGrant(client, vhost, user.name).catch(ignoreError(ToolError)))
   if (!grant) return [await describeGrant(client, vhost)]
+  if (otherCause !== 'connection-limit') return isFullAccess(grant) ? [] : [await describeGrant(client, vhost)]
   const limitAdvice = 'check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.'
   if (isFullAccess(grant)) return [`The user has permissions, but each such request opens a connection: ${limitAdvice}`]
   return [await describeGrant(client, vhost), `If the user's permissions already match the name, ${limitAdvice}`]

@@ -27,7 +27,7 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
   await verifyBehaviour(execution).catch(ignoreError(ToolError))
   const remainingPlan = await replan(client).catch(ignoreError(ToolError))
   const keys = new Set(remainingPlan?.changes.map(({kind, item}) => itemKeyOf(kind, item)))
-  const reason = 'the broker accepted the change, but the object does not match the desired state'
+  const reason = 'the broker reported no error, but the object does not match the desired state'
   for (const change of changes.filter(outcomes.isDone))
     if (keys.has(itemKeyOf(change.kind, change.item)))
       outcomes.fail(change, `${reason}. Run diff to see the differences.`)

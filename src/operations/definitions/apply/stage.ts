@@ -1,6 +1,7 @@
 import pRetry from 'p-retry'
 import type {BindingIdentity} from '../../../client/api/bindings/index.js'
 import * as bulk from '../../../client/api/definitions/bulk.js'
+import {deniesTransientQueues, transientQueueDenial} from '../../../client/api/features.js'
 import * as permissions from '../../../client/api/permissions/index.js'
 import {waitForOtherCreators} from '../../../client/api/permissions/other_creators.js'
 import * as queues from '../../../client/api/queues/index.js'
@@ -10,7 +11,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {AlreadyApplied} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {getOrCompute, groupBy} from '../../../lib/collections.js'
-import {ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
+import {HttpError, ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {fetchNodeChooser} from '../../placement.js'
@@ -66,7 +67,7 @@ export async function applyStage(
   checkedAt: number,
   changesToRevalidate = changes,
 ): Promise<void> {
-  const {isPending} = execution.outcomes
+  const {isPending, isDone} = execution.outcomes
   const isReplacement = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
   const replacements = changes.filter(isReplacement)
   const ordinary = changes.filter((change) => !isReplacement(change))
@@ -85,9 +86,11 @@ export async function applyStage(
     checkedAt,
   })
   await writeWithoutImport(execution, importable.filter(isPending), getClient)
-  await importInChunks(execution, importable.filter(isPending), getClient)
+  const imported = importable.filter(isPending)
+  await importInChunks(execution, imported, getClient)
   await applyReplacements(execution, replacements.filter(isPending))
   await applyIndividually(execution, ordinary.filter(isPending), getClient)
+  await declareSkippedQueues(execution, imported.filter(isDone)).catch(ignoreError(ToolError))
 }
 
 /**
@@ -142,7 +145,7 @@ const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined
  * Applies `changes` with one request each, to avoid a definitions import, which makes the broker garbage-collect all
  * its processes. Does nothing if there are more than 20 changes, or if a binding among them needs an import. A change
  * that is not applied here, for example without permissions in its virtual host, stays pending, and `applyStage` then
- * imports it.
+ * imports it, unless the broker has rejected a queue.
  */
 async function writeWithoutImport(
   execution: Execution,
@@ -162,11 +165,16 @@ async function writeWithoutImport(
   const write = async (change: Change) => {
     outcomes.inFlight.add(change)
     // For a parameter, `create` also updates.
-    await change.kind
-      .create(getClient(change), change.item)
-      .catch(ignoreError(AlreadyApplied))
-      .finally(() => outcomes.inFlight.delete(change))
-    outcomes.complete(change)
+    try {
+      await change.kind.create(getClient(change), change.item).catch(ignoreError(AlreadyApplied))
+      outcomes.complete(change)
+    } catch (error) {
+      if (change.kind !== queue || !HttpError.is(error, 400) || bulk.isVhostPossiblyStarting(error)) throw error
+      // An import might skip the queue without a reason.
+      outcomes.failWith(change, error)
+    } finally {
+      outcomes.inFlight.delete(change)
+    }
   }
   await consumeConcurrently(permitted, write, () => !signal.aborted)
     .catch(ignoreError(ToolError))
@@ -235,6 +243,31 @@ async function recordFailedImport(
   for (const change of created) outcomes.complete(change)
   // The broker has rejected the import only after these objects.
   if (created.length > 0) client.changes.effectiveCount++
+}
+
+/**
+ * Declares the queues that an import has skipped although it succeeded, such as transient ones on 4.3. Only a
+ * declaration gets the broker's reason, and it needs permissions in the virtual host.
+ */
+async function declareSkippedQueues({client, outcomes, signal}: Execution, imported: readonly Change[]): Promise<void> {
+  const changes = imported.filter(({kind}) => kind === queue)
+  const planned = changes.map(({item}) => item)
+  const keys = new Set((await fetchItems(client, queue, planned)).map((item) => itemKeyOf(queue, item)))
+  const skipped = changes.filter(({item}) => !keys.has(itemKeyOf(queue, item)))
+  if (skipped.length === 0) return
+  if (skipped.length === changes.length) client.changes.discardIgnored()
+  for (const change of skipped) outcomes.fail(change, 'the broker skipped it in an import and gave no reason.')
+  const declare = async (change: Change) => {
+    try {
+      await queue.create(client, change.item)
+      outcomes.complete(change)
+    } catch (error) {
+      if (!HttpError.is(error, 401, 403)) outcomes.failWith(change, error)
+      else if (!change.item.durable && (await deniesTransientQueues(client)))
+        outcomes.fail(change, transientQueueDenial)
+    }
+  }
+  await consumeConcurrently(skipped, declare, () => !signal.aborted)
 }
 
 /** Applies each change with its own requests, and stops after a transient error, such as an unreachable broker. */
