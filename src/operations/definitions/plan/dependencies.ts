@@ -4,7 +4,7 @@ import {groupBy} from '../../../lib/collections.js'
 import {ProblemList, type ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
-import {supports} from '../../../model/capabilities.js'
+import {supports, type Versions} from '../../../model/capabilities.js'
 import {binding, exchange, permission, queue, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
 import {listDifferences, toMap} from '../kinds/values.js'
@@ -25,16 +25,11 @@ function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: L
  *
  * @param versions those of the running nodes
  */
-export function findMissingDependency(
-  {kind, item}: DesiredItem,
-  desired: DesiredState,
-  live: LiveState,
-  versions: readonly string[],
-): DefinitionItem | undefined {
+export function findMissingDependency(entry: DesiredItem, desired: DesiredState, live: LiveState, versions: Versions) {
+  const {kind, item} = entry
   const missing = listDependencies(kind, item).find((dependency) => !willExist(dependency, desired, live))
   const [restricted] = listRestrictedExchanges(kind, item)
-  if (missing || !restricted) return missing
-  if (!versions.some((version) => supports(version, 'topicPermissionsNeedExchange'))) return undefined
+  if (missing || !restricted || !supports(versions, 'topicPermissionsNeedExchange')) return missing
   const key = itemKeyOf(exchange, restricted.item)
   // The broker deletes the topic permissions of an exchange with it.
   if (live.find(exchange, restricted.item)) return desired.absent.has(key) ? restricted : undefined
