@@ -60,6 +60,8 @@ export async function checkPreUpgradeState(
   const settings = environmentText === undefined ? undefined : {node, environment: parseTerm(environmentText)}
   if (!session.isAdministrator(currentUser)) hiddenSettings.unshift('virtual hosts that it has no access to')
   const checksKeys = gainsCapability({from, to}, 'topicWildcardLimit')
+  const checksTopics = grants && onlyVhost === undefined && gainsCapability({from, to}, 'topicPermissionsNeedExchange')
+  const topicGrants = checksTopics ? await permissions.listTopics(client) : undefined
 
   return mapSnapshots(client, onlyVhost, async (snapshot, vhost) => {
     const wildcardBindings = checksKeys ? await listWildcardBindings(client, snapshot) : []
@@ -85,6 +87,7 @@ export async function checkPreUpgradeState(
       settings,
       permittedFeatures: settings && listPermittedFeatures(settings.environment),
       grants: grants && filterByVhost(grants, vhost),
+      topicGrants,
       wildcardBindings,
       vhosts: allVhosts.filter(({name}) => (vhost ?? name) === name),
       skippedChecks: skippedChecks.filter((reason) => typeof reason === 'string'),

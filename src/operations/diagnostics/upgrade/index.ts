@@ -57,6 +57,7 @@ export const upgradeRules = [
     clients.globalPrefetchRule,
     queues.outdatedArgumentsRule,
     policies.locatorPoliciesRule,
+    permissions.orphanedTopicPermissionsRule,
     nodes.twoNodeClusterRule,
     settings.partitionHandlingRule,
     nodes.optionalFeatureFlagsRule,

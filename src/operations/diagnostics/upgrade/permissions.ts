@@ -8,10 +8,10 @@ import {compileBytePattern} from '../../../model/byte_pattern.js'
 import {supports} from '../../../model/capabilities.js'
 import {keyOf} from '../../../model/topology.js'
 import type {Snapshot} from '../../snapshot/snapshot.js'
-import type {FindingSubject} from '../finding.js'
+import {type FindingSubject, findingsByVhost} from '../finding.js'
 import {formatSubjects} from '../text.js'
 import {isAmqp091Client} from './clients.js'
-import {toNewestPatch, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {gainsCapability, toNewestPatch, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const allPermissions = ['configure', 'write', 'read'] as const
 
@@ -147,4 +147,23 @@ export const possiblePassiveDeclaresRule: UpgradeRule = {
         command: ['list_permissions', '-p', vhost],
       }
     }),
+}
+
+export const orphanedTopicPermissionsRule: UpgradeRule = {
+  name: 'orphaned-topic-permissions',
+  source: 'rabbit_auth_backend_internal.erl of 4.3.2, seen from 4.2.5 to 4.3.6',
+  find(upgrade) {
+    if (!gainsCapability(upgrade, 'topicPermissionsNeedExchange')) return []
+    const {cluster, topicGrants = []} = upgrade
+    const existing = new Set(cluster.snapshot.exchanges.map(keyOf))
+    const missing = topicGrants
+      .map(({vhost, exchange}) => ({vhost, name: exchange}))
+      // Every virtual host has the default exchange, so without it the exchanges were not listed.
+      .filter((exchange) => existing.has(keyOf({...exchange, name: ''})) && !existing.has(keyOf(exchange)))
+    const distinct = groupValues(missing, keyOf).map(([first]) => first)
+    return findingsByVhost('exchange', distinct, (exchanges) => ({
+      message: `${selectPlural(exchanges, 'does not exist, but has', 'do not exist, but have')} topic permissions: from 4.3.2 on they stay, but definitions that contain them cannot be imported or applied. Declare the exchange, or clear them`,
+      command: ['list_topic_permissions', '-p', exchanges[0].vhost],
+    }))
+  },
 }

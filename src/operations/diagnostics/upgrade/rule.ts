@@ -1,5 +1,5 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
-import type {Grant} from '../../../client/api/permissions/index.js'
+import type {Grant, TopicGrant} from '../../../client/api/permissions/index.js'
 import type {Term} from '../../../lib/erlang/term.js'
 import {type Capability, isAtLeast, seriesOf, supports} from '../../../model/capabilities.js'
 import type {ClusterView} from '../cluster_view.js'
@@ -25,6 +25,8 @@ export interface UpgradeContext {
   settings?: {node: string; environment: Term} | undefined
   /** The permissions of all internal users. */
   grants?: readonly Grant[] | undefined
+  /** The topic permissions of all virtual hosts, including those that are not in the snapshot. */
+  topicGrants?: readonly TopicGrant[] | undefined
   /** The bindings to check for more than two `#` wildcards, which 4.3.5 rejects. Default: those of the snapshot. */
   wildcardBindings?: readonly {vhost: string; source: string; routing_key: string}[]
   vhosts?: readonly {name: string; metadata?: unknown}[] | undefined

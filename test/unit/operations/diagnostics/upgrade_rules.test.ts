@@ -110,6 +110,19 @@ const twoNodes = nodes('disc', 'disc')
 const threeNodes = nodes('disc', 'disc', 'disc')
 const mirroring = [policy({'ha-mode': 'all'})]
 
+const topicGrant = (user: string, exchange: string, vhost = '/') => ({user, vhost, exchange, read: '', write: ''})
+const withTopicGrants = {
+  now: {exchanges: ['', 'events'].map((name) => ({vhost: '/', name}) as ExchangeSnapshot)},
+  extra: {
+    topicGrants: [
+      topicGrant('web', 'events'),
+      topicGrant('web', 'gone'),
+      topicGrant('ci', 'gone'),
+      topicGrant('web', 'events', 'not listed'),
+    ],
+  },
+}
+
 interface Case {
   from: string
   to: string
@@ -535,6 +548,13 @@ const found: Record<string, Case[]> = {
       command: 'list_policies -p /',
     },
   ],
+  'orphaned-topic-permissions': ['4.2.5', '4.3.1'].map((from) => ({
+    from,
+    to: '4.3.2',
+    ...withTopicGrants,
+    message: /^exchange "gone" does not exist, but has topic permissions: from 4\.3\.2 on/,
+    command: 'list_topic_permissions -p /',
+  })),
   'ram-nodes': [
     {
       from: '4.2.1',
@@ -874,6 +894,13 @@ describe('the upgrade rules', () => {
       expect(listErrors([{...subscription, auto_delete: false}])).toMatchObject([{rule: 'transient-queues'}])
     },
   )
+
+  it.each([
+    ['4.2.5', '4.3.1'],
+    ['4.3.2', '4.3.6'],
+  ])('ignore topic permissions from %s to %s', (from, to) => {
+    expect(listRules(from, to, withTopicGrants.now, withTopicGrants.extra)).not.toContain('orphaned-topic-permissions')
+  })
 
   it('group a thousand queues into one finding', () => {
     const queues = Array.from({length: 1000}, (_, i) => queue(`t${i}`, {durable: false}))
