@@ -22,7 +22,7 @@ function queue(
   const record = {vhost: '/', name: decodeURIComponent(name), messages: 0, ...fields}
   const api = management().get(`/api/queues/${vhost}/${name}`).query(true).reply(200, record)
   // Before 4.2, the metadata of a single queue lacks the policy.
-  return record.type === 'classic'
+  return ['classic', 'rabbit_mqtt_qos0_queue'].includes(record.type)
     ? api
         .get(`/api/queues/${vhost}/${name}`)
         .query(true)

@@ -1,9 +1,12 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {quorum} from '../helpers/replacement.js'
-import {run} from '../helpers/run.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {quorum} from '../../../helpers/replacement.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
 
 const retry = {'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 600_000}
 const retryPolicy = {'delayed-retry-type': 'all', 'delayed-retry-min': 600_000}
