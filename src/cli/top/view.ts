@@ -1,4 +1,4 @@
-import type {MonitoredConnection} from '../../client/api/connections/index.js'
+import {getClientName, type MonitoredConnection} from '../../client/api/connections/index.js'
 import type {MonitoredNode} from '../../client/api/nodes/index.js'
 import {formatCount, formatPerSecond, formatQuantity, formatSize, formatTime} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
@@ -209,7 +209,7 @@ const nodeColumns: ScreenColumn<MonitoredNode>[] = [
 ]
 
 const connectionColumns: ScreenColumn<MonitoredConnection>[] = [
-  {heading: 'CLIENT', width: 12, expands: true, text: (item) => item.user_provided_name || getClientAddress(item.name)},
+  {heading: 'CLIENT', width: 12, expands: true, text: (item) => getClientName(item) || getClientAddress(item.name)},
   {heading: 'ADDRESS', width: 21, minScreenWidth: 80, isQualifier: true, text: ({name}) => getClientAddress(name)},
   {heading: 'USER', width: 10, text: ({user = ''}) => user},
   {heading: 'VHOST', width: 10, minScreenWidth: 90, text: ({vhost = ''}) => vhost},

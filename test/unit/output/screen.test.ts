@@ -189,6 +189,12 @@ describe('the screen of top', () => {
     expect(text).toMatch(/empty .* 0 /)
   })
 
+  it('names an MQTT connection by its client ID', () => {
+    const connections = [{name: '10.0.0.5:50123 -> 10.0.0.1:1883', client_properties: {client_id: 'sensor'}}]
+    const lines = drawScreen({...snapshot, connections}, pressAll('c'), {seconds: 5}, viewport)
+    expect(JSON.stringify(lines)).toContain('sensor')
+  })
+
   it('names clients and shows that they are blocked', () => {
     const connections = [
       {name: '10.0.0.5:50123 -> 10.0.0.1:5672', user_provided_name: 'billing', user: 'bill', state: 'blocked'},

@@ -279,7 +279,7 @@ export const clientNameFields = [
 ]
 
 /** Returns the client-provided name of a connection, or `''`. It is the client ID in MQTT, and the container ID in AMQP 1.0. */
-export function getClientName(connection: Connection): string {
+export function getClientName(connection: Partial<Connection>): string {
   const {connection_name: name, client_id: clientId} = connection.client_properties ?? {}
   return String(connection.user_provided_name || name || clientId || connection.container_id || '')
 }
@@ -361,7 +361,7 @@ export interface MonitoredConnection extends Partial<Connection> {
  * `GET /api/vhosts/{vhost}/connections`.
  */
 export async function listBusiest(client: HttpClient, count: number, vhost?: string): Promise<MonitoredConnection[]> {
-  const columns = 'name,user_provided_name,user,vhost,state,channels,recv_oct_details.rate,send_oct_details.rate'
+  const columns = `name,${clientNameFields},user,vhost,state,channels,recv_oct_details.rate,send_oct_details.rate`
   if (vhost !== undefined) {
     const listed: MonitoredConnection[] = await listAllProtocols(client, columns.split(','), vhost)
     const rateOf = ({recv_oct_details: received}: MonitoredConnection) => received?.rate ?? 0
