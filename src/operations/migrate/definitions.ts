@@ -296,7 +296,7 @@ function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslat
   if (auto_delete === true) return {note: 'must be declared by its clients, because it is auto-delete'}
   if (durable !== true && rejectsTransientQueues)
     return {
-      note: 'must be declared by its clients: the new cluster rejects queues that are neither durable nor exclusive',
+      note: 'must be declared by its clients as durable or exclusive: the new cluster rejects other queues',
     }
   const isConverted =
     resolveQueueType(target, item.vhost) === 'quorum' &&
