@@ -13,6 +13,7 @@ import {prefetch} from '../../lib/parallel.js'
 import {replicaFields} from '../../model/queue.js'
 import {countOf, hasStaleCounts, isAvailable, mqttQos0Type, totalFields} from '../../model/queue_counts.js'
 import type {Binding} from '../../model/topology.js'
+import {withAmqp10Owners} from '../state/clients.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
 
 /** A queue with its replicas, consumers, bindings and last minute of statistics. */
@@ -84,6 +85,7 @@ async function addDetails(
   const {message_stats: _, ...live} = {...replicas, ...withPolicies}
   const details = {...statistics, ...live, bindings}
   if (details.type === mqttQos0Type) details.consumer_details = [toMqttConsumer(queue, owner?.name ?? '')]
+  details.consumer_details &&= await withAmqp10Owners(client, queue.vhost, details.consumer_details)
   if (isAvailable(details)) return details
   // The statistics keep the last values from before the outage.
   const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)

@@ -112,8 +112,8 @@ async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<
  * Adds the user and the connection to AMQP 1.0 consumers, whose `channel_details` are empty (4.0 to 4.3.6):
  * `GET /api/vhosts/{vhost}/connections` and the sessions of each AMQP 1.0 connection, if there is such a consumer.
  */
-async function withAmqp10Owners(client: HttpClient, vhost: string, listed: readonly consumers.Consumer[]) {
-  const hasOwner = ({channel_details: {user}}: consumers.Consumer) => user !== undefined
+export async function withAmqp10Owners(client: HttpClient, vhost: string, listed: consumers.Consumer[]) {
+  const hasOwner = ({channel_details: {name}}: consumers.Consumer) => name !== undefined
   if (listed.every(hasOwner)) return listed
   const connections = (await listAllProtocols(client, ['name', 'user', 'protocol'], vhost)).filter(isAmqp10Client)
   const links = await mapConcurrently(connections, async ({name, user}) =>
