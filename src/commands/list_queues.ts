@@ -7,7 +7,7 @@ import {withZeroRates} from '../client/api/statistics.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {groupBy} from '../lib/collections.js'
 import {type Row, TermMap} from '../lib/erlang/term.js'
-import {describeUnknownCounts, isAvailable} from '../model/queue_counts.js'
+import {describeUnknownCounts, isAvailable, mqttQos0Type} from '../model/queue_counts.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
   static override summary = 'List queues and their properties'
@@ -76,6 +76,9 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     let row = super.row(names, queue)
     // No other column is a map.
     if (this.#printsEmptyPolicyAsList) row = row.map(([name, value]) => [name, value instanceof TermMap ? [] : value])
+    // rabbitmqctl has only the total of such a queue.
+    if (queue.type === mqttQos0Type && this.printer.formatterName !== 'aligned')
+      return row.map(([name, value]) => [name, /^(messages_|consumers)/.test(name) ? null : value])
     if (isAvailable(queue) || this.printer.formatterName !== 'aligned' || names.includes('state')) return row
     return row.map(([name, value]) => [name, /^(messages|consumers)/.test(name) ? queue.state : value])
   }

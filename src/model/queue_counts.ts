@@ -83,7 +83,8 @@ export function completeMqttQos0Queue(queue: Partial<Queue>): void {
   if (queue.type !== mqttQos0Type && queue.type !== 'rabbit_mqtt_qos0_queue') return
   queue.type = mqttQos0Type
   queue.exclusive = true
-  if (isAvailable(queue)) queue.messages = 0
+  const messages = countOf(queue)
+  if (messages !== 'unknown') queue.messages = messages
 }
 
 /**

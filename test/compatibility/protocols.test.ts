@@ -199,7 +199,9 @@ describe('the queue of an MQTT subscriber with QoS 0', () => {
   })
 
   it('passes check_queue', async () => {
-    expect(await run('check_queue', qos0Queue, 'messages=0', 'state=running')).toMatchObject({exitCode: 0})
+    expect(await run('check_queue', qos0Queue, 'messages=0', 'consumers=1', 'state=running')).toMatchObject({
+      exitCode: 0,
+    })
   })
 
   it('has its counts in top', async () => {
@@ -207,6 +209,10 @@ describe('the queue of an MQTT subscriber with QoS 0', () => {
       expect.objectContaining({name: qos0Queue, messages_ready: 0, messages_unacknowledged: 0, consumers: 1}),
     )
   })
+})
+
+it('describe_queue names an AMQP 1.0 consumer', async () => {
+  expect((await run('describe_queue', 'tasks')).stdout).toMatch(/Consumers\n .*user packer/)
 })
 
 describe('side by side', () => {

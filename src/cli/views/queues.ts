@@ -1,5 +1,6 @@
 import type {Queue} from '../../client/api/queues/index.js'
 import {propertyList} from '../../lib/erlang/term.js'
+import {countOf} from '../../model/queue_counts.js'
 import {
   type Columns,
   column,
@@ -17,12 +18,21 @@ import {
 /** Defines columns that rabbitmqctl leaves empty for quorum queues and streams, even if the API has a value. */
 const classicFields = fields<Queue>((value, {type}) => (type === 'classic' ? fromJson(value) : null), 'type')
 
+const countColumn = (field: 'messages_ready' | 'messages_unacknowledged' | 'consumers') =>
+  column<Queue>([field], (queue) => {
+    const count = countOf(queue, field)
+    return count === 'unknown' ? null : count
+  })
+
 const mirrorPids = (field: 'slave_nodes' | 'synchronised_slave_nodes') =>
   pidColumn<Queue>([field], (queue) => queue[field])
 
 export const queueColumns = {
-  ...fields<Queue>()('name', 'durable', 'auto_delete', 'policy', 'operator_policy', 'consumers'),
-  ...fields<Queue>()('messages', 'messages_ready', 'messages_unacknowledged'),
+  ...fields<Queue>()('name', 'durable', 'auto_delete', 'policy', 'operator_policy'),
+  consumers: countColumn('consumers'),
+  ...fields<Queue>()('messages'),
+  messages_ready: countColumn('messages_ready'),
+  messages_unacknowledged: countColumn('messages_unacknowledged'),
   ...fields<Queue>()('exclusive_consumer_tag', 'messages_ram'),
   ...displayAs('exact', fields<Queue>()('head_message_timestamp')),
   ...displayAs('size', fields<Queue>()('memory', 'message_bytes_ram')),

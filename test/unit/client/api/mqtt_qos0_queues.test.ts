@@ -45,6 +45,10 @@ describe.each([
     expect(stdout + stderr).not.toMatch(/mqtt|Excluded/)
   })
 
+  it('passes a check for a consumer and no backlog', async () => {
+    expect(await run('check_queue', name, 'consumers=1', 'messages_ready=0')).toMatchObject({exitCode: 0})
+  })
+
   it('is no finding of doctor', async () => {
     expect(await run('doctor')).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining(name)})
   })
