@@ -191,6 +191,7 @@ describe('the screen of top', () => {
 
   it('names an MQTT connection by its client ID', () => {
     const connections = [{name: '10.0.0.5:50123 -> 10.0.0.1:1883', client_properties: {client_id: 'sensor'}}]
+    const viewport = {columns: 120, rows: 20, isAscii: true}
     const lines = drawScreen({...snapshot, connections}, pressAll('c'), {seconds: 5}, viewport)
     expect(JSON.stringify(lines)).toContain('sensor')
   })
