@@ -123,7 +123,7 @@ describe('a topic permission', () => {
     }
   })
 
-  it.runIf(needsExchange)('is refused if its exchange is listed under absent', async () => {
+  it('is refused if its exchange is listed under absent', async () => {
     await apply({...restrict('events'), exchanges: [{name: 'events', type: 'topic'}]})
     expect(await apply({...restrict('events'), rmqctl: {absent: {exchanges: [{name: 'events'}]}}})).toMatchObject({
       exitCode: 65,

@@ -29,10 +29,11 @@ export function findMissingDependency(entry: DesiredItem, desired: DesiredState,
   const {kind, item} = entry
   const missing = listDependencies(kind, item).find((dependency) => !willExist(dependency, desired, live))
   const [restricted] = listRestrictedExchanges(kind, item)
-  if (missing || !restricted || !supports(versions, 'topicPermissionsNeedExchange')) return missing
+  if (missing || !restricted) return missing
   const key = itemKeyOf(exchange, restricted.item)
-  // The broker deletes the topic permissions of an exchange with it.
+  // Khepri deletes the topic permissions of an exchange with it (4.2.5, 4.3.6).
   if (live.find(exchange, restricted.item)) return desired.absent.has(key) ? restricted : undefined
+  if (!supports(versions, 'topicPermissionsNeedExchange')) return undefined
   const livePermission = live.find(kind, item)
   const isUnchanged = livePermission && listDifferences(item, livePermission).length === 0
   return desired.present.has(key) || isUnchanged ? undefined : restricted
