@@ -31,7 +31,10 @@ export default class Plan extends MigrationCommand<typeof Plan> {
       const subjects = groupValues(queues, ({vhost}) => vhost).map((group) =>
         formatSubjects(group.map((queue) => ({kind: 'queue', ...queue}))),
       )
-      const use = subjects.length > 0 ? `consumes from ${formatList(subjects)}` : 'is connected, but has no consumers'
+      const use =
+        subjects.length > 0
+          ? `consumes from ${formatList(subjects)}`
+          : 'is connected, but the broker attributes no consumer to it'
       this.io.warn(`On ${this.old.name}, ${formatApplication(application)} ${use}.`)
     }
     const {rabbitmq_version: version} = await overview.get(this.client)

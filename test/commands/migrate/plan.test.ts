@@ -224,7 +224,7 @@ describe('migrate plan', () => {
       exitCode: 0,
       clients: [
         'On http://blue:15672, shop (user web, 10.0.0.1:5) consumes from queues "ä \\"b\\"", "jobs".',
-        'On http://blue:15672, feed (user web, 10.0.0.1:6) is connected, but has no consumers.',
+        'On http://blue:15672, feed (user web, 10.0.0.1:6) is connected, but the broker attributes no consumer to it.',
       ],
     })
   })
