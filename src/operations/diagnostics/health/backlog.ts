@@ -103,10 +103,10 @@ export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster)
 
 /**
  * Whether a queue with messages is expected to have a consumer. Streams keep their messages regardless of consumers,
- * and MQTT subscription queues until a device reconnects. An exclusive queue belongs to a connected client.
+ * and MQTT queues until a device reconnects or its will is due. An exclusive queue belongs to a connected client.
  */
 const needsConsumer = ({type, exclusive, name}: QueueSnapshot) =>
-  type !== 'stream' && !exclusive && !name.startsWith('mqtt-subscription-')
+  type !== 'stream' && !exclusive && !/^mqtt-(subscription|will)-/.test(name)
 
 /**
  * Counts the messages that wait for a consumer, without the unconfirmed dead letters of a quorum queue. If the number

@@ -39,6 +39,8 @@ interface DeadEnd {
  */
 export const deadLettersRule = healthRule('unroutable-dead-letters', 'data-loss', (cluster) => {
   const deadEnds = cluster.queues.flatMap((queue) => {
+    // A delayed will is dead-lettered to its MQTT topic, which need not have subscribers.
+    if (queue.name.startsWith('mqtt-will-')) return []
     // The dead letters that a queue still holds are not lost. See `stuckDeadLettersRule`.
     const deadEnd = queue.messages_dlx ? undefined : findDeadEnd(cluster, queue)
     const verdict = deadEnd && judgeDeadEnd(cluster, queue, deadEnd)

@@ -313,6 +313,7 @@ describe('the rules of doctor', () => {
       queue('clicks', {...waiting, type: 'stream'}),
       queue('replies', {...waiting, exclusive: true}),
       queue('mqtt-subscription-lamp', waiting),
+      queue('mqtt-will-lamp', {...waiting, arguments: deadLetterTo('nobody')}),
       queue('retry', {...waiting, arguments: {'x-message-ttl': 1000, ...deadLetterTo('busy')}}),
       queue('busy', {...waiting, consumers: 1}),
     ]
