@@ -57,6 +57,8 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
   const {vhost, name, type} = details
   const hasKnownActivity = isAvailable(details) && !snapshot.lacksStatistics
   const hasStatistics = details.message_stats !== undefined || details.consumers !== undefined
+  // The broker counts nothing for a consumer without a channel: MQTT, stream and AMQP 1.0 clients (4.2.5).
+  const isCounted = (details.consumer_details ?? []).every(({channel_details: channel}) => channel.name)
   const listed = snapshot.queues.find((candidate) => candidate.name === name)
   // A new queue has no statistics, and so no count, until its first consumer would be listed too.
   const queue: QueueSnapshot = hasKnownActivity
@@ -76,7 +78,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
   return {
     queue: details,
     hasKnownActivity,
-    hasKnownRates: hasKnownActivity && hasStatistics && !snapshot.lacksRates,
+    hasKnownRates: hasKnownActivity && hasStatistics && isCounted && !snapshot.lacksRates,
     retention: cluster.retention(queue),
     growth: computeGrowthRate(details),
     policy: policy?.name,

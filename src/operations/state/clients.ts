@@ -117,7 +117,7 @@ export async function withAmqp10Owners(client: HttpClient, vhost: string, listed
   if (listed.every(hasOwner)) return listed
   const connections = (await listAllProtocols(client, ['name', 'user', 'protocol'], vhost)).filter(isAmqp10Client)
   const links = await mapConcurrently(connections, async ({name, user}) =>
-    (await listConsumedQueues(client, name)).map((queue) => ({queue, owner: {name, user, connection_name: name}})),
+    (await listConsumedQueues(client, name)).map((queue) => ({queue, owner: {name: '', user, connection_name: name}})),
   )
   const linksByQueue = groupBy(links.flat(), ({queue}) => queue)
   return listed.map((consumer) => {
