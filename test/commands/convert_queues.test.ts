@@ -98,6 +98,23 @@ describe('convert_queues', () => {
     })
   })
 
+  it.each([
+    ['mqtt-subscription-aqos1', {exclusive: true}, true],
+    ['stomp-subscription-a', {durable: false, auto_delete: true}, true],
+    ['mqtt-subscription-aqos1', {}, false],
+    ['replies', {exclusive: true}, false],
+  ])('with %s %j of the same user, says whether disconnecting loses messages: %s', async (name, fields, isLoss) => {
+    broker({
+      queues: [createClassicQueue('tasks'), createClassicQueue(name, fields)],
+      consumers: [
+        ['tasks', 'pika'],
+        [name, ''],
+      ],
+    })
+    const {exitCode, stdout} = await plan('--disconnect')
+    expect([exitCode, stdout.includes(`temporary subscription "${name}"`)]).toEqual([isLoss ? 2 : 0, isLoss])
+  })
+
   it('blocks the user of an AMQP 1.0 consumer, and no other AMQP 1.0 client', async () => {
     const mockResponse = (path: string, body: object) => management().persist().get(path).query(true).reply(200, body)
     const clients = [

@@ -211,8 +211,10 @@ describe('the queue of an MQTT subscriber with QoS 0', () => {
   })
 })
 
-it('describe_queue names an AMQP 1.0 consumer', async () => {
-  expect((await run('describe_queue', 'tasks')).stdout).toMatch(/Consumers\n .*user packer/)
+it('describe_queue names an AMQP 1.0 consumer, and shows no rates that the broker does not count', async () => {
+  const {stdout} = await run('describe_queue', 'tasks')
+  expect(stdout).toMatch(/Consumers\n .*user packer/)
+  expect(/per second +unknown/.test(stdout)).toBe(isVersionAtLeast('4.0'))
 })
 
 describe('side by side', () => {
@@ -299,6 +301,20 @@ describe('without a backlog', () => {
     expect(stdout.match(/temporarily blocks clients of .*/g)).toEqual(
       Array(2).fill('temporarily blocks clients of packer'),
     )
+  })
+
+  it('convert_queues --disconnect refuses to end a clean session of the same user', async () => {
+    const {close} = await clients.subscribeMqtt(as('packer', mqttPort), 'news', 1, {clientId: 'scale'})
+    const isListed = async () => JSON.stringify(await get('/consumers')).includes('scaleqos1')
+    onTestFinished(async () => {
+      await close()
+      await vi.waitUntil(async () => !(await isListed()), clusterPollOptions)
+    })
+    await vi.waitUntil(isListed, clusterPollOptions)
+    expect(await run('convert_queues', '--disconnect', '--yes')).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining('temporary subscription "mqtt-subscription-scaleqos1"'),
+    })
   })
 
   it('convert_queues --disconnect leaves the subscriptions working, also after they reconnect', async () => {

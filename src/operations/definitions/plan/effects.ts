@@ -66,6 +66,8 @@ interface QueueUsers {
   users: string[]
   /** The users whose clients consume from the queue or may poll it. */
   receivers: string[]
+  /** The queue of an MQTT or STOMP subscription that ends if `users` are disconnected. */
+  subscription?: string | undefined
 }
 
 /**
@@ -139,15 +141,21 @@ async function analyseVhost(
   const changes: Change[] = []
   const clientRisks: Risk[] = []
   for (const each of planned) {
-    const {users = [], receivers = [], ...behaviour} = (replacesQueue(each) && findClientEffects?.(each)) || {}
+    const {
+      users = [],
+      receivers = [],
+      subscription,
+      ...behaviour
+    } = (replacesQueue(each) && findClientEffects?.(each)) || {}
+    const queueUsers = {users, receivers, subscription}
     const change = withEffects(each, {
       ...findStateEffects(each),
       ...behaviour,
-      ...toBlockingEffects({users, receivers}, caller.name),
+      ...toBlockingEffects(queueUsers, caller.name),
       ...(await fetchContentEffects(client, each)),
     })
     changes.push(await withReplacementBlocker(client, change, downNodes))
-    const detail = change.action === 'replace' && (await describeUnblockedClients(client, change, {users, receivers}))
+    const detail = change.action === 'replace' && (await describeClientLosses(client, change, queueUsers))
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
   }
   const findRisks = (each: VhostState) => findPlanRisks(each, changes)
@@ -350,6 +358,7 @@ async function fetchClientEffects(
   const publishers = changes.filter(replacesQueue).some(hasBoundSource)
     ? await listPublishers(client, before.facts.vhost, await hasRates(client))
     : []
+  const subscriptions = before.queues.filter(isTemporarySubscription).map(({name}) => name)
   return (change: Change): Effects & QueueUsers => {
     const name = String(change.item.name)
     const activity = activities.get(name)
@@ -358,14 +367,19 @@ async function fetchClientEffects(
       ...sources.flatMap(({users}) => users),
       ...(hasBoundSource(change) ? publishers.map(({user}) => user) : []),
     ]
+    const users = [...new Set([...(activity?.users ?? []), ...sourceUsers, ...otherUsers])]
     return {
       receivers: activity?.users ?? [],
-      users: [...new Set([...(activity?.users ?? []), ...sourceUsers, ...otherUsers])],
+      users,
+      subscription: subscriptions.find((each) => activities.get(each)?.users.some((user) => users.includes(user))),
       blockedSources: new Map(sources.map((source) => [source.name, source.consumerCount])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
     }
   }
 }
+
+const isTemporarySubscription = ({name, exclusive, auto_delete}: QueueRecord) =>
+  Boolean(exclusive || auto_delete) && /^(mqtt|stomp)-subscription-/.test(name)
 
 /**
  * Lists the users of a virtual host whom another rmqctl process has blocked from connecting while it replaces queues. Their
@@ -381,15 +395,22 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
 /**
  * Returns a clause that says which clients may lose messages while a queue or an exchange is replaced, or `undefined`.
  * rmqctl normally keeps a queue's clients disconnected meanwhile, but cannot if they log in as its own user, or if it cannot
- * list their connections. For an exchange, the clause is about its publishers.
+ * list their connections. The disconnection itself ends temporary subscriptions. For an exchange, the clause is about its
+ * publishers.
  */
-async function describeUnblockedClients(client: HttpClient, {kind, item}: Change, {users, receivers}: QueueUsers) {
+async function describeClientLosses(
+  client: HttpClient,
+  {kind, item}: Change,
+  {users, receivers, subscription}: QueueUsers,
+) {
   if (kind === exchange) return describePublishers(client, toResourceRef(item))
   const caller = await session.whoami(client)
   if (receivers.includes(caller.name))
     return `has clients of ${caller.name} that cannot be blocked and may lose messages, because you log in as ${caller.name} too: use another user`
   if (users.includes(caller.name))
     return `may lose what clients of ${caller.name} send through the default exchange, and they cannot be blocked, because you log in as ${caller.name} too: close their connections, or use another user`
+  if (subscription !== undefined)
+    return `has clients whose user also holds the temporary subscription ${quote(subscription)}, which loses its messages when that user is disconnected: stop the queue's clients first, or use another user for them`
   return session.canMonitor(caller)
     ? undefined
     : `may have clients that lose messages, because ${caller.name} cannot list their connections: use a user with the monitoring tag`
