@@ -21,7 +21,9 @@ export async function describeDelayed(client: HttpClient, {vhost, name}: Resourc
   const isAmbiguous = !state.findQueue(name) || state.retention(name).deadLettersAtLeastOnce
   const statistics = isAmbiguous ? await queues.find(client, vhost, name, ['messages_delayed']) : undefined
   const count = isAmbiguous ? statistics?.messages_delayed : withheld
-  return count ? `${pluralize(count, 'message is', 'messages are')} delayed for a retry` : undefined
+  if (count === 0) return undefined
+  const otherCause = count === undefined ? ' or waiting to be dead-lettered' : ''
+  return `${pluralize(count ?? withheld, 'message is', 'messages are')} delayed for a retry${otherCause}`
 }
 
 /** Warns if a command that wants `wanted` messages of a queue gets fewer, and leaves delayed ones behind. */

@@ -146,6 +146,12 @@ describe.each(['move_messages jobs other', 'requeue_messages jobs', 'get_message
     expect([stderr.includes(warning), stderr.includes('delayed')]).toEqual([warns, warns])
   })
 
+  it('names both causes if the statistics lack the count', async () => {
+    addJobs({...retry, ...atLeastOnce}, {withheld: 7})
+    const stderr = expect.stringContaining('7 messages are delayed for a retry or waiting to be dead-lettered')
+    expect(await rmqctl(`${line} --count=5`)).toMatchObject({exitCode: 0, stderr})
+  })
+
   it.each([{}, {'x-delivery-limit': -1}, {'x-delivery-limit': 5, ...atLeastOnce}])(
     'suspends delayed retry meanwhile, with %j',
     async (args) => {
