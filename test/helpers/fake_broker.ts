@@ -4,7 +4,7 @@ import {listMatching} from '../../src/model/effective_policy.js'
 import type {NamedPolicy} from '../../src/model/policy.js'
 import {notFound, origin} from './management.js'
 import {hasDefaultMock} from './network.js'
-import {fakeServers} from './nock_sockets.js'
+import {fakeServers} from './nock_bridge.js'
 
 type Fields = Record<string, unknown>
 type Reply = [status: number, body?: object]

@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {onTestFinished} from 'vitest'
 import {notFound} from './management.js'
-import {fakeServers} from './nock_sockets.js'
+import {fakeServers} from './nock_bridge.js'
 
 type Fields = Record<string, unknown>
 type Reply = [status: number, body?: object]

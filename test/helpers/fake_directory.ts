@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {FakeBroker} from './fake_broker.js'
 import {notFound, origin} from './management.js'
-import {fakeServers} from './nock_sockets.js'
+import {fakeServers} from './nock_bridge.js'
 
 type Fields = Record<string, unknown>
 

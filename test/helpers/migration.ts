@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import nock from 'nock'
 import {deriveResponse} from './derived_responses.js'
-import {fakeServers} from './nock_sockets.js'
+import {fakeServers} from './nock_bridge.js'
 import {run} from './run.js'
 
 /**

@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
 
-import {activateNock, fakeServers, nockTraffic, restoreNock} from './nock_sockets.js'
+import {activateNock, fakeServers, nockTraffic, restoreNock} from './nock_bridge.js'
 
 // nock responds to an unmatched request with 501, which a test might not notice, so these requests are collected.
 const unmatchedRequests: string[] = []

@@ -18,7 +18,7 @@ import {
 } from '../../helpers/management.js'
 import {connectToMock} from '../../helpers/mock_client.js'
 import {mockNetwork, useSettledStatistics, withHealthyBroker} from '../../helpers/network.js'
-import {fakeServers} from '../../helpers/nock_sockets.js'
+import {fakeServers} from '../../helpers/nock_bridge.js'
 import {mockQueueSources} from '../../helpers/queue_sources.js'
 import {run, runAs} from '../../helpers/run.js'
 import {createSettings} from '../../helpers/settings.js'

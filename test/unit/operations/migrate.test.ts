@@ -10,7 +10,7 @@ import {createTestContext} from '../../helpers/context.js'
 import {createMigrationShovel, mockClusters, recordWrites, toShovelUsername} from '../../helpers/migration.js'
 import {connectToMock} from '../../helpers/mock_client.js'
 import {mockNetwork, omittedQueues} from '../../helpers/network.js'
-import {fakeServers} from '../../helpers/nock_sockets.js'
+import {fakeServers} from '../../helpers/nock_bridge.js'
 
 mockNetwork()
 

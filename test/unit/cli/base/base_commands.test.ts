@@ -6,7 +6,7 @@ import {describe, expect, it, vi} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {management, mockOverview} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {activateNock, restoreNock} from '../../../helpers/nock_sockets.js'
+import {activateNock, restoreNock} from '../../../helpers/nock_bridge.js'
 import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()

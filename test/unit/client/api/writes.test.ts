@@ -24,7 +24,7 @@ import {FakeDirectory, fullAccess, toHashFields} from '../../../helpers/fake_dir
 import {origin} from '../../../helpers/management.js'
 import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {fakeServers} from '../../../helpers/nock_sockets.js'
+import {fakeServers} from '../../../helpers/nock_bridge.js'
 import {createPolicy} from '../../../helpers/plans.js'
 import {runAs} from '../../../helpers/run.js'
 import {createSettings} from '../../../helpers/settings.js'
