@@ -1,5 +1,5 @@
 import {describe, expect, it, vi} from 'vitest'
-import {useFakeClock, waitForDiagnostic} from '../helpers/clock.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {management, notFound} from '../helpers/management.js'
@@ -118,6 +118,7 @@ describe('apply', () => {
   })
 
   it('exits with 2 if the broker returns 204 but has changed nothing', async () => {
+    useFakeClock()
     createBrokerWithoutPermissions().on(/^POST \/definitions/, () => [204])
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain(
@@ -218,11 +219,12 @@ describe('apply on a broker that becomes unavailable', () => {
     mockBroker(undefined)
     const api = management().persist()
     for (const path of [/^\/api\/users(\?|$)/, /^\/api\/user-limits/]) api.get(path).optionally().reply(200, [])
-    const hasFailed = waitForDiagnostic(
-      'undici:request:trailers',
-      ({request}: {request: {method: string}}) => request.method === 'PUT',
-    )
+    let fail = () => {}
+    const hasFailed = new Promise<void>((resolve) => {
+      fail = resolve
+    })
     let sent = 0
+    api.on('replied', ({method}) => method === 'PUT' && setImmediate(fail))
     api.put(/^\/api\/users\//).reply(async () => {
       if (++sent === 1) return [500, {error: 'Internal Server Error', reason: 'down'}]
       await hasFailed

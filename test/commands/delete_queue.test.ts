@@ -10,7 +10,7 @@ import {
   notFound,
   specialChars,
 } from '../helpers/management.js'
-import {omittedQueues} from '../helpers/network.js'
+import {omittedQueues, removeDefaultMocks} from '../helpers/network.js'
 import {run, runAs} from '../helpers/run.js'
 
 const find = (name = 'q', vhost = 'orders') =>
@@ -32,6 +32,7 @@ function mockQueue(fields: object = {messages_ready: 2}) {
 }
 function mockMissingVhost() {
   nock.cleanAll()
+  removeDefaultMocks()
   mockMissingQueue('orders', 'q', 404)
 }
 /** Mocks the request right before a deletion with a condition. */

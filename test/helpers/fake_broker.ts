@@ -1,6 +1,7 @@
 import type {ReceivedMessage} from '../../src/client/api/messages/index.js'
+import {getOrCompute} from '../../src/lib/collections.js'
 import type {JsonObject} from '../../src/lib/json.js'
-import {listMatching} from '../../src/model/effective_policy.js'
+import {listMatching, type PolicyTarget} from '../../src/model/effective_policy.js'
 import type {NamedPolicy} from '../../src/model/policy.js'
 import {notFound, origin} from './management.js'
 import {hasDefaultMock} from './network.js'
@@ -64,6 +65,7 @@ export class FakeBroker {
   readonly consumedQueues = new Set<string>()
   /** The method and path of each request, without `/api`, the virtual host and the query: `DELETE /queues/orders`. */
   readonly requests: string[] = []
+  readonly #policyLists = new Map<string, NamedPolicy[]>()
   readonly #hooks: [RegExp, Hook][] = []
 
   constructor(readonly version = '4.2.5') {
@@ -241,10 +243,16 @@ export class FakeBroker {
     return [{'Raft State': 'leader', Term: 1, 'Last Log Index': index, 'Last Applied': index}]
   }
 
+  #findPolicy(target: PolicyTarget): NamedPolicy | undefined {
+    // `listMatching` compiles the patterns once for each array.
+    const json = JSON.stringify([...this.policies.values()])
+    const policies = getOrCompute(this.#policyLists, json, () => JSON.parse(json))
+    return listMatching(policies, target, this.version)[0]
+  }
+
   #describe({name, type, arguments: args, messages, publishCount, overrides}: FakeQueue): Fields {
-    const policies = [...this.policies.values()] as unknown as NamedPolicy[]
     return {
-      policy: listMatching(policies, {queue: name, type}, this.version)[0]?.name,
+      policy: this.#findPolicy({queue: name, type})?.name,
       name,
       vhost: '/',
       type,
@@ -401,7 +409,7 @@ export class FakeBroker {
     const matchingBindings = this.bindings.filter(
       (each) => each.source === exchange && matchesBinding(type, each, key, message),
     )
-    const [policy] = listMatching([...this.policies.values()] as unknown as NamedPolicy[], {exchange}, this.version)
+    const policy = this.#findPolicy({exchange})
     const alternate = (args as Fields)['alternate-exchange'] ?? policy?.definition['alternate-exchange']
     if (matchingBindings.length === 0 && alternate) return this.#route(String(alternate), key, message)
     return matchingBindings.flatMap(({destination, destination_type}) =>

@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
 
-import {activateNock, fakeServers, nockTraffic, restoreNock} from './nock_bridge.js'
+import {activateNock, defaultServer, type FakeReply, fakeServers, nockTraffic, restoreNock} from './nock_bridge.js'
 
 // nock responds to an unmatched request with 501, which a test might not notice, so these requests are collected.
 const unmatchedRequests: string[] = []
@@ -16,10 +16,22 @@ export const omittedQueues: object[] = []
 const isUnavailableQueuesQuery = ({columns, disable_stats, enable_queue_totals}: Record<string, unknown>) =>
   disable_stats === 'true' && enable_queue_totals === undefined && /\bonline\b/.test(String(columns))
 
+function findDefaultReply({pathname, searchParams}: URL): FakeReply | undefined {
+  // rmqctl sends these two requests before a path with an encoded slash, to detect a reverse proxy that decodes it.
+  if (pathname === '/api/whoami%2F') return [400]
+  if (pathname === '/api/whoami%252F') return [404]
+  if (/\/queues(\/[^/]*)?$/.test(pathname) && isUnavailableQueuesQuery(Object.fromEntries(searchParams)))
+    return [200, searchParams.has('page') ? {items: omittedQueues} : omittedQueues]
+  return undefined
+}
+
+/** Leaves to the test's own mocks the requests that `mockNetwork` would respond to. */
+export function removeDefaultMocks(): void {
+  defaultServer.respond = undefined
+}
+
 /** Whether `mockNetwork` responds to a request. */
-export const hasDefaultMock = ({pathname, searchParams}: URL): boolean =>
-  pathname.startsWith('/api/whoami%') ||
-  (/\/queues(\/[^/]*)?$/.test(pathname) && isUnavailableQueuesQuery(Object.fromEntries(searchParams)))
+export const hasDefaultMock = (url: URL): boolean => findDefaultReply(url) !== undefined
 
 // Importing nock activates it, but the test files of a worker share the process, and some use real sockets.
 nock.restore()
@@ -44,6 +56,7 @@ export function blockNetwork(): void {
     const pendingMocks = nock.pendingMocks()
     nock.cleanAll()
     fakeServers.clear()
+    defaultServer.respond = undefined
     expect(unmatchedRequests.splice(0), 'requests without a mock').toEqual([])
     expect(pendingMocks, 'requests that were never made').toEqual([])
   })
@@ -54,20 +67,9 @@ export function blockNetwork(): void {
  */
 export function mockNetwork(): void {
   blockNetwork()
-  // rmqctl sends the first two requests before a path with an encoded slash, to detect a reverse proxy that decodes it.
   beforeEach(() => {
     omittedQueues.length = 0
-    for (const host of hosts) {
-      const api = nock(`http://${host}:15672/api`).persist()
-      api.get('/whoami%2F').optionally().reply(400, '', {vary: 'origin'})
-      api.get('/whoami%252F').optionally().reply(404)
-      for (const isPaged of [false, true])
-        api
-          .get(/\/queues(\/[^/]*)?$/)
-          .query((query) => isUnavailableQueuesQuery(query) && 'page' in query === isPaged)
-          .optionally()
-          .reply(() => [200, isPaged ? {items: omittedQueues} : omittedQueues, {vary: 'origin'}])
-    }
+    defaultServer.respond = findDefaultReply
   })
 }
 

@@ -1,16 +1,22 @@
+/**
+ * Passes the requests of undici's pools to nock, which intercepts only `fetch` and `node:http` before 15.0.1, a version
+ * that requires Node.js 22. No socket is involved, so tests of connections and their limits use `Servers` instead.
+ */
 import {EventEmitter} from 'node:events'
-import {createServer, type IncomingMessage, type ServerResponse} from 'node:http'
 import {syncBuiltinESMExports} from 'node:module'
 import net from 'node:net'
-import {duplexPair} from 'node:stream'
+import {PassThrough} from 'node:stream'
+import {setImmediate} from 'node:timers/promises'
 import tls from 'node:tls'
 
 import nock from 'nock'
+import type {Dispatcher} from 'undici'
+import Pool from 'undici/lib/dispatcher/pool.js'
 
 const realConnectors = {http: net.connect, https: tls.connect}
 
-/** A text body is HTML, and any other is JSON. */
-type FakeReply = [status: number, body?: object | string]
+/** A text body is HTML, a buffer is plain text, and any other is JSON. */
+export type FakeReply = [status: number, body?: object | string]
 
 /** @returns `undefined` to leave a request to nock */
 type FakeServer = (
@@ -19,75 +25,87 @@ type FakeServer = (
   body: Record<string, unknown>,
 ) => FakeReply | Promise<FakeReply> | undefined
 
+interface RawReply {
+  status: number
+  headers: Record<string, string>
+  bytes: Buffer
+}
+
 /**
  * The stateful mocks of the current test, by origin. They get thousands of requests, so they respond directly, which
- * takes half the time of an interceptor.
+ * takes a fraction of the time of an interceptor.
  */
 export const fakeServers = new Map<string, FakeServer>()
+
+/** Responds before nock to the requests that `fakeServers` leave, whatever their origin. */
+export const defaultServer: {respond?: ((url: URL) => FakeReply | undefined) | undefined} = {}
 
 /** Emits `request` with the origin before nock gets a request, so that mocks can be added only where they are needed. */
 export const nockTraffic = new EventEmitter<{request: [origin: string]}>()
 
-async function respond(scheme: string, request: IncomingMessage, response: ServerResponse) {
-  const chunks: Buffer[] = await request.toArray()
-  const body = Buffer.concat(chunks)
-  const url = new URL(`${scheme}://${request.headers.host}${request.url}`)
-  const reply = await fakeServers.get(url.origin)?.(String(request.method), url, JSON.parse(body.toString() || '{}'))
-  response.sendDate = false
-  if (!reply) {
-    nockTraffic.emit('request', url.origin)
-    return forward(scheme, request, body, response)
-  }
-  const [status, content] = reply
-  if (typeof content === 'string') response.writeHead(status, {'content-type': 'text/html'}).end(content)
-  else if (Buffer.isBuffer(content)) response.writeHead(status, {'content-type': 'text/plain'}).end(content)
-  else
-    response
-      .writeHead(status, {vary: 'origin', ...(content && {'content-type': 'application/json'})})
-      .end(JSON.stringify(content))
+function encodeReply([status, content]: FakeReply): RawReply {
+  if (typeof content === 'string') return {status, headers: {'content-type': 'text/html'}, bytes: Buffer.from(content)}
+  if (Buffer.isBuffer(content)) return {status, headers: {'content-type': 'text/plain'}, bytes: content}
+  const headers = {vary: 'origin', ...(content && {'content-type': 'application/json'})}
+  return {status, headers, bytes: Buffer.from(JSON.stringify(content) ?? '')}
 }
 
-/** Repeats a request with `fetch`, which nock intercepts, and writes the response. */
-async function forward(scheme: string, request: IncomingMessage, body: Buffer, response: ServerResponse) {
-  const mocked = await fetch(`${scheme}://${request.headers.host}${request.url}`, {
-    method: String(request.method),
-    headers: request.headers as Record<string, string>,
-    body: body.length > 0 ? body : null,
+async function respond({origin, method, path, headers, body}: Dispatcher.DispatchOptions): Promise<RawReply> {
+  const url = new URL(`${origin}${path}`)
+  const reply =
+    (await fakeServers.get(url.origin)?.(method, url, JSON.parse(String(body || '{}')))) ?? defaultServer.respond?.(url)
+  if (reply) return encodeReply(reply)
+  nockTraffic.emit('request', url.origin)
+  const response = await fetch(url, {
+    method,
+    headers: headers as Record<string, string>,
+    body: (body as string) || null,
     redirect: 'manual',
   })
-  const bytes = Buffer.from(await mocked.arrayBuffer())
-  response.writeHead(mocked.status, [...mocked.headers].flat()).end(bytes)
+  const bytes = Buffer.from(await response.arrayBuffer())
+  return {status: response.status, headers: Object.fromEntries(response.headers), bytes}
 }
 
-/** Returns a socket in memory whose requests go to nock. The error of `replyWithError` becomes that of the socket. */
-function connectToNock(scheme: string) {
-  const [client, server] = duplexPair()
-  createServer((request, response) => {
-    respond(scheme, request, response).catch((error) => client.destroy(error))
-  }).emit('connection', server)
-  client.on('close', () => server.destroy())
-  setImmediate(() => client.emit(scheme === 'https' ? 'secureConnect' : 'connect'))
-  const ignore = () => client
-  return Object.assign(client, {
-    setKeepAlive: ignore,
-    setNoDelay: ignore,
-    setTimeout: ignore,
-    ref: ignore,
-    unref: ignore,
-  })
+/** The error of `replyWithError` becomes that of the request. */
+async function exchange(pool: Pool, request: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler) {
+  let isAborted = false
+  const abort = (error: Error) => {
+    if (!isAborted) handler.onResponseError?.(controller, error)
+    isAborted = true
+  }
+  const controller = {abort} as Dispatcher.DispatchController
+  // Concurrent requests all start before the first response, as on a network.
+  await setImmediate()
+  if (pool.destroyed) return abort(new Error('The client is destroyed'))
+  handler.onRequestStart?.(controller, undefined)
+  if (isAborted) return
+  const reply = await respond(request).catch(abort)
+  if (!reply || isAborted) return
+  controller.rawHeaders = Object.entries(reply.headers).flat()
+  handler.onResponseStart?.(controller, reply.status, reply.headers)
+  handler.onResponseData?.(controller, reply.bytes)
+  handler.onResponseEnd?.(controller, {})
 }
 
-/**
- * Activates nock, also for the sockets of undici's pools. nock does this itself from 15.0.1, which requires Node.js 22.
- */
+/** Returns a socket that connects to nothing, for the checks of `doctor`. */
+function openDummySocket(event: 'connect' | 'secureConnect') {
+  const socket = new PassThrough()
+  process.nextTick(() => socket.emit(event))
+  return Object.assign(socket, {setTimeout: () => socket})
+}
+
 export function activateNock(): void {
   nock.activate()
   // rmqctl passes an object. The proxies of the tests pass the port of a real server.
   const connect = (...args: unknown[]) =>
-    typeof args[0] === 'number' ? Reflect.apply(realConnectors.http, net, args) : connectToNock('http')
+    typeof args[0] === 'number' ? Reflect.apply(realConnectors.http, net, args) : openDummySocket('connect')
   Object.assign(net, {connect})
-  Object.assign(tls, {connect: () => connectToNock('https')})
+  Object.assign(tls, {connect: () => openDummySocket('secureConnect')})
   syncBuiltinESMExports()
+  Pool.prototype.dispatch = function (request, handler) {
+    exchange(this, request, handler)
+    return true
+  }
 }
 
 export function restoreNock(): void {
@@ -95,4 +113,6 @@ export function restoreNock(): void {
   net.connect = realConnectors.http
   tls.connect = realConnectors.https
   syncBuiltinESMExports()
+  // `Pool` inherits its own method.
+  Reflect.deleteProperty(Pool.prototype, 'dispatch')
 }

@@ -1,8 +1,7 @@
-import nock from 'nock'
 import {describe, expect, it} from 'vitest'
-
 import {testAction} from '../../helpers/base_commands.js'
 import {management, mockMissingQueue, mockOverview, mockWhoami, specialChars} from '../../helpers/management.js'
+import {removeDefaultMocks} from '../../helpers/network.js'
 import {run} from '../../helpers/run.js'
 
 const argv = ['streams', 'set_stream_retention_policy', 's', '7D']
@@ -24,7 +23,7 @@ function mockStream({policy, ...queue}: {arguments?: object; policy?: object} = 
 const reason = 'Error: the management API can set the retention of a stream only with a policy: '
 function missing(status: number) {
   // The default mock of the listing would take precedence.
-  nock.cleanAll()
+  removeDefaultMocks()
   management().get('/api/whoami%2F').optionally().reply(400, '', {vary: 'origin'})
   management().get('/api/whoami%252F').optionally().reply(404)
   mockMissingQueue('%2F', 's', status)

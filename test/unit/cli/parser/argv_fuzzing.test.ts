@@ -9,7 +9,7 @@ import type {ManifestEntry} from '../../../../src/cli/parser/manifest_entry.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {notFound} from '../../../helpers/management.js'
 import {arbitraryName} from '../../../helpers/names.js'
-import {mockNetwork} from '../../../helpers/network.js'
+import {mockNetwork, removeDefaultMocks} from '../../../helpers/network.js'
 import {runAs} from '../../../helpers/run.js'
 import {manifest} from '../../../helpers/sources.js'
 
@@ -141,6 +141,7 @@ function mockAllRequests([status, body]: (typeof responses)[number]) {
 
 it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
   useFakeClock()
+  removeDefaultMocks()
   const assertCleanExit = async (argv: string[], given: (typeof responses)[number]) => {
     nock.cleanAll()
     mockAllRequests(given)
