@@ -56,14 +56,8 @@ export default defineConfig({
         test: {
           ...withoutBroker,
           name: 'unit',
-          include: ['test/unit/**/*.test.ts'],
-        },
-      },
-      {
-        test: {
-          ...withoutBroker,
-          name: 'commands',
-          include: ['test/commands/**/*.test.ts'],
+          // As one project, they share the workers, which load and optimise `src` only once.
+          include: ['test/{unit,commands}/**/*.test.ts'],
           setupFiles: [setupEnvironment, 'test/helpers/setup_mock_network.ts'],
         },
       },
