@@ -1,29 +1,25 @@
 import {rmSync} from 'node:fs'
 import type {IncomingMessage, ServerResponse} from 'node:http'
 
-import {afterAll, afterEach, describe, expect, it} from 'vitest'
+import {afterAll, afterEach, describe, expect, inject, it} from 'vitest'
 
 import {CertificateAuthority, readPair} from '../helpers/certificates.js'
 import {startForwardProxy} from '../helpers/forward_proxy.js'
-import {PersistentProcess} from '../helpers/persistent_process.js'
+import {runInSharedProcess} from '../helpers/persistent_process.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
 
-const persistent = new PersistentProcess(process.execPath)
 const servers = new Servers()
 const ca = new CertificateAuthority()
 afterEach(() => servers.close())
-afterAll(async () => {
-  await persistent.close()
-  rmSync(ca.directory, {recursive: true})
-})
+afterAll(() => rmSync(ca.directory, {recursive: true}))
 
 type Row = Record<'endpoint' | 'check' | 'status' | 'detail' | 'advice', string>
 
 /** Runs the program in a separate process, with a password that must not appear. */
 async function doctor(...argv: string[]) {
   const args = ['doctor', '--username', 'alice', '--password', 's3cret', '--formatter', 'json', ...argv]
-  const env = {XDG_CONFIG_HOME: '/nonexistent', HOME: '/nonexistent'}
-  const {exitCode, stdout, stderr} = await persistent.run({program: 'rmqctl', args, env})
+  const env = {XDG_CONFIG_HOME: '/nonexistent', HOME: '/nonexistent', ...inject('singleCaEnv')}
+  const {exitCode, stdout, stderr} = await runInSharedProcess({program: 'rmqctl', args, env})
   expect(stdout + stderr).not.toContain('s3cret')
   const rows: Row[] = stdout === '' ? [] : JSON.parse(stdout).checks
   for (const {status, advice, check} of rows)
@@ -91,14 +87,14 @@ const serve = async (responses: Responses = {}) =>
 it.each(['string', 'table'])('doctor escapes the newlines in a name with --formatter %s', async (formatter) => {
   const url = await serve({nodes: [{name: 'one\nrmqctl reset', running: false}]})
   const args = ['doctor', '--url', url, '--formatter', formatter]
-  const {stdout} = await persistent.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
+  const {stdout} = await runInSharedProcess({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
   expect(stdout).toContain('node one\\u{a}rmqctl reset is down')
 })
 
 describe('doctor --ignore', () => {
   const nodes = ['one', 'two'].map((name) => ({name, running: false}))
   const runDoctor = (url: string, ...args: string[]) =>
-    persistent.run({program: 'rmqctl', args: ['doctor', '-q', '--url', url, ...args], env: {HOME: '/nonexistent'}})
+    runInSharedProcess({program: 'rmqctl', args: ['doctor', '-q', '--url', url, ...args], env: {HOME: '/nonexistent'}})
 
   it('keeps the findings that do not match, and names their rule', async () => {
     expect(await runDoctor(await serve({nodes}), '--ignore', 'node-down:^o', '--ignore', 'alarm')).toMatchObject({
@@ -165,7 +161,7 @@ describe('doctor', () => {
   ])('prints the severity %s in every format, and fails only for an error', async (severity, other, exitCode, text) => {
     const url = await serve({nodes: [node('one', '4.3.6'), other]})
     const print = (formatter: string) =>
-      persistent.run({
+      runInSharedProcess({
         program: 'rmqctl',
         args: ['doctor', '--url', url, '--formatter', formatter],
         env: {HOME: '/nonexistent'},
@@ -203,7 +199,7 @@ describe('doctor', () => {
     const closed = `http://127.0.0.1:${await findUnusedPort()}`
     const open = await serve({nodes: [node('one', '4.3.6'), {name: 'two', running: false}]})
     const args = ['doctor', '--url', closed, '--url', open, '--formatter', formatter]
-    const outcome = await persistent.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
+    const outcome = await runInSharedProcess({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
     expect(outcome).toMatchObject({exitCode, stdout: expect.stringMatching(text)})
   })
 
@@ -299,7 +295,7 @@ describe('doctor', () => {
 
   it('does not deny the warning of a check in its verdict', async () => {
     const args = ['doctor', '--url', await serve({permissions: []})]
-    const {stdout} = await persistent.run({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
+    const {stdout} = await runInSharedProcess({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
     expect(stdout).toMatch(/no permissions in "\/".*\nNo other problems found\.\n$/s)
   })
 })

@@ -1,6 +1,7 @@
-import {mkdirSync, mkdtempSync, rmSync, symlinkSync} from 'node:fs'
+import {mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {rootCertificates} from 'node:tls'
 import type {TestProject} from 'vitest/node'
 
 import {detectMachine, which} from './broker/machine.js'
@@ -9,6 +10,8 @@ declare module 'vitest' {
   export interface ProvidedContext {
     /** A PATH that has only Node.js and `standardPrograms`, an empty home directory, and no configuration. */
     isolatedEnv: Record<'PATH' | 'HOME' | 'XDG_CONFIG_HOME', string>
+    /** Replaces the system's CAs with a single one. Loading all of them takes longer than most tests. */
+    singleCaEnv: Record<'SSL_CERT_FILE' | 'SSL_CERT_DIR', string>
   }
 }
 
@@ -29,5 +32,8 @@ export default function setup(project: TestProject) {
     if (program) symlinkSync(program, join(env.PATH, name))
   }
   project.provide('isolatedEnv', env)
+  const caFile = join(directory, 'ca.pem')
+  writeFileSync(caFile, String(rootCertificates[0]))
+  project.provide('singleCaEnv', {SSL_CERT_FILE: caFile, SSL_CERT_DIR: '/nonexistent'})
   return () => rmSync(directory, {recursive: true})
 }

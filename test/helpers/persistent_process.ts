@@ -1,5 +1,9 @@
 import {type ChildProcess, spawn} from 'node:child_process'
+import {randomUUID} from 'node:crypto'
 import {once} from 'node:events'
+import {fstatSync, ftruncateSync, openSync, readSync, unlinkSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
 import type {CommandOutcome} from './broker/index.js'
@@ -14,6 +18,8 @@ export interface ProcessInvocation {
   env: NodeJS.ProcessEnv
   /** Base64-encoded. Default: empty. */
   stdin?: string
+  /** Default: the working directory of the tests. */
+  cwd?: string | undefined
 }
 
 /**
@@ -24,6 +30,8 @@ export class PersistentProcess {
   readonly #nodePath: string
   #child: Promise<ChildProcess> | undefined
   #isBusy = false
+  /** The standard output and error of the process, and so of the programs that rmqctl starts. */
+  readonly #outputs = [openScratchFile(), openScratchFile()] as const
 
   constructor(nodePath: string) {
     this.#nodePath = nodePath
@@ -37,17 +45,23 @@ export class PersistentProcess {
   async run(invocation: ProcessInvocation): Promise<CommandOutcome> {
     this.#isBusy = true
     try {
-      this.#child ??= spawnChild(this.#nodePath)
+      this.#child ??= spawnChild(this.#nodePath, this.#outputs)
       const child = await this.#child
       if (!child.connected) throw new Error('the rmqctl process has exited')
-      child.send(invocation)
-      return await receiveMessage<CommandOutcome>(child)
+      child.send({...invocation, cwd: invocation.cwd ?? process.cwd()})
+      const exitCode = await receiveMessage<number>(child)
+      return {exitCode, ...this.#takeOutput()}
     } catch (error) {
       this.#child = undefined
-      throw error
+      throw new Error(`${(error as Error).message}\n${this.#takeOutput().stderr}`)
     } finally {
       this.#isBusy = false
     }
+  }
+
+  #takeOutput() {
+    const [stdout, stderr] = this.#outputs
+    return {stdout: takeText(stdout), stderr: takeText(stderr)}
   }
 
   async close() {
@@ -60,8 +74,36 @@ export class PersistentProcess {
   }
 }
 
-async function spawnChild(nodePath: string) {
-  const child = spawn(nodePath, [script, mainBundle], {env: {}, stdio: ['ignore', 'ignore', 'inherit', 'ipc']})
+const sharedProcesses: PersistentProcess[] = []
+
+/**
+ * Runs a command in one of the processes that all files of this vitest worker share. There are as many as commands have
+ * run at the same time, and they exit with the worker.
+ */
+export function runInSharedProcess(invocation: ProcessInvocation): Promise<CommandOutcome> {
+  const idle = sharedProcesses.find(({isBusy}) => !isBusy) ?? new PersistentProcess(process.execPath)
+  if (!sharedProcesses.includes(idle)) sharedProcesses.push(idle)
+  return idle.run(invocation)
+}
+
+/** @returns the descriptor of an empty file without a name */
+function openScratchFile(): number {
+  const path = join(tmpdir(), `rmqctl-output-${randomUUID()}`)
+  const descriptor = openSync(path, 'ax+')
+  unlinkSync(path)
+  return descriptor
+}
+
+/** Reads a file, and empties it. */
+function takeText(descriptor: number): string {
+  const bytes = Buffer.alloc(fstatSync(descriptor).size)
+  readSync(descriptor, bytes, {position: 0})
+  ftruncateSync(descriptor)
+  return bytes.toString()
+}
+
+async function spawnChild(nodePath: string, outputs: readonly [number, number]) {
+  const child = spawn(nodePath, [script, mainBundle], {env: {}, stdio: ['ignore', ...outputs, 'ipc']})
   await receiveMessage(child)
   return child
 }

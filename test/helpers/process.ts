@@ -2,12 +2,12 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {buffer, text} from 'node:stream/consumers'
 
-import {afterAll, inject} from 'vitest'
+import {inject} from 'vitest'
 
 import {program} from './paths.js'
-import {PersistentProcess} from './persistent_process.js'
+import {runInSharedProcess} from './persistent_process.js'
 
-const defaultEnv = {...inject('isolatedEnv'), RMQCTL_RETRIES: '0'}
+const defaultEnv = {...inject('isolatedEnv'), ...inject('singleCaEnv'), RMQCTL_RETRIES: '0'}
 
 interface Options {
   env?: NodeJS.ProcessEnv
@@ -31,18 +31,11 @@ export async function runProcess(args: readonly string[], {env, stdin = '', stdo
   return {exitCode: exitCode as number | null, bytes, stdout: bytes.toString(), stderr}
 }
 
-/**
- * Returns a function like `runProcess` that reuses one process for a whole test file, to save startup time. It runs one
- * command at a time, and does not capture the output of rmqctl's child processes.
- */
-export function useSharedProcess() {
-  const persistentProcess = new PersistentProcess(process.execPath)
-  afterAll(() => persistentProcess.close())
-  return (args: readonly string[], {env, stdin = ''}: Omit<Options, 'stdout'> = {}) =>
-    persistentProcess.run({
-      program: 'rmqctl',
-      args: [...args],
-      env: {...defaultEnv, ...env},
-      stdin: Buffer.from(stdin).toString('base64'),
-    })
-}
+/** Like `runProcess`, but saves the start of a process. The programs that rmqctl starts do not get `stdin`. */
+export const runShared = (args: readonly string[], {env, stdin = ''}: Omit<Options, 'stdout'> = {}) =>
+  runInSharedProcess({
+    program: 'rmqctl',
+    args: [...args],
+    env: {...defaultEnv, ...env},
+    stdin: Buffer.from(stdin).toString('base64'),
+  })

@@ -3,6 +3,7 @@ import {once} from 'node:events'
 import {chmodSync, mkdtempSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {program} from './paths.js'
+import {runInSharedProcess} from './persistent_process.js'
 
 /** The arguments, stdin and environment that the program of `--via` received. */
 export interface RecordedInvocation {
@@ -26,10 +27,12 @@ process.stdout.write(JSON.stringify({argv: process.argv.slice(2), stdin: readFil
   return path
 }
 
+const defaultEnv = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent'}
+
 /** Spawns rmqctl as a child process, because `--via` passes on the process's standard streams. */
 export const spawnVia = (args: string[], env: NodeJS.ProcessEnv = {}) =>
   spawn(process.execPath, [program, ...args], {
-    env: {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', ...env},
+    env: {...defaultEnv, ...env},
     stdio: 'pipe',
   })
 
@@ -42,6 +45,10 @@ export async function runVia(args: string[], env: NodeJS.ProcessEnv = {}, stdin 
   const [exitCode] = await once(child, 'close')
   return {...outcome, exitCode}
 }
+
+/** Like `runVia`, but starts a process only if there is input, which a shared process cannot pass on. */
+export const runViaShared = (args: string[], env: NodeJS.ProcessEnv = {}, stdin = '') =>
+  stdin === '' ? runInSharedProcess({program: 'rmqctl', args, env: {...defaultEnv, ...env}}) : runVia(args, env, stdin)
 
 /**
  * Sets up the host of a broker: a link to rmqctl, and a stand-in for the real rabbitmqctl, which prints its arguments.

@@ -1,13 +1,9 @@
-import {spawn} from 'node:child_process'
-import {once} from 'node:events'
-import {fileURLToPath} from 'node:url'
-
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
+import {runShared} from '../../helpers/process.js'
 import {Servers} from '../../helpers/servers.js'
 
-// nock would make every connection succeed, so the command runs in a separate process.
-const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
+// The command opens real connections, so it runs in a separate process.
 const argv = ['diagnostics', 'check_port_connectivity']
 let node = 'rabbit@127.0.0.1'
 let otherNodes: string[] = []
@@ -38,19 +34,7 @@ beforeAll(async () => {
 })
 afterAll(() => servers.close())
 
-async function check(...options: string[]) {
-  const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url}
-  const child = spawn(process.execPath, [program, ...argv, ...options], {env})
-  const outcome = {exitCode: -1, stdout: '', stderr: ''}
-  child.stdout.setEncoding('utf8').on('data', (text) => {
-    outcome.stdout += text
-  })
-  child.stderr.setEncoding('utf8').on('data', (text) => {
-    outcome.stderr += text
-  })
-  const [exitCode] = await once(child, 'close')
-  return {...outcome, exitCode}
-}
+const check = (...options: string[]) => runShared([...argv, ...options], {env: {RMQCTL_URL: url}})
 
 const createListener = (port: number, protocol = 'amqp') => ({node, protocol, ip_address: '::', port})
 const shown = (port: number) => ({

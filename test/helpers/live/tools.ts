@@ -11,7 +11,7 @@ import {inject, TestRunner} from 'vitest'
 import type {Broker, CommandOutcome, ToolOptions} from '../broker/index.js'
 import {PersistentCliPool} from '../broker/persistent_cli.js'
 import {program} from '../paths.js'
-import {PersistentProcess} from '../persistent_process.js'
+import {runInSharedProcess} from '../persistent_process.js'
 import {assertQuietSuccess, scanOutcome, traceEnv} from '../secret_scan.js'
 import {recordRun} from './last_run.js'
 
@@ -83,31 +83,31 @@ export async function runRmqctlInNewProcess(
   return checkOutcome({...outcome, exitCode}, link, args, env)
 }
 
-const rmqctlProcess = new PersistentProcess(process.execPath)
 const cliPool = new PersistentCliPool()
 /** The shared broker's CLI processes outlive a test file, because starting one takes longer than most files. */
 const sharedCliPool = new PersistentCliPool()
 
 /** Stops the processes started by the tests of a file, and removes the links. */
 export async function closeProcesses(): Promise<void> {
-  await Promise.all([rmqctlProcess.close(), cliPool.close()])
+  await cliPool.close()
   rmSync(linkDirectory, {recursive: true, force: true})
 }
 
-/**
- * Whether the command can run in a shared process: it needs no stdin, no other environment variables and no child
- * process.
- */
-const canShareProcess = (args: string[], {stdin, env = {}}: RmqctlOptions) =>
-  stdin === undefined &&
-  Object.keys(env).every((name) => /^(RMQCTL|RABBITMQ)_/.test(name) && name !== 'RMQCTL_VIA') &&
+/** Whether the command can run in a shared process: it needs no other environment variables and no child process. */
+const canShareProcess = (args: string[], {env = {}}: RmqctlOptions) =>
+  Object.keys(env).every((name) => /^(RMQCTL|RABBITMQ|TEST)_/.test(name) && name !== 'RMQCTL_VIA') &&
   !args.some((arg) => /^--via\b/.test(arg))
 
 /** Runs rmqctl, by default as `rabbitmqctl`. It reuses a persistent process if that cannot affect the outcome. */
 export async function runRmqctl(broker: Broker, args: string[], options: RmqctlOptions = {}): Promise<CommandOutcome> {
-  if (rmqctlProcess.isBusy || !canShareProcess(args, options)) return runRmqctlInNewProcess(broker, args, options)
-  const {link = createToolLink('rabbitmqctl'), env = {}} = options
-  const outcome = await rmqctlProcess.run({program: link, args, env: buildEnv(broker, {...traceEnv, ...env})})
+  if (!canShareProcess(args, options)) return runRmqctlInNewProcess(broker, args, options)
+  const {link = createToolLink('rabbitmqctl'), env = {}, stdin = ''} = options
+  const outcome = await runInSharedProcess({
+    program: link,
+    args,
+    env: buildEnv(broker, {...traceEnv, ...env}),
+    stdin: Buffer.from(stdin).toString('base64'),
+  })
   return checkOutcome(outcome, link, args, env)
 }
 

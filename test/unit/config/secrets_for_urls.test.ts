@@ -3,10 +3,10 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TLSSocket} from 'node:tls'
 
-import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
-import {PersistentProcess} from '../../helpers/persistent_process.js'
+import {runInSharedProcess} from '../../helpers/persistent_process.js'
 import {Servers} from '../../helpers/servers.js'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
@@ -14,9 +14,7 @@ const ca = new CertificateAuthority()
 const server = ca.sign('server', 'IP:127.0.0.1')
 const client = ca.sign('s3cret-client', 'DNS:client')
 const servers = new Servers()
-const persistent = new PersistentProcess(process.execPath)
 afterAll(async () => {
-  await persistent.close()
   await servers.close()
   for (const directory of [home, ca.directory]) rmSync(directory, {recursive: true})
 })
@@ -93,7 +91,7 @@ async function list(all: Partial<Record<LayerName, LayerSettings>>) {
     }
   }
   writeFileSync(join(home, 'config.toml'), toml, {mode: 0o600})
-  const outcome = await persistent.run({program: 'rmqctl', args, env})
+  const outcome = await runInSharedProcess({program: 'rmqctl', args, env: {...inject('singleCaEnv'), ...env}})
   expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   return {here: [...new Set(hosts.here.received)], there: [...new Set(hosts.there.received)], hasRun: existsSync(ran)}
 }

@@ -9,7 +9,7 @@ import {readLayers} from '../../../src/config/sources.js'
 import {useConfigFile} from '../../helpers/config_file.js'
 import {brokerHeaders} from '../../helpers/connections.js'
 import {createTestContext} from '../../helpers/context.js'
-import {runProcess} from '../../helpers/process.js'
+import {runShared} from '../../helpers/process.js'
 import {findUnusedPort, Servers} from '../../helpers/servers.js'
 
 const config = useConfigFile()
@@ -93,7 +93,7 @@ describe('with production in the default profile', async () => {
   const unreachable = `http://127.0.0.1:${await findUnusedPort()}`
   const [script, marker] = [join(config.directory, 'via'), join(config.directory, 'ran')]
   writeFileSync(script, `#!/bin/sh\ntouch '${marker}'\n`, {mode: 0o755})
-  const rmqctl = (args: string[], stdin = '') => runProcess(args, {env: {RMQCTL_CONFIG: config.file}, stdin})
+  const rmqctl = (args: string[], stdin = '') => runShared(args, {env: {RMQCTL_CONFIG: config.file}, stdin})
 
   beforeEach(() => {
     reached.clear()

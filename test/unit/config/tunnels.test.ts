@@ -11,7 +11,7 @@ import {isRunning} from '../../../src/lib/processes.js'
 import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
 import {useConfigFile} from '../../helpers/config_file.js'
 import {brokerHeaders} from '../../helpers/connections.js'
-import {runProcess, useSharedProcess} from '../../helpers/process.js'
+import {runShared} from '../../helpers/process.js'
 import {Servers} from '../../helpers/servers.js'
 
 const config = useConfigFile()
@@ -72,10 +72,8 @@ else forward(args[args.indexOf('-L') + 1].split(':')[1], (port) => {
 `
 for (const name of ['ssh', 'kubectl']) writeFileSync(join(config.directory, name), fakeProgram, {mode: 0o755})
 
-const runShared = useSharedProcess()
-/** The output of `via` can be read only from a separate process. */
 const rmqctl = (line: string, env: NodeJS.ProcessEnv = {}) =>
-  (/\b(reset|stop_app)$/.test(line) ? runProcess : runShared)(line.split(' '), {
+  runShared(line.split(' '), {
     env: {PATH: config.directory, RMQCTL_CONFIG: config.file, ...env},
   })
 const readCalls = (): Array<{args: string[]; pid: number; env: object}> =>

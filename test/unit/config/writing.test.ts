@@ -152,7 +152,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     expect(readFileSync(file, 'utf8')).toBe('old\nslow\nquick\n')
   })
 
-  it('is kept by a writer that waits for the network', async () => {
+  it.concurrent('is kept by a writer that waits for the network', async () => {
     const file = fresh('x', 'old\n')
     const {child, closed} = await startLockHolder(file)
     await expect(rewriteFile(new Shutdown(), file, () => 'new', 7000)).rejects.toMatchObject({exit: 'temporary'})
@@ -160,7 +160,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     await closed
   })
 
-  it('is lost by a writer that was stopped for long, which then starts again', async () => {
+  it.concurrent('is lost by a writer that was stopped for long, which then starts again', async () => {
     const file = fresh('x', 'old\n')
     const {child, closed} = await startLockHolder(file)
     child.kill('SIGSTOP')

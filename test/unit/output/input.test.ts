@@ -5,10 +5,8 @@ import {describe, expect, it} from 'vitest'
 
 import {decodeText, NotText, readTextLines} from '../../../src/output/input.js'
 import {root} from '../../helpers/paths.js'
-import {runProcess, useSharedProcess} from '../../helpers/process.js'
+import {runProcess, runShared} from '../../helpers/process.js'
 import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
-
-const runShared = useSharedProcess()
 
 type Encode = (text: string) => Buffer
 

@@ -3,10 +3,8 @@ import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {TermMap} from '../../../src/lib/erlang/term.js'
 import {Redactor} from '../../../src/output/redactor.js'
 import {createTestContext} from '../../helpers/context.js'
-import {useSharedProcess} from '../../helpers/process.js'
+import {runShared} from '../../helpers/process.js'
 import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
-
-const runShared = useSharedProcess()
 
 let secrets: Redactor
 beforeEach(() => {

@@ -6,11 +6,9 @@ import {connectionFlags, generalFlags, yesFlag} from '../../../../src/cli/parser
 import {flagsWithoutVariable} from '../../../../src/cli/parser/variables.js'
 import {settingKeys} from '../../../../src/config/layers.js'
 import {pages} from '../../../helpers/pages.js'
-import {runProcess, useSharedProcess} from '../../../helpers/process.js'
+import {runProcess, runShared} from '../../../helpers/process.js'
 import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
 import {writeRecorder} from '../../../helpers/via.js'
-
-const runShared = useSharedProcess()
 
 /** Runs a command line against a stub broker. */
 async function run(

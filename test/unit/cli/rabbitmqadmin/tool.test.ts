@@ -1,18 +1,16 @@
-import {spawn} from 'node:child_process'
-import {once} from 'node:events'
 import {existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs'
 import type {IncomingMessage, RequestListener, ServerResponse} from 'node:http'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
-import {afterAll, afterEach, describe, expect, it} from 'vitest'
+import {afterAll, afterEach, describe, expect, inject, it} from 'vitest'
 import {dumps, pythonStr} from '../../../../src/cli/rabbitmqadmin/python.js'
 import {Float} from '../../../../src/lib/float.js'
 import type {Json} from '../../../../src/lib/json.js'
 import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
 import {brokerHeaders} from '../../../helpers/connections.js'
-import {program} from '../../../helpers/paths.js'
+import {runInSharedProcess} from '../../../helpers/persistent_process.js'
 import {scanOutcome, traceEnv} from '../../../helpers/secret_scan.js'
 import {findUnusedPort, Servers} from '../../../helpers/servers.js'
 
@@ -26,13 +24,14 @@ afterAll(() => {
 
 /** Runs rmqctl as rabbitmqadmin, in a separate process, with nothing in its environment but what is given. */
 async function admin(args: string[], env: Record<string, string> = {}, stdin: string | Buffer = '') {
-  const child = spawn(process.execPath, [program, '--script-name', 'rabbitmqadmin', ...args], {
+  const outcome = await runInSharedProcess({
+    program: 'rabbitmqadmin',
+    args,
     cwd: directory,
-    env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...traceEnv, ...env},
+    env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...inject('singleCaEnv'), ...traceEnv, ...env},
+    stdin: Buffer.from(stdin).toString('base64'),
   })
-  child.stdin.on('error', () => {}).end(stdin)
-  const [stdout, stderr, [exitCode]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
-  return scanOutcome({stdout, stderr, exitCode: exitCode as number}, args, env)
+  return scanOutcome(outcome, args, env)
 }
 
 /** A management API that records its requests as `METHOD path user:password body`. */

@@ -9,7 +9,7 @@ import {brokerHeaders} from '../../../helpers/connections.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {runAs} from '../../../helpers/run.js'
 import {Servers} from '../../../helpers/servers.js'
-import {createHiddenTool, runVia} from '../../../helpers/via.js'
+import {createHiddenTool, runViaShared} from '../../../helpers/via.js'
 
 mockNetwork()
 const config = useConfigFile()
@@ -23,7 +23,7 @@ beforeEach(() => {
 
 const runOnHost = (line: string, env = {}) => runAs('rmqctl', {PATH, RMQCTL_URL: '', ...env}, ...line.split(' '))
 const runLink = (...argv: string[]) =>
-  runVia(['--script-name', 'rabbitmqctl', ...argv], {PATH, RMQCTL_VIA: 'local', RMQCTL_URL: 'http://127.0.0.1:9'})
+  runViaShared(['--script-name', 'rabbitmqctl', ...argv], {PATH, RMQCTL_VIA: 'local', RMQCTL_URL: 'http://127.0.0.1:9'})
 
 const localTargets = [
   '-q',

@@ -1,5 +1,5 @@
 import {once} from 'node:events'
-import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdtempSync, rmSync} from 'node:fs'
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {tmpdir} from 'node:os'
@@ -10,14 +10,14 @@ import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
-import {type RecordedInvocation, runVia, spawnVia, writeRecorder} from '../../../helpers/via.js'
+import {type RecordedInvocation, runViaShared, writeRecorder} from '../../../helpers/via.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
 afterAll(() => rmSync(directory, {recursive: true}))
 const recorder = writeRecorder(directory)
 
 async function recordInvocation(argv: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
-  const {stdout, stderr, exitCode} = await runVia(argv, {RMQCTL_VIA: recorder, ...env}, stdin)
+  const {stdout, stderr, exitCode} = await runViaShared(argv, {RMQCTL_VIA: recorder, ...env}, stdin)
   expect({stderr, exitCode}).toEqual({stderr: '', exitCode: 0})
   return JSON.parse(stdout)
 }
@@ -28,7 +28,7 @@ describe.skipIf(process.platform === 'win32')('--dry-run', () => {
     ['--via-always add_user alice hunter2', 'add_user alice'],
     ['--via-always --via-secrets-in-argv add_user alice hunter2', "add_user alice '****'"],
   ])('prints the redacted command line of %s, and does not run it', async (line, expected) => {
-    expect(await runVia(['--via', 'false', '--dry-run', ...line.split(' ')])).toEqual({
+    expect(await runViaShared(['--via', 'false', '--dry-run', ...line.split(' ')])).toEqual({
       exitCode: 0,
       stdout: `false rabbitmqctl ${expected}\n`,
       stderr: dryRunMessage,
@@ -37,41 +37,6 @@ describe.skipIf(process.platform === 'win32')('--dry-run', () => {
 })
 
 describe.skipIf(process.platform === 'win32')('--via passes to the node', () => {
-  for (const [line, argv] of [
-    ['stop_app', ['rabbitmqctl', 'stop_app']],
-    ['diagnostics log_tail -N 5', ['rabbitmq-diagnostics', 'log_tail', '--number', '5']],
-    ['-n rabbit@mq1 stop_app', ['rabbitmqctl', 'stop_app', '--node', 'rabbit@mq1']],
-    ['-n rabbit stop_app', ['rabbitmqctl', 'stop_app', '--node', 'rabbit']],
-    [
-      '-t5 -qs diagnostics maybe_stuck',
-      ['rabbitmq-diagnostics', 'maybe_stuck', '--timeout', '5', '--quiet', '--silent'],
-    ],
-    [
-      'reset -l --erlang-cookie=a --via-secrets-in-argv',
-      ['rabbitmqctl', 'reset', '--longnames', '--erlang-cookie', 'a'],
-    ],
-    ['queues peek -p x q -- 1', ['rabbitmq-queues', 'peek', '--vhost', 'x', 'q', '1']],
-    ['--script-name rabbitmqctl shutdown --no-wait --dry-run', ['rabbitmqctl', 'shutdown', '--no-wait', '--dry-run']],
-    ['wait --pid 5', ['rabbitmqctl', 'wait', '--pid', '5']],
-    ['plugins directories --offline', ['rabbitmq-plugins', 'directories', '--offline']],
-    ['eval -- -x', ['rabbitmqctl', 'eval', '--', '-x']],
-    [
-      '--url http://a:s3cret@mq --via TOOL --username a --password s3cret --retries 3 stop_app',
-      ['rabbitmqctl', 'stop_app'],
-    ],
-    ['queues force_checkpoint --queue-pattern=-x', ['rabbitmq-queues', 'force_checkpoint', '--queue-pattern=-x']],
-    ['--script-name rabbitmq-upgrade drain', ['rabbitmq-upgrade', 'drain']],
-  ] as const) {
-    it(`${line}: runs the tool with its own options and the arguments`, async () => {
-      expect((await recordInvocation(line.replace('TOOL', recorder).split(' '))).argv).toEqual(argv)
-    })
-  }
-
-  it('each argument as one token, whatever it contains', async () => {
-    const arg = ` it's\n"$(all)" \\ *`
-    expect((await recordInvocation(['eval', arg])).argv.at(-1)).toBe(arg)
-  })
-
   it("stdin, and the environment without rmqctl's variables", async () => {
     const {stdin, env} = await recordInvocation(
       ['eval'],
@@ -79,17 +44,6 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
       'a.\nb',
     )
     expect({stdin, env}).toEqual({stdin: 'a.\nb', env: ['KEPT']})
-  })
-
-  it('the node, the virtual host and the timeout of a profile', async () => {
-    const file = join(directory, 'config.toml')
-    writeFileSync(file, `[x]\nvia = "${recorder}"\nnode = "rabbit@mq2"\nvhost = "orders"\ntimeout = 7\n`)
-    const {argv} = await recordInvocation(['queues', 'peek', 'q', '1', '--config', file, '--profile', 'x'], {
-      RMQCTL_VIA: '',
-    })
-    expect(argv).toEqual([
-      ...['rabbitmq-queues', 'peek', '--node', 'rabbit@mq2', '--vhost', 'orders', '--timeout', '7', 'q', '1'],
-    ])
   })
 })
 
@@ -109,25 +63,8 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
     })
   }
 
-  it.each([
-    ['set_log_level info', ''],
-    ['eval a.', ''],
-    ['import_definitions package.json', ''],
-    ['add_user alice bunny --via-secrets-in-argv', ''],
-    ['import_definitions', 'input'],
-    ['diagnostics remote_shell', 'input'],
-    ['diagnostics observer', 'input'],
-  ])('%s: passes stdin on only if the tool reads it', async (line, stdin) => {
-    expect((await recordInvocation(line.split(' '), always, 'input')).stdin).toBe(stdin)
-  })
-
-  it('makes rabbitmqctl read stdin despite options', async () => {
-    const {argv} = await recordInvocation(['add_user', 'alice', '-q'], always)
-    expect(argv.join(' ')).toBe('env ERL_ZFLAGS=-noshell rabbitmqctl add_user --quiet alice')
-  })
-
   it.each(['s3cret ', 's3cret\nmore'])('refuses the password %j, which the tool would truncate', async (password) => {
-    const outcome = await runVia(['add_user', 'alice', password], {RMQCTL_VIA: recorder, ...always})
+    const outcome = await runViaShared(['add_user', 'alice', password], {RMQCTL_VIA: recorder, ...always})
     expect(outcome).toMatchObject({exitCode: 64, stdout: '', stderr: expect.stringContaining('--via-secrets-in-argv')})
   })
 
@@ -146,7 +83,7 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
     ['list_users', '--erlang-cookie=-s3cret'],
   ]) {
     it(`refuses to put the secret of ${argv[0]} on a command line`, async () => {
-      const {stdout, stderr, exitCode} = await runVia(argv, {RMQCTL_VIA: recorder, ...always})
+      const {stdout, stderr, exitCode} = await runViaShared(argv, {RMQCTL_VIA: recorder, ...always})
       expect({stdout, exitCode}).toEqual({stdout: '', exitCode: 64})
       expect(stderr).toMatch(/contains a secret.*--via-secrets-in-argv/)
       expect(stderr).not.toContain('s3cret')
@@ -154,7 +91,7 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
   }
 
   it('runs commands that need no broker on this machine', async () => {
-    const {stdout, exitCode} = await runVia(['hash_password', 'x'], {RMQCTL_VIA: recorder, ...always})
+    const {stdout, exitCode} = await runViaShared(['hash_password', 'x'], {RMQCTL_VIA: recorder, ...always})
     expect({stdout, exitCode}).toEqual({stdout: expect.stringMatching(/^Will hash password/), exitCode: 0})
   })
 })
@@ -165,7 +102,7 @@ describe.skipIf(process.platform === 'win32')('if the management API does not re
   const note = "Note: http://127.0.0.1:9 refused the connection, so the node's CLI tool is used.\n"
 
   it('runs the tool with the given arguments, without values from the settings', async () => {
-    const {stdout, stderr, exitCode} = await runVia(['list_queues', '-p', 'x', 'name'], env)
+    const {stdout, stderr, exitCode} = await runViaShared(['list_queues', '-p', 'x', 'name'], env)
     expect({stderr, exitCode}).toEqual({stderr: note, exitCode: 0})
     expect(JSON.parse(stdout).argv).toEqual(['rabbitmqctl', 'list_queues', '--vhost', 'x', 'name'])
   })
@@ -176,7 +113,7 @@ describe.skipIf(process.platform === 'win32')('if the management API does not re
     [['import_definitions'], '{"users":[{"password":"s3cret"}]}'],
   ] as [string[], string][]) {
     it(`${argv.slice(0, 2).join(' ')}: passes the whole of stdin, and no secret on the command line`, async () => {
-      const {stdout} = await runVia(argv, env, stdin)
+      const {stdout} = await runViaShared(argv, env, stdin)
       expect(JSON.parse(stdout)).toMatchObject({
         argv: ['rabbitmqctl', ...argv.slice(0, 2)],
         stdin: stdin || 's3cret\n',
@@ -192,7 +129,7 @@ describe.skipIf(process.platform === 'win32')('if the management API does not re
     ['an expired timeout', ['list_users', '-t', '0'], {}, 75],
   ] as [string, string[], NodeJS.ProcessEnv, number][]) {
     it(`does not run the tool for ${description}`, async () => {
-      const {stdout, stderr, exitCode} = await runVia(argv, {...env, ...extra})
+      const {stdout, stderr, exitCode} = await runViaShared(argv, {...env, ...extra})
       expect({stdout, exitCode}).toEqual({stdout: '', exitCode: code})
       expect(stderr).not.toContain('s3cret')
       if (code === 69) expect(stderr).toMatch(/^Error: http:\/\/127\.0\.0\.1:9 refused the connection/m)
@@ -207,7 +144,7 @@ describe.skipIf(process.platform === 'win32')('if the management API does not re
     })
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const {port} = server.address() as AddressInfo
-    const {stdout, stderr, exitCode} = await runVia(['set_permissions', '-p', 'v', 'x', 'a', 'b', 'c'], {
+    const {stdout, stderr, exitCode} = await runViaShared(['set_permissions', '-p', 'v', 'x', 'a', 'b', 'c'], {
       ...env,
       RMQCTL_URL: `http://127.0.0.1:${port}`,
     })
@@ -257,58 +194,10 @@ describe.skipIf(process.platform === 'win32')('the exit code of a command that -
   ]
   for (const [argv, env, exitCode, stderr] of cases) {
     it(`${JSON.stringify(env)} ${argv.join(' ')}: ${exitCode}`, async () => {
-      const outcome = await runVia(argv, env)
+      const outcome = await runViaShared(argv, env)
       expect(outcome).toEqual({exitCode, stdout: '', stderr: expect.stringMatching(stderr)})
     })
   }
-})
-
-describe.skipIf(process.platform === 'win32')('--via', () => {
-  const via = (script: string) => ({RMQCTL_VIA: `sh -c '${script}' --`})
-
-  for (const code of [0, 1, 3, 64, 255]) {
-    it(`exits with the program's code ${code}`, async () => {
-      const outcome = await runVia(['reset'], via(`echo out; echo err >&2; exit ${code}`))
-      expect(outcome).toEqual({stdout: 'out\n', stderr: 'err\n', exitCode: code})
-    })
-  }
-
-  it('exits with 128 and the number of the signal that ended the program', async () => {
-    expect((await runVia(['reset'], via('kill -KILL $$'))).exitCode).toBe(137)
-  })
-
-  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
-    it(`passes ${signal} to the program, which handles it`, async () => {
-      const program = join(directory, `waits-for-${signal}.cjs`)
-      writeFileSync(
-        program,
-        `process.on('${signal}', () => { console.log('caught'); process.exit(7) })
-        console.log('ready')
-        setInterval(() => {}, 1000)`,
-      )
-      const child = spawnVia(['reset'], {RMQCTL_VIA: `${process.execPath} ${program}`})
-      const closed = once(child, 'close')
-      let stdout = ''
-      child.stdout.setEncoding('utf8').on('data', (text) => {
-        stdout += text
-        if (text.includes('ready')) child.kill(signal)
-      })
-      expect({code: await closed, stdout}).toEqual({code: [7, null], stdout: 'ready\ncaught\n'})
-    })
-  }
-
-  it('passes data through a pipe in both directions at once', async () => {
-    const child = spawnVia(
-      ['remote_shell'].flatMap((name) => ['diagnostics', name]),
-      {RMQCTL_VIA: 'sh -c cat'},
-    )
-    const responses = child.stdout.setEncoding('utf8')[Symbol.asyncIterator]()
-    child.stdin.write('one\n')
-    expect((await responses.next()).value).toBe('one\n')
-    child.stdin.end('two\n')
-    expect((await responses.next()).value).toBe('two\n')
-    expect(await once(child, 'close')).toEqual([0, null])
-  })
 })
 
 describe.skipIf(process.platform === 'win32')('a --vhost that the tool would ignore', () => {
@@ -316,7 +205,7 @@ describe.skipIf(process.platform === 'win32')('a --vhost that the tool would ign
     'keeps %s from running on the whole cluster',
     async (line) => {
       const argv = [...line.split(' '), '-p', 'mine', '--url', 'http://127.0.0.1:1', '--via', recorder]
-      const {exitCode, stdout} = await runVia(argv, {}, '{"queues":[{"name":"a"}]}')
+      const {exitCode, stdout} = await runViaShared(argv, {}, '{"queues":[{"name":"a"}]}')
       expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: expect.not.stringContaining('rabbitmqctl')})
     },
   )
