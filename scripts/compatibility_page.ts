@@ -107,7 +107,7 @@ This page lists the RabbitMQ versions, features and broker configurations that r
   \`--allow-data-loss\`.
 - **Newer versions** are treated as the latest version listed below. \`doctor\` reports them as untested.
 
-The [tests](../internals/test-coverage.md) run the commands on ${testedVersions.join(', ')}.
+The tests run the commands on ${testedVersions.join(', ')}.
 rmqctl treats LDAP users like HTTP backend users. Only logins and account lockout are tested with OpenLDAP, on 4.2.5.
 
 ## Features

@@ -1,4 +1,4 @@
-import {appendFileSync, mkdirSync, mkdtempSync} from 'node:fs'
+import {mkdirSync, mkdtempSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {countLost, describeLoss, findLosses} from './check.js'
@@ -6,14 +6,7 @@ import {setUpNamespace} from './network.js'
 import {operations} from './operations/index.js'
 import {formatRepeatCommand, parseOptions} from './options.js'
 import {listFaults, planRound} from './plan.js'
-import {
-  formatResult,
-  formatSummary,
-  type MessageCounts,
-  type RoundResult,
-  recordedResultsFile,
-  toRecord,
-} from './report.js'
+import {formatResult, formatSummary, type MessageCounts, type RoundResult} from './report.js'
 import {Round} from './round.js'
 import {Testbed} from './testbed.js'
 
@@ -32,7 +25,6 @@ async function play(round: Round): Promise<RoundResult> {
   await round.close()
   return {
     broker: testbed.version,
-    seed: plan.seed,
     round: plan.round,
     nodeCount: plan.nodeCount,
     publishRate: plan.publishRate,
@@ -89,7 +81,6 @@ for (let number = options.first; number < options.first + options.rounds; number
   const round = new Round(planRound(options.seed, number, options), testbed, directory)
   const result = await play(round)
   results.push(result)
-  if (options.isRecorded) appendFileSync(recordedResultsFile, `${JSON.stringify(toRecord(result))}\n`)
   console.log(formatResult(result))
   if (result.problems.length > 0) console.log(`  Repeat it with: ${formatRepeatCommand(options, number)}`)
   if (result.problems.length > 0) testbed.copyLogs(directory)
@@ -98,5 +89,5 @@ for (let number = options.first; number < options.first + options.rounds; number
   testbed = undefined
 }
 await testbed?.stop()
-console.log(`\n${formatSummary(results.map(toRecord))}`)
+console.log(`\n${formatSummary(results)}`)
 process.exit(results.every(({problems}) => problems.length === 0) ? 0 : 1)

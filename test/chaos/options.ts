@@ -9,12 +9,9 @@ export interface Options extends Decks, Scale {
   /** The number of the first round. */
   first: number
   rounds: number
-  /** Whether to add the results to those in docs/internals/chaos-tests.md. */
-  isRecorded: boolean
 }
 
 const text = {type: 'string'} as const
-const toggle = {type: 'boolean', default: false} as const
 
 /**
  * Parses the command line. By default, the seed is random, and there are as many rounds as it takes to cover every
@@ -34,8 +31,7 @@ export function parseOptions(args: string[]): Options {
       faults: text,
       nodes: text,
       rate: text,
-      'two-faults': toggle,
-      record: toggle,
+      'two-faults': {type: 'boolean', default: false},
     },
   })
   const nodeCount = parseCount('nodes', values.nodes) ?? defaultScale.nodeCount
@@ -52,7 +48,6 @@ export function parseOptions(args: string[]): Options {
     nodeCount,
     faultCount: values['two-faults'] ? 2 : 1,
     publishRate: parseCount('rate', values.rate) ?? defaultScale.publishRate,
-    isRecorded: values.record,
   }
 }
 

@@ -1,5 +1,3 @@
-import {readFileSync} from 'node:fs'
-import {join} from 'node:path'
 import {defaultScale, type FaultName, faultNames, type OperationName, operationNames} from './plan.js'
 import type {FaultReport} from './round.js'
 
@@ -17,7 +15,6 @@ export interface MessageCounts {
 export interface RoundResult extends FaultReport {
   /** The RabbitMQ version. */
   broker: string
-  seed: number
   round: number
   nodeCount: number
   /** The planned rate of each publisher, in messages per second. */
@@ -33,23 +30,6 @@ export interface RoundResult extends FaultReport {
   problems: string[]
   seconds: number
 }
-
-/** A result without the texts of its problems, which contain paths and host names. */
-export type RoundRecord = Omit<RoundResult, 'problems'> & {hasPassed: boolean}
-
-export const toRecord = ({problems, ...result}: RoundResult): RoundRecord => ({
-  ...result,
-  hasPassed: problems.length === 0,
-})
-
-/** The rounds that ran with `--record`, one JSON object on each line. */
-export const recordedResultsFile = join(import.meta.dirname, 'results.jsonl')
-
-export const readRecords = (): RoundRecord[] =>
-  readFileSync(recordedResultsFile, 'utf8')
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line))
 
 /** Formats a result as one line, and one more for each problem. */
 export function formatResult(result: RoundResult): string {
@@ -69,11 +49,11 @@ export function formatResult(result: RoundResult): string {
 const formatCounts = ({confirmed, lost, lostByBroker, unreachable, duplicated}: MessageCounts) =>
   `${confirmed} confirmed, ${lost} lost, ${lostByBroker} lost by RabbitMQ, ${unreachable} unreachable, ${duplicated} duplicated`
 
-type Row = [label: string, isSelected: (record: RoundRecord) => boolean]
+type Row = [label: string, isSelected: (result: RoundResult) => boolean]
 
 /** A round counts for a fault only if the fault hit, and for a rate only if its publishers reached 90% of it. */
-function listRows(records: readonly RoundRecord[]): Row[] {
-  const listValues = <T>(read: (record: RoundRecord) => T) => [...new Set(records.map(read))].sort()
+function listRows(results: readonly RoundResult[]): Row[] {
+  const listValues = <T>(read: (result: RoundResult) => T) => [...new Set(results.map(read))].sort()
   const highRates = listValues(({publishRate}) => publishRate).filter((rate) => rate !== defaultScale.publishRate)
   return [
     ...listValues(({broker}) => broker).map((version): Row => [`RabbitMQ ${version}`, (it) => it.broker === version]),
@@ -90,9 +70,9 @@ function listRows(records: readonly RoundRecord[]): Row[] {
   ]
 }
 
-const columns: Record<string, (record: RoundRecord) => number> = {
+const columns: Record<string, (result: RoundResult) => number> = {
   Rounds: () => 1,
-  Failed: ({hasPassed}) => Number(!hasPassed),
+  Failed: ({problems}) => Number(problems.length > 0),
   'Not counted': ({counts}) => Number(!counts),
   Confirmed: ({counts}) => counts?.confirmed ?? 0,
   'Lost by rmqctl': ({counts}) => counts?.lost ?? 0,
@@ -102,10 +82,10 @@ const columns: Record<string, (record: RoundRecord) => number> = {
 }
 
 /** Formats the totals by version, size, operation and fault as a Markdown table. Rows without rounds are omitted. */
-export function formatSummary(records: readonly RoundRecord[]): string {
-  const rows = listRows(records).flatMap(([label, isSelected]) => {
-    const selected = records.filter(isSelected)
-    const sums = Object.values(columns).map((count) => selected.reduce((sum, record) => sum + count(record), 0))
+export function formatSummary(results: readonly RoundResult[]): string {
+  const rows = listRows(results).flatMap(([label, isSelected]) => {
+    const selected = results.filter(isSelected)
+    const sums = Object.values(columns).map((count) => selected.reduce((sum, result) => sum + count(result), 0))
     return selected.length > 0 ? [[label, ...sums.map((sum) => sum.toLocaleString('en-GB'))]] : []
   })
   const titles = Object.keys(columns)

@@ -79,6 +79,6 @@ export default class SummaryReporter implements Reporter {
     const results = listTests(modules).map((test) => ({status: test.result().state, meta: test.meta()}))
     const file = join(project.config.root, resultsFile(project.name))
     mkdirSync(dirname(file), {recursive: true})
-    writeFileSync(file, JSON.stringify(results.filter(({meta}) => meta.compared || meta.fault)))
+    writeFileSync(file, JSON.stringify(results.filter(({meta}) => meta.compared)))
   }
 }

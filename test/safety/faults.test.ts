@@ -1,7 +1,7 @@
 import {once} from 'node:events'
 import {readFileSync, rmSync} from 'node:fs'
 
-import {afterAll, afterEach, beforeAll, describe, expect, it, TestRunner, vi} from 'vitest'
+import {afterAll, afterEach, beforeAll, describe, expect, it, vi} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {CertificateAuthority} from '../helpers/certificates.js'
@@ -9,14 +9,7 @@ import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {spawnRmqctl} from '../helpers/live/tools.js'
 import {scanOutcome} from '../helpers/secret_scan.js'
-import {type Fault, type FaultExpectation, faults, unknownOutcomePattern} from './faults.js'
-
-declare module 'vitest' {
-  interface TaskMeta {
-    /** the expected and actual result of a fault, for docs/internals/faults.md */
-    fault?: {fault: string; kind: Kind; exitCode: number; message: string; state: string}
-  }
-}
+import {type Fault, type FaultExpectation, faults} from './faults.js'
 
 type Kind = 'read' | 'change'
 
@@ -29,7 +22,6 @@ const certificates = {
 }
 const user = {name: 'faulty', password: 'hunter2-s3cret'}
 const parameter = 'faulty'
-const address = /(\w+:\/\/)[\w.]+:\d+/g
 
 let proxy: InterceptingProxy
 beforeAll(async () => {
@@ -83,7 +75,7 @@ function peak(pid: number | undefined): number {
   }
 }
 
-async function testFault({fault, route}: Fault, kind: Kind, promised: FaultExpectation) {
+async function testFault({route}: Fault, kind: Kind, promised: FaultExpectation) {
   proxy = new InterceptingProxy(broker.url)
   const endpoint = await route(proxy, certificates)
   const {url, options = []} = typeof endpoint === 'string' ? {url: endpoint} : endpoint
@@ -95,21 +87,6 @@ async function testFault({fault, route}: Fault, kind: Kind, promised: FaultExpec
   // The broker may still handle a change after rmqctl has given up.
   if (promised.isApplied) await vi.waitUntil(exists, 10_000).catch(() => {})
   const isDone = await exists()
-  const test = TestRunner.getCurrentTest()
-  const message = messages
-    .join(' ')
-    .replace(address, '$1…')
-    .replace(/^Error: /, '')
-    // The kernel decides whether the end or the reset comes first.
-    .replace(/ \((ECONNRESET|EPIPE)\)/, '')
-    // If the fault does not wait for the request, it is chance whether the change was sent.
-    .replace(
-      promised.message?.source.includes(unknownOutcomePattern.source)
-        ? ''
-        : new RegExp(`${unknownOutcomePattern.source}.*$`),
-      '',
-    )
-  if (test) test.meta.fault = {fault, kind, exitCode, message, state: isDone ? 'changed' : 'unchanged'}
 
   expect({exitCode, isDone, traces: traces.length > 0}).toEqual({
     exitCode: promised.exitCode,

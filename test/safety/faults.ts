@@ -33,7 +33,7 @@ interface TestCertificates {
   expired: CertificatePair
 }
 
-export const unknownOutcomePattern =
+const unknownOutcomePattern =
   / PUT \/api\/global-parameters\/\S+ was sent but got no response, so it may have taken effect\. Check list_global_parameters /
 const withUnknownOutcome = (message: RegExp) => new RegExp(`${message.source}.*${unknownOutcomePattern.source}`)
 

@@ -41,7 +41,6 @@ describe('the commands of docs/guides/upgrade.md, on three nodes under load', {t
   let control: NodeControl
   let mq1: Broker
   const workloads = new Map<string, Workload>()
-  const periods: {name: string; since: number; until: number}[] = []
 
   beforeAll(async () => {
     cluster = await startCluster({size: 3, version: '3.12.13', hasDefaultIntervals: true, hasHostNames: true})
@@ -77,17 +76,15 @@ describe('the commands of docs/guides/upgrade.md, on three nodes under load', {t
   })
 
   /** Runs a block of the page in a shell. Only the URLs are replaced. */
-  async function runStep(name: string, lines = ''): Promise<void> {
+  async function runStep(lines = ''): Promise<void> {
     const script = (exports + lines).replaceAll(/http:\/\/mq(\d):15672/g, (_, n) => cluster.nodes[n - 1]?.url ?? '')
     const options = {cwd: control.bin, env: {PATH: `${control.bin}${delimiter}${process.env.PATH}`, HOME: control.bin}}
     await control.reset()
-    const since = performance.now()
     const {error, output} = await new Promise<{error: Error | null; output: string}>((resolve) =>
       execFile('bash', ['-e', '-c', `exec 2>&1\n${script}`], options, (error, output) => resolve({error, output})),
     )
     expect(error, output).toBeNull()
     await expectConfirms()
-    periods.push({name, since, until: performance.now()})
   }
 
   async function expectConfirms(): Promise<void> {
@@ -111,12 +108,12 @@ describe('the commands of docs/guides/upgrade.md, on three nodes under load', {t
   it('has four steps', () => expect(steps).toHaveLength(4))
 
   it('upgrades 3.12.13 to 3.13.7', async () => {
-    await runStep('3.12.13 → 3.13.7', steps[0])
+    await runStep(steps[0])
     await expectUpgradedTo('3.13.7')
   })
 
   it('converts the mirrored queues', async () => {
-    await runStep('convert_queues', steps[1])
+    await runStep(steps[1])
     const converted: {name: string; type: string}[] = await sendRequest(mq1, 'GET', `/queues/${vhost}`)
     expect(Object.fromEntries(converted.map(({name, type}) => [name, type]))).toEqual(
       Object.fromEntries(Object.keys(queues).map((name) => [name, name === 'stream' ? 'stream' : 'quorum'])),
@@ -124,29 +121,17 @@ describe('the commands of docs/guides/upgrade.md, on three nodes under load', {t
   })
 
   it('upgrades 3.13.7 to 4.2.5', async () => {
-    await runStep('3.13.7 → 4.2.5', steps[2])
+    await runStep(steps[2])
     await expectUpgradedTo('4.2.5')
   })
 
   it('upgrades 4.2.5 to 4.3', async () => {
-    await runStep('4.2.5 → 4.3', steps[3])
+    await runStep(steps[3])
     await expectUpgradedTo('4.3')
   })
 
   it('has lost no confirmed message, and left nothing behind', async () => {
-    const finish = async ([queue, workload]: [string, Workload]) => ({queue, ...(await workload.finish())})
-    const reports = await Promise.all([...workloads].map(finish))
-    console.table(
-      reports.map((report) => ({...report, missing: report.missing.length, unroutable: report.unroutable.length})),
-    )
-    console.log('The longest pause between two confirms, in ms:')
-    console.table(
-      periods.map(({name, since, until}) => ({
-        step: name,
-        seconds: Math.round((until - since) / 1000),
-        ...Object.fromEntries([...workloads].map(([queue, load]) => [queue, load.findLongestPauseMs(since, until)])),
-      })),
-    )
+    const reports = await Promise.all([...workloads.values()].map((workload) => workload.finish()))
     expect(reports.flatMap(({missing}) => missing)).toEqual([])
     expect(JSON.stringify(await sendRequest(mq1, 'GET', '/definitions'))).not.toContain('"name":"rmqctl-')
   })

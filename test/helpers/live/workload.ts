@@ -29,8 +29,6 @@ export interface WorkloadReport {
   unroutable: string[]
   /** The number of deliveries beyond the first of each message. The publisher never sends a message twice. */
   duplicates: number
-  /** The longest time between two confirms. */
-  longestPauseMs: number
 }
 
 /** How long a client waits for a response before it tries the next node. */
@@ -95,19 +93,6 @@ export class Workload {
     await Promise.all([this.#publisher?.stop(), this.#consumer?.stop()])
   }
 
-  /**
-   * Returns the longest time without a confirm, in ms, of the pauses that end after `since` and begin before `until`.
-   * Both are values of `performance.now()`. A pause that has not ended counts up to `until`.
-   */
-  findLongestPauseMs(since = 0, until = performance.now()): number {
-    let longest = 0
-    for (const [index, start] of this.#confirmTimes.entries()) {
-      const end = this.#confirmTimes[index + 1] ?? until
-      if (end > since && start < until) longest = Math.max(longest, end - start)
-    }
-    return Math.round(longest)
-  }
-
   /** Returns the median number of confirms in a second, of the seconds in which the publisher had any. */
   findMedianRate(): number {
     const counts = new Map<number, number>()
@@ -125,7 +110,6 @@ export class Workload {
    * @param idleTimeoutMs how long to wait for the next delivery while messages are missing
    */
   async finish(idleTimeoutMs = 30_000): Promise<WorkloadReport> {
-    const longestPauseMs = this.findLongestPauseMs()
     await this.stop()
     if (this.options.isStream) {
       this.deliveries.clear()
@@ -145,7 +129,6 @@ export class Workload {
       missing,
       unroutable: missing.filter((id) => this.#returned.has(id)),
       duplicates: [...this.deliveries.values()].reduce((sum, count) => sum + count - 1, 0),
-      longestPauseMs,
     }
   }
 

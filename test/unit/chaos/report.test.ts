@@ -1,10 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {formatSummary, type RoundRecord} from '../../chaos/report.js'
+import {formatSummary, type RoundResult} from '../../chaos/report.js'
 
 const counts = {confirmed: 1000, lost: 0, lostByBroker: 0, unreachable: 0, duplicated: 0}
-const uncounted: RoundRecord = {
+const uncounted: RoundResult = {
   broker: '4.2.5',
-  seed: 1,
   round: 1,
   nodeCount: 3,
   publishRate: 5,
@@ -14,16 +13,16 @@ const uncounted: RoundRecord = {
   faultsHit: ['alarm'],
   wasSplit: false,
   exitCodes: [0, 0],
-  hasPassed: false,
+  problems: ['a problem'],
   seconds: 60,
 }
-const passed: RoundRecord = {...uncounted, counts, hasPassed: true}
+const passed: RoundResult = {...uncounted, counts, problems: []}
 
 describe('the table of chaos results', () => {
   it('reports the losses of rmqctl and of RabbitMQ apart, and the rounds that were not counted', () => {
     const table = formatSummary([
       {...passed, counts: {...counts, lostByBroker: 7, duplicated: 2}},
-      {...passed, counts: {...counts, lost: 3, unreachable: 4}, hasPassed: false},
+      {...passed, counts: {...counts, lost: 3, unreachable: 4}, problems: ['a problem']},
       uncounted,
     ])
     expect(table).toContain('| Rounds | Failed | Not counted | Confirmed | Lost by rmqctl | Lost by RabbitMQ |')
@@ -37,7 +36,7 @@ describe('the table of chaos results', () => {
   })
 
   it('does not count a rate that the publishers did not reach', () => {
-    const records = [500, 450, 449].map((measuredRate) => ({...passed, publishRate: 500, measuredRate}))
-    expect(formatSummary(records)).toContain('| 500 messages a second | 2 |')
+    const results = [500, 450, 449].map((measuredRate) => ({...passed, publishRate: 500, measuredRate}))
+    expect(formatSummary(results)).toContain('| 500 messages a second | 2 |')
   })
 })

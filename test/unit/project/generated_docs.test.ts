@@ -1,13 +1,11 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, it} from 'vitest'
-import {chaosPage} from '../../../scripts/chaos_page.js'
 import {commandsPage} from '../../../scripts/commands_page.js'
 import {compatibilityPage} from '../../../scripts/compatibility_page.js'
 import {dataSourcesPage} from '../../../scripts/data_sources_page.js'
 import {type CatalogueCommand, httpSupport} from '../../../scripts/parity_page.js'
 import {schema} from '../../../src/operations/definitions/load/schema.js'
-import {readRecords} from '../../chaos/report.js'
 import {root} from '../../helpers/paths.js'
 import {manifest} from '../../helpers/sources.js'
 
@@ -25,10 +23,6 @@ describe('npm run docs', () => {
 
   it('has been run since the table of data sources changed', () => {
     expect(readDoc('reference/data-sources.md')).toBe(dataSourcesPage())
-  })
-
-  it('has been run since the last chaos round was recorded', () => {
-    expect(readDoc('internals/chaos-results.md')).toBe(chaosPage(readRecords()))
   })
 
   it('has been run since a command gained or lost its HTTP implementation', () => {

@@ -27,7 +27,7 @@ describe.each(listPages('docs/guides/'))('%s', (_, text) => {
   })
 })
 
-it('the reference leaves test files to docs/internals/test-coverage.md', () => {
+it('the reference names no test file', () => {
   const citing = listPages('docs/reference/').filter(([, text]) => text.includes('`test/'))
   expect(citing.map(([page]) => page)).toEqual([])
 })
