@@ -1,7 +1,83 @@
+/** The results of the matrix, which `test/helpers/results_reporter.ts` stores in `test-results/`. */
+import {execFileSync} from 'node:child_process'
+import {createHash} from 'node:crypto'
+import {existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {dirname, join} from 'node:path'
+
 import type {TaskMeta} from 'vitest'
 
-/** The result of a test, as `test/helpers/summary_reporter.ts` saves it. */
 export interface TestResult {
   status: string
   meta: TaskMeta
+}
+
+/** What a run tests. */
+export interface Revision {
+  /** The hash of the names and contents of the files in `testedPaths`. */
+  hash: string
+  commit: string
+  /** Whether these files differ from the commit. */
+  isDirty: boolean
+}
+
+export interface ProjectResult extends Revision {
+  status: 'passed' | 'failed'
+  /** Whether RMQCTL_TEST_FULL was set. */
+  isFull: boolean
+  /** The tests that ran one of RabbitMQ's CLI tools. */
+  comparisons: TestResult[]
+}
+
+export type ProjectStatus = ProjectResult['status'] | 'missing'
+
+const testedPaths = ['src', 'bin', 'test', 'package-lock.json', 'vitest.config.ts', 'vitest.matrix.config.ts']
+
+export const isFullRun = () => Boolean(process.env.RMQCTL_TEST_FULL)
+
+/** Returns `undefined` if Git cannot read the directory, as in an unpacked archive. */
+export function readRevision(root: string): Revision | undefined {
+  const git = (...args: string[]) =>
+    execFileSync('git', ['--no-optional-locks', ...args], {cwd: root, encoding: 'utf8', stdio: 'pipe'})
+  try {
+    const files = git('ls-files', '-z', '--cached', '--others', '--exclude-standard', ...testedPaths).split('\0')
+    const hash = createHash('sha256')
+    for (const file of files.filter((file) => file && existsSync(join(root, file))).sort()) {
+      const content = readFileSync(join(root, file))
+      hash.update(`${file}\0${content.length}\0`).update(content)
+    }
+    return {
+      hash: hash.digest('hex'),
+      commit: git('rev-parse', '--short=12', 'HEAD').trim(),
+      isDirty: git('status', '--porcelain', '--untracked-files=all', ...testedPaths) !== '',
+    }
+  } catch {
+    return undefined
+  }
+}
+
+const resultFile = (root: string, project: string) => join(root, 'test-results', `${project.replace(' ', '-')}.json`)
+
+/** Returns the result of a project, if it has one for the hash of this revision. */
+export function readResult(root: string, project: string, revision: Revision | undefined): ProjectResult | undefined {
+  try {
+    const result: ProjectResult = JSON.parse(readFileSync(resultFile(root, project), 'utf8'))
+    return revision && result.hash === revision.hash ? result : undefined
+  } catch {
+    // The file is missing, or a killed run has truncated it.
+    return undefined
+  }
+}
+
+export function writeResult(root: string, project: string, result: ProjectResult) {
+  const file = resultFile(root, project)
+  mkdirSync(dirname(file), {recursive: true})
+  writeFileSync(file, JSON.stringify(result))
+}
+
+export const removeResult = (root: string, project: string) => rmSync(resultFile(root, project))
+
+/** A pass without RMQCTL_TEST_FULL is missing for a run with it. */
+export function statusOf(result: ProjectResult | undefined, needsFull: boolean): ProjectStatus {
+  if (!result || (result.status === 'passed' && needsFull && !result.isFull)) return 'missing'
+  return result.status
 }

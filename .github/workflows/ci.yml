@@ -72,6 +72,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # The results name their commit, and in a container the checkout belongs to another user.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Some tests start brokers of other versions too.
       - run: npm run test:setup
       - run: npm run test:matrix -- ${{ matrix.rabbitmq }}
@@ -96,5 +98,7 @@ jobs:
           path: test-results
           merge-multiple: true
       - run: npm run docs
-      - name: Check that the generated pages are committed
-        run: git diff --exit-code
+      - name: Check that the results were complete
+        run: grep "^The results are from commit .$(git rev-parse --short=12 HEAD)" docs/internals/parity.md
+      - name: Check that the generated pages are committed, apart from the commit that they name
+        run: git diff --exit-code --ignore-matching-lines='^The results are from commit'

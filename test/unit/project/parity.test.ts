@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {type CatalogueCommand, parityPage} from '../../../scripts/parity_page.js'
+import {type CatalogueCommand, explainIncomplete, parityPage} from '../../../scripts/parity_page.js'
+import type {ProjectResult} from '../../../scripts/test_results.js'
 
 const catalogue: CatalogueCommand[] = [
   {name: 'grow', tools: ['rabbitmq-queues'], class: 'partial', versions: ['3.10.8', '4.3.6']},
@@ -25,7 +26,13 @@ describe('the page on parity', () => {
     catalogue,
     ['3.10.8', '4.3'],
     [tests, [{status: 'passed', meta: compared('rabbitmq-streams', 'grow', 'a')}]],
+    ['abc', 'abc'],
   )
+
+  it('states the commits of its results', () => {
+    expect(page).toContain('\nThe results are from commit `abc`.\n')
+    expect(parityPage([], [], [], ['def', 'abc'])).toContain('\nThe results are from commits `abc`, `def`, which')
+  })
 
   it('counts the comparisons that agree, and gives the reasons for the others', () => {
     expect(row(page, '`list_users`')).toEqual([
@@ -49,4 +56,25 @@ describe('the page on parity', () => {
     expect(row(page, 'options only')).toEqual(['| options only | 1 of 1 |  |  |'])
     expect(row(page, 'all')[1]).toBe('| all | 2 of 3 |  | a stack trace |')
   })
+})
+
+describe('the results for the page', () => {
+  const passed: ProjectResult = {
+    status: 'passed',
+    hash: 'hash',
+    commit: 'abc',
+    isDirty: false,
+    isFull: false,
+    comparisons: [],
+  }
+  const explain = (result: ProjectResult | undefined) =>
+    explainIncomplete(new Map(Object.entries({'4.3 safety': passed, '4.3 parity': result, '4.3 cluster': result})))
+
+  it('may be from different commits', () => expect(explain({...passed, commit: 'def'})).toBeUndefined())
+
+  it.each([
+    ['failed', {...passed, status: 'failed' as const}],
+    ['no result for the present code and tests', undefined],
+    ['ran with uncommitted changes', {...passed, isDirty: true}],
+  ])('are incomplete: %s', (problem, result) => expect(explain(result)).toBe(`4.3 parity and 1 more: ${problem}`))
 })
