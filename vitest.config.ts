@@ -39,7 +39,7 @@ export const onBroker = {
   expect: {poll: {timeout: 60_000, interval: 100}},
 } satisfies Options
 
-export const reporters = ['default', './test/helpers/summary_reporter.ts']
+export const reporters = ['./test/helpers/summary_reporter.ts']
 export const globalSetup = ['test/helpers/isolated_environment.ts']
 
 /** The projects of `npm test`. Those of `npm run test:matrix` are in vitest.matrix.config.ts. */
@@ -48,6 +48,7 @@ export default defineConfig({
     // Many tests wait for a process or a timer, so one more worker than processors keeps them busy.
     maxWorkers: availableParallelism() + 1,
     reporters,
+    silent: 'passed-only',
     globalSetup,
     // `--coverage` measures what runs in the workers, not the processes that tests start.
     coverage: {provider: 'v8', include: ['src/**/*.ts'], reporter: ['text-summary', 'html', 'json-summary']},

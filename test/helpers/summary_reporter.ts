@@ -1,31 +1,29 @@
-import {mkdirSync, writeFileSync} from 'node:fs'
-import {dirname, join} from 'node:path'
+import {
+  DefaultReporter,
+  type SerializedError,
+  type TestModule,
+  type TestProject,
+  type TestRunEndReason,
+  type TestSpecification,
+} from 'vitest/node'
 
-import type {Reporter, TestModule, TestProject, Vitest} from 'vitest/node'
-
-/**
- * The results file of a project, relative to the root. `npm run docs` generates docs/internals/parity.md and docs/internals/faults.md from
- * these files.
- */
-export const resultsFile = (project: string) => join('test-results', `${project.replace(' ', '-')}.json`)
-
-const listTests = (modules: readonly TestModule[]) => modules.flatMap((module) => [...module.children.allTests()])
+export const listTests = (modules: readonly TestModule[]) =>
+  modules.flatMap((module) => [...module.children.allTests()])
 
 const listSuites = (modules: readonly TestModule[]) =>
   modules.flatMap((module) => [module, ...module.children.allSuites()])
 
 const maxReasonLength = 300
 
+const formatFailure = (location: string, {message}: SerializedError) =>
+  `Failed: ${location}: ${String(message).replaceAll(/\s+/g, ' ').slice(0, maxReasonLength)}`
+
 /** Returns a line for each failed test, hook or import of a file. The full errors can fill thousands of lines. */
 function formatFailures(module: TestModule): string[] {
-  const failures = [
-    ...listSuites([module]).map((suite) => ({name: suite.type === 'suite' && suite.name, error: suite.errors()[0]})),
-    ...listTests([module]).map((test) => ({name: test.name, error: test.result().errors?.[0]})),
-  ]
-  return failures.flatMap(({name, error}) => {
-    if (!error) return []
-    const location = [module.project.name, module.relativeModuleId, name].filter(Boolean).join(' > ')
-    return `Failed: ${location}: ${error.message.replaceAll(/\s+/g, ' ').slice(0, maxReasonLength)}`
+  return [...listSuites([module]), ...listTests([module])].flatMap((entity) => {
+    const error = entity.type === 'test' ? entity.result().errors?.[0] : entity.errors()[0]
+    const names = [module.project.name, module.relativeModuleId, entity.type !== 'module' && entity.fullName]
+    return error ? formatFailure(names.filter(Boolean).join(' > '), error) : []
   })
 }
 
@@ -52,33 +50,57 @@ function sumSeconds(modules: readonly TestModule[]) {
   )
 }
 
-/** Prints a line for each project and each failure, and then the line `N passed, N failed` that .ci/run reads. */
-export default class SummaryReporter implements Reporter {
-  #isFiltered = false
+const minFilesPerProgressLine = 10
 
-  onInit({config}: Vitest) {
-    this.#isFiltered = config.testNamePattern !== undefined
+/**
+ * vitest's default reporter without the files that pass. It prints a line when a project ends, and finally one for each
+ * failure and the line `N passed, N failed`, which .ci/run reads. vitest's `minimal` would show no progress.
+ */
+export default class SummaryReporter extends DefaultReporter {
+  #files: readonly TestSpecification[] = []
+  #ended: TestModule[] = []
+
+  override onTestRunStart(files: readonly TestSpecification[]) {
+    super.onTestRunStart(files)
+    this.#files = files
+    this.#ended = []
   }
 
-  async onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[], reason: string) {
-    if (reason === 'interrupted') return console.log('The run was interrupted.')
-    for (const project of new Set(modules.map((module) => module.project))) {
-      const projectModules = modules.filter((module) => module.project === project)
-      console.log(`${project.name}: ${formatCounts(projectModules)} (${sumSeconds(projectModules)} s)`)
-      await this.#save(project, projectModules)
-    }
-    for (const line of modules.flatMap(formatFailures).sort()) console.log(line)
+  override onTestModuleEnd(module: TestModule) {
+    super.onTestModuleEnd(module)
+    this.#ended.push(module)
+    // A terminal has vitest's live summary.
+    if (!this.isTTY) this.#printQuarter()
+    this.#printIfEnded(module.project)
+  }
+
+  override onTestRunEnd(modules: readonly TestModule[], errors: readonly SerializedError[], reason: TestRunEndReason) {
+    super.onTestRunEnd(modules, errors, reason)
+    for (const line of modules.flatMap(formatFailures).sort()) this.log(line)
+    for (const error of errors) this.log(formatFailure('unhandled error', error))
+    if (reason === 'interrupted') return this.log('The run was interrupted.')
     const scannedCount = listTests(modules).reduce((sum, test) => sum + (test.meta().searched ?? 0), 0)
-    console.log(`${scannedCount} outputs were searched for secrets.\n${formatCounts(modules, errors.length)}`)
+    const seconds = Math.round((this.end - this.start) / 1000)
+    this.log(`Finished in ${seconds} s. ${scannedCount} outputs were searched for secrets.`)
+    this.log(formatCounts(modules, errors.length))
   }
 
-  /** Saves the comparisons and faults of a project, if all its tests have run. */
-  async #save(project: TestProject, modules: readonly TestModule[]) {
-    const {testFiles} = await project.globTestFiles()
-    if (this.#isFiltered || modules.length < testFiles.length) return
-    const results = listTests(modules).map((test) => ({status: test.result().state, meta: test.meta()}))
-    const file = join(project.config.root, resultsFile(project.name))
-    mkdirSync(dirname(file), {recursive: true})
-    writeFileSync(file, JSON.stringify(results.filter(({meta}) => meta.compared)))
+  protected override printTestModule(module: TestModule) {
+    if (module.state() === 'failed') super.printTestModule(module)
+  }
+
+  /** `onTestRunEnd` prints the totals instead. */
+  override reportTestSummary() {}
+
+  #printQuarter() {
+    const [count, total] = [this.#ended.length, this.#files.length]
+    const step = Math.max(Math.ceil(total / 4), minFilesPerProgressLine)
+    if (count % step === 0 && count < total) this.log(`${count} of ${total} files, ${formatCounts(this.#ended)}`)
+  }
+
+  #printIfEnded(project: TestProject) {
+    const modules = this.#ended.filter((module) => module.project === project)
+    if (modules.length === this.#files.filter((file) => file.project === project).length)
+      this.log(`${project.name}: ${formatCounts(modules)} (${sumSeconds(modules)} s)`)
   }
 }
