@@ -165,7 +165,8 @@ export default defineConfig({
   test: {
     // Each worker runs brokers of its own, and mostly waits for their statistics.
     maxWorkers: availableParallelism() + 1,
-    reporters,
+    reporters: [...reporters, './test/helpers/results_reporter.ts'],
+    silent: 'passed-only',
     globalSetup,
     projects: [...suiteProjects, ...states.map(stateProject)],
   },

@@ -1,18 +1,61 @@
 /**
- * Runs vitest with the projects of the matrix. It only translates versions into `--project` flags.
+ * Runs vitest with the projects of the matrix, and then prints their stored results.
  *
- * Usage: npm run test:matrix [-- VERSION … FILE … FLAG …]
+ * Usage: npm run test:matrix [-- --resume VERSION … FILE … FLAG …]
  */
 import {spawnSync} from 'node:child_process'
-import {testedVersions} from '../src/model/capabilities.js'
+import {fileURLToPath, pathToFileURL} from 'node:url'
 
-const args = process.argv.slice(2)
-const unknownVersion = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !testedVersions.includes(arg))
-if (unknownVersion) {
-  console.error(`RabbitMQ ${unknownVersion} is not in the matrix. Available versions: ${testedVersions.join(', ')}.`)
-  process.exit(1)
+import {parseCLI} from 'vitest/node'
+
+import {formatRows, formatTotals, parseMatrixArgs} from './matrix_projects.js'
+import {isFullRun, readResult, readRevision, statusOf, writeResult} from './test_results.js'
+
+const root = process.cwd()
+const configFile = 'vitest.matrix.config.ts'
+const {default: config} = await import(pathToFileURL(configFile).href)
+const allProjects: string[] = config.test.projects.map(({test}: {test: {name: string}}) => test.name)
+
+function parseArgsOrExit() {
+  try {
+    return parseMatrixArgs(process.argv.slice(2), allProjects)
+  } catch (error) {
+    console.error((error as Error).message)
+    process.exit(1)
+  }
 }
 
-const vitestArgs = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'vitest.matrix.config.ts']
-const translatedArgs = args.map((arg) => (testedVersions.includes(arg) ? `--project=${arg} *` : arg))
-process.exitCode = spawnSync(process.execPath, [...vitestArgs, ...translatedArgs], {stdio: 'inherit'}).status ?? 1
+/** Returns the projects that have not passed. */
+function resume(projects: string[]) {
+  const revision = readRevision(root)
+  for (const project of projects) {
+    const result = readResult(root, project, revision)
+    // The changes that the project ran with have been committed since, as the hash shows.
+    if (result?.isDirty && !revision?.isDirty) writeResult(root, project, {...result, ...revision})
+  }
+  return projects.filter((project) => statusOf(readResult(root, project, revision), isFullRun()) !== 'passed')
+}
+
+function runVitest(projects: string[]) {
+  const args = ['run', '--config', configFile, ...vitestArgs, ...projects.map((project) => `--project=${project}`)]
+  // A run that allows `.only` stores no pass.
+  if (options.allowOnly === undefined) args.push('--allowOnly=false')
+  // This flag replaces the reporters of the configuration.
+  if ('reporter' in options)
+    args.push(`--reporter=${fileURLToPath(new URL('../test/helpers/results_reporter.ts', import.meta.url))}`)
+  return spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', ...args], {stdio: 'inherit'}).status ?? 1
+}
+
+function printTable(projects: string[]) {
+  const revision = readRevision(root)
+  if (!revision) return console.log('No results are stored, because Git cannot read this directory.')
+  const readStatus = (project: string) => statusOf(readResult(root, project, revision), isFullRun())
+  console.log(['', ...formatRows(projects, readStatus), formatTotals(allProjects.map(readStatus), revision)].join('\n'))
+}
+
+const {projects, isResumed, vitestArgs} = parseArgsOrExit()
+const {filter: fileFilters, options} = parseCLI(['vitest', 'run', ...vitestArgs])
+const remaining = isResumed ? resume(projects) : projects
+if (remaining.length > 0) process.exitCode = runVitest(remaining)
+// A run of some files gets only the totals.
+printTable(fileFilters.length > 0 ? [] : projects)

@@ -17,7 +17,7 @@ declare module 'vitest' {
 
 /** The programs that tests may start by name. Any other, such as an installed rabbitmqctl, would change what rmqctl does. */
 const standardPrograms =
-  'awk bash cat chmod cut dirname echo env false grep gzip head id mkfifo mktemp npm printf ps rm sed sh sleep tail tar touch tr true wc'
+  'awk bash cat chmod cut dirname echo env false git grep gzip head id mkfifo mktemp npm printf ps rm sed sh sleep tail tar touch tr true wc'
 
 /** The global setup that provides `isolatedEnv`. */
 export default function setup(project: TestProject) {
