@@ -5,8 +5,8 @@ import {join} from 'node:path'
 import {type Broker, type Cluster, type StartedBroker, startBroker, startCluster} from '../helpers/broker/index.js'
 import type {BrokerVersion} from '../helpers/broker/versions.js'
 import {NodeControl} from '../helpers/live/node_control.js'
+import {runCtl} from '../helpers/live/nodes.js'
 import {sendRequest} from '../helpers/live/requests.js'
-import {runCtl} from '../safety/nodes.js'
 import {waitFor} from './wait.js'
 
 interface NodeStatus {

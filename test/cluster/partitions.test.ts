@@ -4,10 +4,10 @@ import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {startNode, startNodes} from '../helpers/live/dedicated_brokers.js'
+import {clusterPollOptions, runCtl} from '../helpers/live/nodes.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {clusterPollOptions, runCtl} from '../safety/nodes.js'
 
 /** The other versions of this file use Mnesia. */
 const usesKhepri = inject('version') === '4.2.5'

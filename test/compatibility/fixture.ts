@@ -8,10 +8,10 @@ import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, type StartOptions, startBroker, startCluster} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {startAuthServer} from '../helpers/live/http_auth.js'
+import {clusterPollOptions, runCtl, takeDown} from '../helpers/live/nodes.js'
 import {createTokenIssuer} from '../helpers/live/oauth.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {clusterPollOptions, runCtl, takeDown} from '../safety/nodes.js'
 import {type State, targetVersion} from './states.js'
 
 /** The virtual host that commands only read. On a stock broker, those that write replace it afterwards. */

@@ -1,9 +1,9 @@
 import {expect, it, onTestFinished} from 'vitest'
 import type {Broker} from '../helpers/broker/index.js'
 import {measureCost} from '../helpers/counting_proxy.js'
+import {blue, green, useClusters} from '../helpers/live/migration_clusters.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {blue, green, useClusters} from '../safety/migration_clusters.js'
 import {addTenants} from './unrelated.js'
 
 useClusters()

@@ -4,10 +4,10 @@ import type {Broker} from '../helpers/broker/index.js'
 import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {type PrintedFinding, runDoctor} from '../helpers/live/doctor.js'
+import {clusterPollOptions} from '../helpers/live/nodes.js'
 import {fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {clusterPollOptions} from '../safety/nodes.js'
 
 const tenants = ['shop', 'web']
 const users = {worker: '', blocked: '', admin: 'administrator', monitor: 'monitoring', auditor: 'monitoring'}

@@ -1,10 +1,10 @@
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import type {Broker} from '../../helpers/broker/index.js'
+import {runCtl} from '../../helpers/live/nodes.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.js'
-import {runCtl} from '../../safety/nodes.js'
 
 const ids = Array.from({length: 1000}, (_, id) => `${id}`)
 

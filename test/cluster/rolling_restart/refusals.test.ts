@@ -3,13 +3,13 @@ import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFin
 
 import type {Broker} from '../../helpers/broker/index.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
+import {runUntil} from '../../helpers/live/interruptions.js'
 import {findRunningPid} from '../../helpers/live/node_control.js'
+import {runCtl, takeDown} from '../../helpers/live/nodes.js'
 import {fillQueue} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {RestartFixture} from '../../helpers/live/restart_fixture.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {runUntil} from '../../safety/interruptions.js'
-import {runCtl, takeDown} from '../../safety/nodes.js'
 
 let fixture: RestartFixture
 let mq1: Broker

@@ -3,8 +3,8 @@ import {callApi} from '../../helpers/broker/api.js'
 import type {Broker} from '../../helpers/broker/index.js'
 import {openAmqp10, sendAmqp10} from '../../helpers/live/amqp10_client.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
+import {runCtl} from '../../helpers/live/nodes.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {runCtl} from '../../safety/nodes.js'
 import {eventually, ids, UpgradeFixture} from './upgrade_fixture.js'
 
 // The tests are the steps of one upgrade, so each needs those before it. A new cluster of 4.2 would use Khepri already.

@@ -8,9 +8,9 @@ import {callApi} from '../../helpers/broker/api.js'
 import type {Broker, Cluster} from '../../helpers/broker/index.js'
 import {findProcesses} from '../../helpers/broker/processes.js'
 import type {BrokerVersion} from '../../helpers/broker/versions.js'
+import {clusterPollOptions, runCtl} from '../../helpers/live/nodes.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {clusterPollOptions, runCtl} from '../../safety/nodes.js'
 
 export interface Finding {
   category: string

@@ -1,5 +1,5 @@
 import type {Broker} from '../../helpers/broker/index.js'
-import {runCtl} from '../nodes.js'
+import {runCtl} from '../../helpers/live/nodes.js'
 import {shortExpiryMs} from './scenarios.js'
 
 /** A virtual host in which no message is on its way. */

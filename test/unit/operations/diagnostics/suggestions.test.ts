@@ -13,13 +13,13 @@ const testFiles: Record<string, string> = {
   maintenance: 'test/cluster/doctor.test.ts',
   'unsynchronised-mirror': 'test/cluster/doctor.test.ts',
   'unresponsive-queue': 'test/scale/unresponsive.test.ts',
-  'limit-reached': 'test/safety/doctor.test.ts',
-  'interrupted-replacement': 'test/safety/doctor.test.ts',
-  'unverified-journal': 'test/safety/untrusted_journals.test.ts',
-  'messages-in-temporary-queue': 'test/safety/interrupted_conversions.test.ts',
-  'messages-in-staging-queue': 'test/safety/interrupted_requeues.test.ts',
-  'temporary-policy': 'test/safety/delivery_limits.test.ts',
-  'interrupted-deletion': 'test/safety/interrupted_requests.test.ts',
+  'limit-reached': 'test/safety/diagnostics/doctor.test.ts',
+  'interrupted-replacement': 'test/safety/diagnostics/doctor.test.ts',
+  'unverified-journal': 'test/safety/replace/untrusted_journals.test.ts',
+  'messages-in-temporary-queue': 'test/safety/replace/interrupted_conversions.test.ts',
+  'messages-in-staging-queue': 'test/safety/messages/interrupted_requeues.test.ts',
+  'temporary-policy': 'test/safety/messages/delivery_limits.test.ts',
+  'interrupted-deletion': 'test/safety/faults/interrupted_requests.test.ts',
 }
 
 const exemptions: Record<string, string> = {

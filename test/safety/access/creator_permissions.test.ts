@@ -1,0 +1,330 @@
+import {once} from 'node:events'
+import type {IncomingMessage} from 'node:http'
+import {text} from 'node:stream/consumers'
+import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
+import {callApi} from '../../helpers/broker/api.js'
+import type {Broker} from '../../helpers/broker/index.js'
+import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.js'
+import {putBehindProxy} from '../../helpers/live/proxy.js'
+import {sendRequest} from '../../helpers/live/requests.js'
+import {broker} from '../../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
+const listPermissions = () => send('GET', '/vhosts/new/permissions')
+const apply = (on: Broker, definitions: object, ...args: string[]) =>
+  runRmqctl(on, ['apply', '-', ...args], {...asRmqctl, stdin: JSON.stringify(definitions)})
+const fullAccess = {user: 'guest', vhost: 'new', configure: '.*', write: '.*', read: '.*'}
+const withoutGrant = {RMQCTL_KEEP_CREATOR_PERMISSIONS: 'false'}
+const vhosts = [{name: 'new'}]
+const queues = [{vhost: 'new', name: 'q'}]
+
+afterEach(() => callApi(broker, 'DELETE', '/vhosts/new'))
+
+describe('the creator of a virtual host', () => {
+  describe.each([
+    [['add_vhost', 'new'], ''],
+    [['import_definitions'], JSON.stringify({vhosts})],
+    [['apply', '-'], JSON.stringify({vhosts})],
+    [['batch', '-'], 'add_vhost new'],
+  ])('with %j', (args, stdin) => {
+    it('keeps its permissions', async () => {
+      expect(await runRmqctl(broker, args, {...asRmqctl, stdin})).toMatchObject({exitCode: 0})
+      expect(await listPermissions()).toEqual([fullAccess])
+    })
+
+    it('loses them if keep_creator_permissions is false', async () => {
+      expect(await runRmqctl(broker, args, {...asRmqctl, env: withoutGrant, stdin})).toMatchObject({exitCode: 0})
+      expect(await listPermissions()).toEqual([])
+    })
+  })
+
+  it.each([
+    [{}, []],
+    [{RMQCTL_KEEP_CREATOR_PERMISSIONS: '1'}, [fullAccess]],
+  ])(
+    'has the permissions of rabbitmqctl in compatibility mode, unless the setting says otherwise: %j',
+    async (env, expected) => {
+      expect(await runRmqctl(broker, ['add_vhost', 'new'], {env})).toMatchObject({exitCode: 0})
+      expect(await listPermissions()).toEqual(expected)
+    },
+  )
+
+  it('keeps its permissions with migrate start', async () => {
+    const source = await startNode()
+    onTestFinished(() => source.stop())
+    await sendRequest(source, 'PUT', '/vhosts/new', {})
+    await sendRequest(source, 'PUT', '/queues/new/q', {durable: true})
+    await sendRequest(source, 'DELETE', '/permissions/new/guest')
+    const args = ['migrate', 'start', '--from', source.url, '--to', broker.url, '--vhost', 'new']
+    expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({exitCode: 0})
+    expect(await listPermissions()).toContainEqual(fullAccess)
+  })
+
+  it('can use it at once, and sees the grant in the plan but not as drift', async () => {
+    const definitions = {rmqctl: {vhost: 'new'}, vhosts, queues, permissions: []}
+    expect((await apply(broker, definitions)).stdout).toMatch(/\+ vhost +new +grants guest all permissions\n/)
+    for (const args of [
+      ['declare_queue', 'other'],
+      ['get_messages', 'q'],
+      ['purge_queue', 'q'],
+    ])
+      expect(await runRmqctl(broker, [...args, '-p', 'new'], asRmqctl)).toMatchObject({exitCode: 0})
+    expect(await apply(broker, definitions, '--prune')).toMatchObject({exitCode: 0})
+    const stdin = JSON.stringify(definitions)
+    const again = await runRmqctl(broker, ['diff', '-', '--prune', '--exit-code', '--json'], {...asRmqctl, stdin})
+    expect([again.exitCode, JSON.parse(again.stdout).changes]).toEqual([0, []])
+    expect(await listPermissions()).toEqual([fullAccess])
+  })
+
+  it('keeps its permissions if --only excludes those of the file', async () => {
+    await apply(broker, {vhosts, permissions: [{...fullAccess, configure: '^app'}]}, '--only', 'vhosts')
+    expect(await listPermissions()).toEqual([fullAccess])
+  })
+
+  it.each([
+    ['no grant', undefined, 2],
+    ['the grant to another user', 'reviewer', 0],
+  ])('compares its grant with a reviewed plan that has %s', async (_, grantee, exitCode) => {
+    const {stdout} = await runRmqctl(broker, ['diff', '-', '--json'], {...asRmqctl, stdin: JSON.stringify({vhosts})})
+    const plan = JSON.parse(stdout)
+    const file = writeTemporaryFile('plan.json', JSON.stringify({...plan, changes: [{...plan.changes[0], grantee}]}))
+    expect(await apply(broker, {vhosts}, '--expect', file)).toMatchObject({exitCode})
+  })
+
+  it.each([
+    [{permissions: [{...fullAccess, configure: '^app'}]}, [{...fullAccess, configure: '^app'}]],
+    [{rmqctl: {absent: {permissions: [{user: 'guest', vhost: 'new'}]}}}, []],
+  ])('gets what the file says about it: %j', async (definitions, expected) => {
+    const outcome = await apply(broker, {vhosts, ...definitions})
+    expect(outcome).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('grants')})
+    expect(await listPermissions()).toEqual(expected)
+  })
+})
+
+describe('a refusal for a missing permission names the command that cures it', () => {
+  const command = "set_permissions -p new tenant '.*' '.*' '.*'"
+  const env = {RMQCTL_USERNAME: 'tenant', RMQCTL_PASSWORD: 's3cret'}
+  const shovel = JSON.stringify({
+    'src-uri': 'amqp:///new',
+    'src-queue': 'q',
+    'dest-uri': 'amqp:///new',
+    'dest-queue': 'r',
+  })
+  const run = (args: string[]) => {
+    const stdin = JSON.stringify({rmqctl: {vhost: 'new'}, queues: [{name: 'other'}]})
+    return runRmqctl(broker, [...args, '-p', 'new'], {...asRmqctl, env, stdin})
+  }
+  const changes = [
+    ['get_messages', 'q'],
+    ['purge_queue', 'q'],
+    ['purge_queue', '--match', '^q', '--yes'],
+    ['delete_queue', 'q'],
+    ['declare_queue', 'other'],
+    ['declare_exchange', 'other'],
+    ['declare_binding', 'amq.direct', 'q'],
+    ['publish_message', '--routing-key', 'q', 'text'],
+    ['apply', '-', '--prune'],
+  ]
+  const others = [['set_parameter', 'shovel', 's', shovel], ['shovel_status']]
+  const reads = [
+    ['list_queues'],
+    ['describe_queue', 'q'],
+    ['dump'],
+    ['doctor'],
+    ['set_policy', 'p', '^q', '{"max-length":1}'],
+  ]
+
+  it.each([
+    ['an administrator without permissions', 'administrator', undefined, [...changes, ...others]],
+    ['a policymaker without permissions', 'policymaker', undefined, [...changes, ...reads]],
+    ['a policymaker with other permissions', 'policymaker', '^x', changes],
+  ])('for %s', async (_, tags, pattern, commands) => {
+    await apply(broker, {vhosts, queues})
+    await send('PUT', '/users/tenant', {password: 's3cret', tags})
+    onTestFinished(() => send('DELETE', '/users/tenant'))
+    if (pattern) await send('PUT', '/permissions/new/tenant', {configure: pattern, write: pattern, read: pattern})
+    for (const args of commands) {
+      const {exitCode, stdout, stderr} = await run(args)
+      expect.soft(exitCode, args.join(' ')).not.toBe(0)
+      expect.soft(stdout + stderr, args.join(' ')).toContain(command)
+    }
+  })
+})
+
+describe('purge_queue and delete_queue in compatibility mode, for an administrator without permissions', () => {
+  const leftover = {configure: '', write: '', read: '(?#rmqctl-temporary-1)^q$'}
+  const listQueues = async () => (await send('GET', '/queues/new?columns=name')) as {name: string}[]
+  const isQueueChange = ({method, url = ''}: IncomingMessage) => method === 'DELETE' && url.startsWith('/api/queues/')
+
+  async function createQueues(names: string[], type = 'classic') {
+    await runRmqctl(broker, ['add_vhost', 'new'])
+    const queue = {vhost: 'new', durable: true, auto_delete: false, arguments: {'x-queue-type': type}}
+    await send('POST', '/definitions', {queues: names.map((name) => ({...queue, name}))})
+  }
+
+  it.each([
+    ['purge_queue', 'read', 'classic'],
+    ['purge_queue', 'read', 'quorum'],
+    ['delete_queue', 'configure', 'classic'],
+    ['delete_queue', 'configure', 'quorum'],
+  ])('%s holds only the %s right on its %s queue, and only while it acts', async (command, access, type) => {
+    await createQueues(['ä.(q)*'], type)
+    let meanwhile: unknown
+    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
+      if (isQueueChange(request)) meanwhile = await listPermissions()
+      return passThrough(request, response, proxy)
+    })
+    expect(await runRmqctl(proxy, [command, '-p', 'new', 'ä.(q)*'])).toMatchObject({exitCode: 0, stderr: ''})
+    const pattern = expect.stringMatching(/^\(\?#rmqctl-temporary-\w+\)\^ä\\\.\\\(q\\\)\\\*\$$/)
+    expect(meanwhile).toEqual([{...fullAccess, configure: '', write: '', read: '', [access]: pattern}])
+    expect(await listPermissions()).toEqual([])
+    expect(await listQueues()).toHaveLength(command === 'purge_queue' ? 1 : 0)
+  })
+
+  it('do not grant anything under the name rmqctl', async () => {
+    await createQueues(['q'])
+    expect(await runRmqctl(broker, ['delete_queue', '-p', 'new', 'q'], asRmqctl)).toMatchObject({exitCode: 77})
+    expect(await listQueues()).toHaveLength(1)
+  })
+
+  it('remove the entry after a failure', async () => {
+    await createQueues(['q'], 'stream')
+    expect(await runRmqctl(broker, ['purge_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 69})
+    expect(await listPermissions()).toEqual([])
+  })
+
+  it('remove the entry after the timeout', async () => {
+    await createQueues(['q'])
+    const proxy = await putBehindProxy(broker, (request, response, proxy) =>
+      isQueueChange(request) ? undefined : passThrough(request, response, proxy),
+    )
+    expect(await runRmqctl(proxy, ['purge_queue', '-p', 'new', 'q', '--timeout', '3'])).toMatchObject({exitCode: 75})
+    expect(await listPermissions()).toEqual([])
+  })
+
+  it.each([
+    ['grant', ({method}: IncomingMessage) => method === 'PUT'],
+    ['deletion', isQueueChange],
+  ])('remove the entry after Ctrl-C during the %s', async (step, isInterrupted) => {
+    await createQueues(['q'])
+    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
+      if (!isInterrupted(request)) return passThrough(request, response, proxy)
+      child.kill('SIGINT')
+      if (step === 'grant') await passThrough(request, response, proxy)
+    })
+    const child = spawnRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])
+    expect(await once(child, 'close')).toEqual([null, 'SIGINT'])
+    expect(await listPermissions()).toEqual([])
+    expect(await listQueues()).toHaveLength(1)
+  })
+
+  it('say so if the entry cannot be removed', async () => {
+    await createQueues(['q'])
+    const proxy = await putBehindProxy(broker, (request, response, proxy) => {
+      const isRemoval = request.method === 'DELETE' && !isQueueChange(request)
+      return (isRemoval ? respondWith(403) : passThrough)(request, response, proxy)
+    })
+    const child = spawnRmqctl(proxy, ['purge_queue', '-p', 'new', 'q'])
+    const [stderr, [exitCode]] = await Promise.all([text(child.stderr), once(child, 'close')])
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('run: rmqctl clear_permissions -p new guest\n')])
+  })
+
+  it('say so if the grant may arrive after the timeout', async () => {
+    await createQueues(['q'])
+    const proxy = await putBehindProxy(broker, (request, response, proxy) =>
+      request.method === 'PUT' ? undefined : passThrough(request, response, proxy),
+    )
+    expect(await runRmqctl(proxy, ['purge_queue', '-p', 'new', 'q', '--timeout', '3'])).toMatchObject({
+      exitCode: 75,
+      stderr: expect.stringContaining('run: rmqctl clear_permissions -p new guest\n'),
+    })
+  })
+
+  it.each(['q', 'other'])('remove an entry that was left behind, when they act on %s', async (name) => {
+    await createQueues(['q', 'other'])
+    await send('PUT', '/permissions/new/guest', leftover)
+    expect(await runRmqctl(broker, ['purge_queue', '-p', 'new', name])).toMatchObject({exitCode: 0})
+    expect(await listPermissions()).toEqual([])
+  })
+
+  it.each([
+    ['before the command', () => true],
+    ['just before the grant', ({method}: IncomingMessage) => method === 'PUT'],
+    ['while the command acts', isQueueChange],
+  ])('leave an entry alone that a person has set %s', async (_, isDue) => {
+    await createQueues(['q'])
+    const personal = {...fullAccess, configure: '^other$'}
+    let isSet = false
+    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
+      if (!isSet && isDue(request)) {
+        isSet = true
+        await send('PUT', '/permissions/new/guest', personal)
+      }
+      return passThrough(request, response, proxy)
+    })
+    expect(await runRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 77})
+    expect(await listPermissions()).toEqual([personal])
+  })
+
+  it('try again if a parallel run has removed the entry', async () => {
+    await createQueues(['q'])
+    let attemptCount = 0
+    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
+      if (isQueueChange(request) && ++attemptCount === 1) await send('DELETE', '/permissions/new/guest')
+      return passThrough(request, response, proxy)
+    })
+    expect(await runRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 0})
+    expect([await listQueues(), await listPermissions()]).toEqual([[], []])
+  })
+
+  it('succeed in parallel', async () => {
+    const names = Array.from({length: 12}, (_, index) => `q${index}`)
+    await createQueues(names)
+    const outcomes = await Promise.all(names.map((name) => runRmqctl(broker, ['delete_queue', '-p', 'new', name])))
+    expect(outcomes.map(({exitCode}) => exitCode)).toEqual(names.map(() => 0))
+    expect([await listQueues(), await listPermissions()]).toEqual([[], []])
+  })
+})
+
+it('apply keeps the permissions that a concurrent run has granted', async () => {
+  const permissions = [{...fullAccess, configure: '^app'}]
+  const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
+    if (request.method === 'POST') await apply(broker, {vhosts, permissions})
+    return passThrough(request, response, proxy)
+  })
+  const options = {...asRmqctl, env: withoutGrant, stdin: JSON.stringify({vhosts})}
+  expect(await runRmqctl(proxy, ['apply', '-'], options)).toMatchObject({exitCode: 0})
+  expect(await listPermissions()).toEqual(permissions)
+})
+
+it('apply grants permissions only after a concurrent run has removed the automatic ones', async () => {
+  let readCount = 0
+  let isRemoved = false
+  const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
+    // The other run creates the virtual host after the plan, and cleans up just after the next request for permissions.
+    if (request.url?.startsWith('/api/vhosts/new?') && ++readCount === 2) await send('PUT', '/vhosts/new', {})
+    const {status, headers, body} = await proxy.forward(request)
+    if (request.url?.startsWith('/api/permissions') && !isRemoved) {
+      isRemoved = true
+      await send('DELETE', '/permissions/new/guest')
+    }
+    return response.writeHead(status, headers).end(body)
+  })
+  expect(await apply(proxy, {vhosts, permissions: [fullAccess]})).toMatchObject({exitCode: 0})
+  expect(await listPermissions()).toEqual([fullAccess])
+})
+
+it('apply fills a new virtual host on 3.6.15 only if it grants the caller permissions', async () => {
+  const old = await startNode({version: '3.6.15'})
+  onTestFinished(() => old.stop())
+  expect(await apply(old, {vhosts, queues})).toMatchObject({
+    exitCode: 77,
+    stderr: expect.stringMatching(/nothing was changed: .*'new'.*'guest'/),
+  })
+  expect(await sendRequest(old, 'GET', '/vhosts')).toHaveLength(1)
+  expect(await apply(old, {vhosts, queues, permissions: [fullAccess]})).toMatchObject({exitCode: 0})
+  expect(await sendRequest(old, 'GET', '/queues/new')).toHaveLength(1)
+})

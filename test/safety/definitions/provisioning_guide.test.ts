@@ -1,0 +1,49 @@
+import {afterAll, beforeAll, expect, it} from 'vitest'
+import {parse} from 'yaml'
+
+import {callApi} from '../../helpers/broker/api.js'
+import {GuideRunner} from '../../helpers/live/guide_runner.js'
+import {broker} from '../../helpers/live/shared_broker.js'
+import {pages, parseCodeBlocks} from '../../helpers/pages.js'
+
+const page = pages['docs/guides/definitions.md'] ?? ''
+const guide = new GuideRunner(broker, page)
+
+beforeAll(async () => {
+  for (const path of ['/vhosts/orders', '/permissions/orders/guest'])
+    await callApi(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'})
+})
+afterAll(async () => {
+  await callApi(broker, 'DELETE', '/vhosts/orders')
+  guide.remove()
+})
+
+it('docs/guides/definitions.md has settings for GitHub and GitLab whose steps show the plan, apply it and agree', async () => {
+  const settings = parseCodeBlocks(page).flatMap(({language, text}) => (language === 'yaml' ? [parse(text)] : []))
+  const {jobs} = settings.find((each) => each.jobs)
+  const github = jobs.rabbitmq.steps.flatMap(({run}: {run?: string}) => run ?? [])
+  const {before_script: first, plan, apply} = settings.find((each) => each.plan)
+  await guide.run('mkdir definitions')
+  const file = guide.steps.find(({script}) => script.startsWith('cat > orders.yaml'))
+  await guide.run(`${file?.script}mv orders.yaml definitions`)
+  await callApi(broker, 'DELETE', '/queues/orders/invoices')
+  for (const step of github) expect({step, ...(await guide.run(step))}).toMatchObject({step, exitCode: 0})
+  await callApi(broker, 'DELETE', '/policies/orders/ttl')
+  const gitlab = [...first, ...plan.script, ...apply.script]
+  for (const step of gitlab) expect({step, ...(await guide.run(step))}).toMatchObject({step, exitCode: 0})
+  expect((await guide.run('rmqctl diff --prune --exit-code definitions')).exitCode).toBe(0)
+})
+
+it('docs/guides/configuration-drift.md has a workflow that fails only on drift', async ({onTestFinished}) => {
+  const driftPage = pages['docs/guides/configuration-drift.md'] ?? ''
+  const runner = new GuideRunner(broker, driftPage)
+  onTestFinished(runner.remove)
+  const {jobs} = parse(parseCodeBlocks(driftPage).find(({language}) => language === 'yaml')?.text ?? '')
+  const workflow = jobs.drift.steps.flatMap(({run}: {run?: string}) => run ?? []).join('\n')
+  await runner.run('mkdir definitions\necho "{rmqctl: {vhost: orders}, policies: []}" > definitions/orders.yaml')
+  await runner.run('rmqctl apply --prune definitions')
+  expect(await runner.run(workflow)).toMatchObject({exitCode: 0})
+  await callApi(broker, 'PUT', '/policies/orders/manual', {pattern: '^debug$', definition: {'max-length': 1}})
+  expect(await runner.run(workflow)).toMatchObject({exitCode: 2})
+  expect((await runner.run('cat summary.md')).output).toContain('manual')
+})

@@ -1,0 +1,96 @@
+import {beforeAll, describe, expect, it} from 'vitest'
+
+import {generateMoveName} from '../../../src/operations/temporary.js'
+import type {Broker} from '../../helpers/broker/index.js'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.js'
+import {ids, runUntil, startConsumer} from '../../helpers/live/interruptions.js'
+import {drainQueue, fillQueue, requeueHead} from '../../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../../helpers/live/requests.js'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+
+let broker: Broker
+beforeAll(async () => {
+  const node = await startNode()
+  broker = node
+  return node.stop
+})
+
+const policy = {pattern: '^orders$', 'apply-to': 'queues', priority: 0, definition: {'delivery-limit': 1}}
+
+/** Creates a queue whose consumer has the last delivery of each message. @returns the command that replaces it */
+async function createQueue(vhost: string, args = {}): Promise<string[]> {
+  await sendRequest(broker, 'PUT', `/users/${vhost}`, {password: 's3cret', tags: ''})
+  await createVhost(broker, vhost, ['guest', vhost])
+  await sendRequest(broker, 'PUT', `/policies/${vhost}/limit`, policy)
+  await sendRequest(broker, 'PUT', `/queues/${vhost}/orders`, {
+    durable: true,
+    arguments: {'x-queue-type': 'quorum', ...args},
+  })
+  await fillQueue(broker, vhost, 'orders', ids.length)
+  await requeueHead(broker, vhost, 'orders', ids.length, 1)
+  await startConsumer(broker, vhost, vhost, 's3cret')
+  const queues = [{vhost, name: 'orders', type: 'quorum', arguments: {...args, 'x-note': 'new'}}]
+  return ['apply', writeDefinitionsFile(JSON.stringify({queues})), '--replace', '--disconnect']
+}
+
+async function expectIntact(vhost: string): Promise<void> {
+  expect((await drainQueue(broker, vhost, 'orders')).sort()).toEqual([...ids].sort())
+  expect(await sendRequest(broker, 'GET', `/policies/${vhost}`)).toMatchObject([policy])
+}
+
+describe('a quorum queue whose messages are at its delivery limit', () => {
+  it('keeps them when it is replaced', async () => {
+    expect(await runRmqctl(broker, await createQueue('replaced'), asRmqctl)).toMatchObject({exitCode: 0})
+    await expectIntact('replaced')
+  })
+
+  it('keeps them when its replacement is killed and aborted', async () => {
+    await runUntil(broker, await createQueue('aborted'), /^PUT \/api\/exchanges\/.*-out/, (kill) => kill())
+    expect(await runRmqctl(broker, ['apply', '--abort'], asRmqctl)).toMatchObject({exitCode: 0})
+    await expectIntact('aborted')
+  })
+
+  it('keeps them when its replacement is killed and run again', async () => {
+    const args = await createQueue('resumed')
+    await runUntil(broker, args, /^PUT \/api\/exchanges\/.*-out/, (kill) => kill())
+    expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({exitCode: 0})
+    await expectIntact('resumed')
+  })
+
+  it('is protected from a destructive policy that a temporary policy overrides for now', async () => {
+    const vhost = 'masked'
+    await createQueue(vhost)
+    const copy = {...policy, priority: 1, definition: {'delivery-limit': 1_000_000}}
+    await sendRequest(broker, 'PUT', `/policies/${vhost}/${generateMoveName({vhost, name: 'orders'})}`, copy)
+    const policies = [{...policy, vhost, name: 'limit', definition: {...policy.definition, 'max-length': 1}}]
+    const {exitCode, stderr} = await runRmqctl(
+      broker,
+      ['apply', writeDefinitionsFile(JSON.stringify({policies}))],
+      asRmqctl,
+    )
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--allow-data-loss')])
+  })
+
+  it('is replaced if an argument sets the limit, and a dead-letter queue keeps them', async () => {
+    const vhost = 'dead-lettered'
+    const args = await createQueue(vhost, {
+      'x-delivery-limit': 1,
+      'x-dead-letter-exchange': '',
+      'x-dead-letter-routing-key': 'dead',
+    })
+    await sendRequest(broker, 'PUT', `/queues/${vhost}/dead`, {durable: true})
+    expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining("go to 'dead'"),
+    })
+    const kept = [...(await drainQueue(broker, vhost, 'orders')), ...(await drainQueue(broker, vhost, 'dead'))]
+    expect(kept.sort()).toEqual([...ids].sort())
+  })
+
+  it('is not replaced if an argument sets the limit', async () => {
+    const {exitCode, stdout} = await runRmqctl(broker, await createQueue('refused', {'x-delivery-limit': 1}), asRmqctl)
+    expect([exitCode, stdout]).toEqual([2, expect.stringContaining('which cannot be raised')])
+    expect(await sendRequest(broker, 'GET', '/consumers/refused')).toHaveLength(1)
+  })
+})
