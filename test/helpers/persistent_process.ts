@@ -26,7 +26,7 @@ export interface ProcessInvocation {
  * Runs rmqctl commands in a long-lived process, one at a time, because starting a process takes longer than most
  * commands.
  */
-export class PersistentProcess {
+class PersistentProcess {
   readonly #nodePath: string
   #child: Promise<ChildProcess> | undefined
   #isBusy = false
