@@ -15,7 +15,7 @@ const common = {
 const setupEnvironment = 'test/helpers/setup_environment.ts'
 
 /** The options of the projects that need only Node.js. */
-const withoutBroker = {
+export const withoutBroker = {
   ...common,
   // There are many small files, so they share a process and the modules that they import.
   isolate: false,

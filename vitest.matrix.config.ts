@@ -3,7 +3,7 @@ import {defineConfig} from 'vitest/config'
 import {type State, states} from './test/compatibility/states.js'
 
 import {type BrokerVersion, matrixVersions} from './test/helpers/broker/versions.js'
-import {globalSetup, onBroker, reporters} from './vitest.config.js'
+import {globalSetup, onBroker, reporters, withoutBroker} from './vitest.config.js'
 
 /** The suites, with the versions that each runs on. */
 const suites: Record<string, readonly BrokerVersion[]> = {
@@ -160,6 +160,9 @@ const stateProject = (state: State) => ({
   },
 })
 
+/** The tests that need real processes but no broker, and are too slow for `npm test`. */
+const processesProject = {test: {...withoutBroker, name: 'processes', include: ['test/processes/**/*.test.ts']}}
+
 /** The projects of `npm run test:matrix`, such as `4.2.5 safety`. */
 export default defineConfig({
   test: {
@@ -168,6 +171,6 @@ export default defineConfig({
     reporters: [...reporters, './test/helpers/results_reporter.ts'],
     silent: 'passed-only',
     globalSetup,
-    projects: [...suiteProjects, ...states.map(stateProject)],
+    projects: [...suiteProjects, ...states.map(stateProject), processesProject],
   },
 })

@@ -53,6 +53,7 @@ jobs:
           node-version: 22
           cache: npm
       - run: npm test -- --coverage
+      - run: npm run test:matrix -- --project=processes
       - name: Check that the tests changed no file
         run: test -z "$(git status --porcelain | tee /dev/stderr)"
 
