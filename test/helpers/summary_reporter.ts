@@ -50,8 +50,6 @@ function sumSeconds(modules: readonly TestModule[]) {
   )
 }
 
-const minFilesPerProgressLine = 10
-
 /**
  * vitest's default reporter without the files that pass. It prints a line when a project ends, and finally one for each
  * failure and the line `N passed, N failed`, which .ci/run reads. vitest's `minimal` would show no progress.
@@ -59,18 +57,26 @@ const minFilesPerProgressLine = 10
 export default class SummaryReporter extends DefaultReporter {
   #files: readonly TestSpecification[] = []
   #ended: TestModule[] = []
+  #lastProgressAt = 0
+  readonly #progressIntervalMs
+
+  constructor({progressIntervalMs = 60_000} = {}) {
+    super()
+    this.#progressIntervalMs = progressIntervalMs
+  }
 
   override onTestRunStart(files: readonly TestSpecification[]) {
     super.onTestRunStart(files)
     this.#files = files
     this.#ended = []
+    this.#lastProgressAt = Date.now()
   }
 
   override onTestModuleEnd(module: TestModule) {
     super.onTestModuleEnd(module)
     this.#ended.push(module)
     // A terminal has vitest's live summary.
-    if (!this.isTTY) this.#printQuarter()
+    if (!this.isTTY) this.#printProgress()
     this.#printIfEnded(module.project)
   }
 
@@ -92,10 +98,10 @@ export default class SummaryReporter extends DefaultReporter {
   /** `onTestRunEnd` prints the totals instead. */
   override reportTestSummary() {}
 
-  #printQuarter() {
-    const [count, total] = [this.#ended.length, this.#files.length]
-    const step = Math.max(Math.ceil(total / 4), minFilesPerProgressLine)
-    if (count % step === 0 && count < total) this.log(`${count} of ${total} files, ${formatCounts(this.#ended)}`)
+  #printProgress() {
+    if (Date.now() - this.#lastProgressAt < this.#progressIntervalMs) return
+    this.#lastProgressAt = Date.now()
+    this.log(`${this.#ended.length} of ${this.#files.length} files, ${formatCounts(this.#ended)}`)
   }
 
   #printIfEnded(project: TestProject) {

@@ -6,10 +6,19 @@ import {expect, it} from 'vitest'
 import {root} from '../../helpers/paths.js'
 import {createProject} from '../../helpers/temporary_project.js'
 
-function runVitest(files: Record<string, string>) {
-  const test = {name: 'unit', globals: true, isolate: false, maxWorkers: 1, silent: 'passed-only', cache: false}
+function runVitest(files: Record<string, string>, options = {}) {
+  const reporters = [[join(root, 'test/helpers/summary_reporter.ts'), options]]
+  const test = {
+    name: 'unit',
+    reporters,
+    globals: true,
+    isolate: false,
+    maxWorkers: 1,
+    silent: 'passed-only',
+    cache: false,
+  }
   const {directory} = createProject({...files, 'vitest.config.mjs': `export default ${JSON.stringify({test})}`})
-  const args = ['node_modules/vitest/vitest.mjs', 'run', `--reporter=${join(root, 'test/helpers/summary_reporter.ts')}`]
+  const args = ['node_modules/vitest/vitest.mjs', 'run']
   const env = {...process.env, NO_COLOR: '1'}
   const {stdout, stderr} = spawnSync(process.execPath, args, {cwd: directory, env, encoding: 'utf8'})
   return {
@@ -23,13 +32,14 @@ function runVitest(files: Record<string, string>) {
 
 it('prints only the progress and the totals of a passing run', () => {
   const test = `it('passes', ({task}) => { console.log('noise'); task.meta.searched = 2 })`
-  const {lines} = runVitest(Object.fromEntries(Array.from({length: 12}, (_, index) => [`${index}.test.js`, test])))
+  const {lines} = runVitest({'a.test.js': test, 'b.test.js': test}, {progressIntervalMs: 0})
   expect(lines).toEqual([
     expect.stringMatching(/^RUN /),
-    '10 of 12 files, 10 passed, 0 failed',
-    'unit: 12 passed, 0 failed (N s)',
-    'Finished in N s. 24 outputs were searched for secrets.',
-    '12 passed, 0 failed',
+    '1 of 2 files, 1 passed, 0 failed',
+    '2 of 2 files, 2 passed, 0 failed',
+    'unit: 2 passed, 0 failed (N s)',
+    'Finished in N s. 4 outputs were searched for secrets.',
+    '2 passed, 0 failed',
   ])
 })
 

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {Capture} from '../../../src/output/capture.js'
 import {getWrapWidth} from '../../../src/output/description_list.js'
-import {createTestContext} from '../../helpers/context.js'
+import {createSilentContext, createTestContext} from '../../helpers/context.js'
 
 describe('a nested command', () => {
   it.each([
@@ -15,7 +15,7 @@ describe('a nested command', () => {
   })
 
   it('ends with an error after a deferred signal, and leaves the process to its parent command', async () => {
-    const {shutdown} = new Capture(createTestContext()).context
+    const {shutdown} = new Capture(createSilentContext()).context
     const listeners = process.listeners('SIGTERM')
     await shutdown.defer('Waiting.', async () => {
       process.listeners('SIGTERM').find((listener) => !listeners.includes(listener))?.('SIGTERM')
