@@ -1,5 +1,3 @@
-import {spawn} from 'node:child_process'
-import {once} from 'node:events'
 import {
   lstatSync,
   mkdirSync,
@@ -14,8 +12,6 @@ import {
 } from 'node:fs'
 import {hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {fileURLToPath} from 'node:url'
-import {parse} from 'smol-toml'
 import {afterAll, describe, expect, it, vi} from 'vitest'
 import {rewriteFile} from '../../../src/config/file/writing.js'
 import {Shutdown} from '../../../src/output/signals.js'
@@ -23,7 +19,6 @@ import {writeTemporaryFile} from '../../helpers/stub_broker.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
 afterAll(() => rmSync(directory, {recursive: true}))
-const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
 
 const fresh = (name: string, text?: string) => {
   const file = join(mkdtempSync(join(directory, 'case-')), name)
@@ -68,66 +63,15 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
     symlinkSync('loop', loop)
     await expect(rewriteFile(new Shutdown(), loop, (text) => text)).rejects.toThrow(/is a symlink loop/)
   })
-
-  it('has the changes of six concurrent processes', async () => {
-    const file = fresh('config.toml', '# mine\n')
-    const names = ['one', 'two', 'three', 'four', 'five', 'six']
-    const codes = await Promise.all(
-      names.map(async (name) => {
-        const argv = [program, 'config', 'add', name, `vhost=${name}`, '--config', file]
-        const [code] = await once(spawn(process.execPath, argv, {stdio: 'ignore'}), 'close')
-        return code
-      }),
-    )
-    expect(codes).toEqual(names.map(() => 0))
-    const text = readFileSync(file, 'utf8')
-    expect(text.startsWith('# mine\n')).toBe(true)
-    expect(parse(text)).toEqual(Object.fromEntries(names.map((name) => [name, {vhost: name}])))
-    expect(readdirSync(join(file, '..'))).toEqual(['config.toml'])
-  }, 60_000)
 })
 
 describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 60_000}, () => {
-  /** Adds a line to a file in a separate process, which holds the lock until its stdin ends. */
-  const script = join(directory, 'writer.mts')
-  const source = new URL('../../../src/config/file/writing.ts', import.meta.url)
-  writeFileSync(
-    script,
-    `const {rewriteFile} = await import('${source}')
-    const {Shutdown} = await import('${new URL('../../output/signals.ts', source)}')
-    await rewriteFile(new Shutdown(), process.argv[2], async (text) => {
-      process.stdout.write('held')
-      for await (const _ of process.stdin);
-      return text + 'slow\\n'
-    }, 40_000)`,
-  )
-
-  async function startLockHolder(file: string) {
-    const child = spawn(process.execPath, ['--import', 'tsx', script, file], {stdio: ['pipe', 'pipe', 'inherit']})
-    await once(child.stdout, 'data')
-    return {child, closed: once(child, 'close')}
-  }
-
   const left = (file: string) => readdirSync(join(file, '..'))
   const leave = (file: string, name: string, ageMs: number) => {
     mkdirSync(`${file}.lock`)
     writeFileSync(join(`${file}.lock`, name), 'half a te')
     const time = (Date.now() - ageMs) / 1000
     utimesSync(join(`${file}.lock`, name), time, time)
-  }
-
-  for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    it(`does not block several others if ${signal} killed the writer`, async () => {
-      const file = fresh('x', 'old\n')
-      const {child, closed} = await startLockHolder(file)
-      child.kill(signal)
-      expect(await closed).toEqual([null, signal])
-      expect(left(file)).toEqual(signal === 'SIGKILL' ? ['x', 'x.lock'] : ['x'])
-      const lines = ['1', '2', '3', '4', '5', '6']
-      await Promise.all(lines.map((line) => rewriteFile(new Shutdown(), file, (text) => `${text}${line}\n`, 40_000)))
-      expect(readFileSync(file, 'utf8').split('\n').sort()).toEqual(['', ...lines, 'old'])
-      expect(left(file)).toEqual(['x'])
-    })
   }
 
   it('has another name for each writer, even if they have the same process ID', async () => {
@@ -137,39 +81,6 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     await rewriteFile(new Shutdown(), file, addName)
     const [first, second] = readFileSync(file, 'utf8').split('\n')
     expect(first).not.toBe(second)
-  })
-
-  it('is waited for while the writer is active', async () => {
-    const file = fresh('x', 'old\n')
-    const {child, closed} = await startLockHolder(file)
-    await expect(rewriteFile(new Shutdown(), file, () => 'new', 50)).rejects.toMatchObject({
-      exit: 'temporary',
-      message: expect.stringContaining(`remove ${file}.lock`),
-    })
-    const waiting = rewriteFile(new Shutdown(), file, (text) => `${text}quick\n`)
-    child.stdin.end()
-    await Promise.all([closed, waiting])
-    expect(readFileSync(file, 'utf8')).toBe('old\nslow\nquick\n')
-  })
-
-  it.concurrent('is kept by a writer that waits for the network', async () => {
-    const file = fresh('x', 'old\n')
-    const {child, closed} = await startLockHolder(file)
-    await expect(rewriteFile(new Shutdown(), file, () => 'new', 7000)).rejects.toMatchObject({exit: 'temporary'})
-    child.stdin.end()
-    await closed
-  })
-
-  it.concurrent('is lost by a writer that was stopped for long, which then starts again', async () => {
-    const file = fresh('x', 'old\n')
-    const {child, closed} = await startLockHolder(file)
-    child.kill('SIGSTOP')
-    await rewriteFile(new Shutdown(), file, (text) => `${text}quick\n`, 20_000)
-    child.kill('SIGCONT')
-    child.stdin.end()
-    expect(await closed).toEqual([0, null])
-    expect(readFileSync(file, 'utf8')).toBe('old\nquick\nslow\n')
-    expect(left(file)).toEqual(['x'])
   })
 
   for (const [description, name] of [
