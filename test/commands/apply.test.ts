@@ -118,7 +118,6 @@ describe('apply', () => {
   })
 
   it('exits with 2 if the broker returns 204 but has changed nothing', async () => {
-    useFakeClock()
     createBrokerWithoutPermissions().on(/^POST \/definitions/, () => [204])
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain(

@@ -10,14 +10,15 @@ import {clock} from '../../src/lib/clock.js'
  *
  * The global `setTimeout` stays real, because undici and nock need it.
  *
+ * @param minSleepMs lengthens shorter sleeps, which saves requests in tests that do not depend on the polling interval
  * @returns the durations of the program's sleeps, in milliseconds
  */
-export function useFakeClock(): number[] {
+export function useFakeClock({minSleepMs = 0} = {}): number[] {
   const sleepsMs: number[] = []
   vi.useFakeTimers({toFake: ['Date', 'hrtime', 'setInterval', 'clearInterval']})
   const sleepSpy = vi.spyOn(clock, 'sleep').mockImplementation(async (ms) => {
     sleepsMs.push(ms)
-    const end = Date.now() + ms
+    const end = Date.now() + Math.max(ms, minSleepMs)
     // Sleeps that start together overlap.
     await timers.setImmediate()
     if (vi.isFakeTimers()) vi.advanceTimersByTime(Math.max(0, end - Date.now()))

@@ -1,3 +1,5 @@
+import {isDeepStrictEqual} from 'node:util'
+
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
 
@@ -111,6 +113,15 @@ export function useSettledStatistics(): void {
   })
 }
 
+function findHealthyReply({pathname, searchParams}: URL): nock.ReplyFnResult | undefined {
+  const actualQuery = Object.fromEntries(searchParams)
+  for (const [path, query, body, status = 200] of [...healthyBroker, ...(isSettled ? settledBroker : [])]) {
+    const isSamePath = typeof path === 'string' ? pathname === `/api${path}` : path.test(pathname)
+    if (isSamePath && isDeepStrictEqual(actualQuery, query)) return [status, body, {vary: 'origin'}]
+  }
+  return undefined
+}
+
 /**
  * Runs a command against a healthy broker, unless the test has mocked another response to those requests. nock prefers
  * the mocks that were added first.
@@ -120,11 +131,12 @@ export async function withHealthyBroker<T>(runCommand: () => Promise<T>): Promis
   const pendingOrigins = new Set(hosts.map((host) => `http://${host}:15672`))
   const addMocks = (origin: string) => {
     if (!pendingOrigins.delete(origin)) return
-    for (const [path, query, body, status = 200] of [...healthyBroker, ...(isSettled ? settledBroker : [])]) {
-      const interceptor = nock(`${origin}/api`).persist().get(path).query(query).optionally()
-      interceptor.reply(status, body, {vary: 'origin'})
-      interceptors.push(interceptor)
-    }
+    const interceptor = nock(origin)
+      .persist()
+      .get((path) => findHealthyReply(new URL(path, origin)) !== undefined)
+      .optionally()
+    interceptor.reply(({url}: Request) => findHealthyReply(new URL(url)) ?? [501])
+    interceptors.push(interceptor)
   }
   nockTraffic.on('request', addMocks)
   try {

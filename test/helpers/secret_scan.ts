@@ -32,13 +32,14 @@ const includesAny = (text: string, parts: string[]) => parts.some((part) => text
 /** Returns the encoding in which a text contains a test secret, or `undefined` if it contains none. */
 export function findSecret(text: string): string | undefined {
   if (includesAny(text, secretMarkers)) return 'as it is'
-  if (includesAny(percentDecode(text), secretMarkers)) return 'percent-encoded'
-  return includesAny(text, base64Markers) || includesAny(percentDecode(text), base64Markers) ? 'in Base64' : undefined
+  const decoded = percentDecode(text)
+  if (includesAny(decoded, secretMarkers)) return 'percent-encoded'
+  return includesAny(text, base64Markers) || includesAny(decoded, base64Markers) ? 'in Base64' : undefined
 }
 
 /** @throws Error that names the stream and the line of a secret, but not the secret */
 export function assertNoSecrets(outputs: Record<string, string>): void {
-  for (const [name, text] of Object.entries(outputs))
+  for (const [name, text] of Object.entries(outputs).filter(([, text]) => findSecret(text)))
     for (const [i, line] of text.split('\n').entries()) {
       const encoding = findSecret(line)
       if (encoding) throw new Error(`line ${i + 1} of ${name} contains a secret of the tests, ${encoding}`)

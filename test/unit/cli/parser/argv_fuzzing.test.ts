@@ -1,15 +1,15 @@
 import {readFileSync} from 'node:fs'
 
 import fc from 'fast-check'
-import nock from 'nock'
-import {afterEach, expect, it} from 'vitest'
+import {expect, it} from 'vitest'
 
 import {globalFlags as flags} from '../../../../src/cli/parser/flags.js'
 import type {ManifestEntry} from '../../../../src/cli/parser/manifest_entry.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {notFound} from '../../../helpers/management.js'
 import {arbitraryName} from '../../../helpers/names.js'
-import {mockNetwork, removeDefaultMocks} from '../../../helpers/network.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {defaultServer} from '../../../helpers/nock_bridge.js'
 import {runAs} from '../../../helpers/run.js'
 import {manifest} from '../../../helpers/sources.js'
 
@@ -126,25 +126,10 @@ const response = fc.constantFrom(...responses)
 
 const documented = [...read('docs/reference/exit-codes.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code))
 
-afterEach(() => {
-  nock.cleanAll()
-})
-
-/** @param given the status and the body of every response */
-function mockAllRequests([status, body]: (typeof responses)[number]) {
-  for (const method of ['GET', 'PUT', 'POST', 'DELETE'])
-    nock(/.*/)
-      .persist()
-      .intercept(/.*/, method)
-      .reply(status, body as nock.Body)
-}
-
 it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
   useFakeClock()
-  removeDefaultMocks()
   const assertCleanExit = async (argv: string[], given: (typeof responses)[number]) => {
-    nock.cleanAll()
-    mockAllRequests(given)
+    defaultServer.respond = () => [...given]
     const {exitCode, stdout, stderr} = await runAs('rmqctl', {RMQCTL_TIMEOUT: '1'}, ...argv)
     expect(documented).toContain(exitCode)
     expect(stderr).not.toMatch(/this is a bug in|^ +at .*:\d+:\d+/m)

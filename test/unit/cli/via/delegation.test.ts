@@ -4,7 +4,7 @@ import {stringify} from 'smol-toml'
 import {describe, expect, it} from 'vitest'
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {program} from '../../../helpers/paths.js'
-import {createHiddenTool, runVia} from '../../../helpers/via.js'
+import {createHiddenTool, runViaShared} from '../../../helpers/via.js'
 
 const config = useConfigFile()
 
@@ -13,7 +13,7 @@ describe.runIf(process.platform === 'linux')('a via that starts rmqctl', () => {
   function runWithVia(limiter: string, path: string[], suffix = '') {
     const via = `${limiter} /usr/bin/env -i PATH=${path.join(':')} RMQCTL_CONFIG=${config.file} ${suffix}`
     config.write(stringify({default: {via}}))
-    return runVia(['stop_app'], {RMQCTL_CONFIG: config.file})
+    return runViaShared(['stop_app'], {RMQCTL_CONFIG: config.file})
   }
 
   const refusal = {
@@ -50,7 +50,7 @@ describe.runIf(process.platform === 'linux')('a via that starts rmqctl', () => {
 
   it('is marked if ssh has started the link, and via uses ssh again', async () => {
     const argv = ['--script-name', 'rabbitmqctl', '--via', 'echo ssh {command}', 'stop_app']
-    expect((await runVia(argv, {SSH_CONNECTION: '::1 1 ::1 22'})).stdout.match(/--script-name=/g)).toHaveLength(2)
+    expect((await runViaShared(argv, {SSH_CONNECTION: '::1 1 ::1 22'})).stdout.match(/--script-name=/g)).toHaveLength(2)
   })
 
   it('fails if there is only the link', async () => {
@@ -67,7 +67,7 @@ describe.runIf(process.platform === 'linux')('a via that starts rmqctl', () => {
     const {links, tools} = createHiddenTool(config.directory)
     const argv = ['stop_app', '--script-name=rabbitmqctl']
     const env = {PATH: `${links}:${tools}`}
-    expect(await runVia(argv, env)).toMatchObject({exitCode: 69})
-    expect(await runVia([...argv, '--script-name=rabbitmqctl'], env)).toMatchObject({exitCode: 7})
+    expect(await runViaShared(argv, env)).toMatchObject({exitCode: 69})
+    expect(await runViaShared([...argv, '--script-name=rabbitmqctl'], env)).toMatchObject({exitCode: 7})
   })
 })

@@ -68,7 +68,6 @@ describe('the stages of a plan', () => {
   })
 
   it('end if the broker accepts an import but creates nothing', async () => {
-    useFakeClock()
     broker.addQueue('q')
     broker.accept(/^POST \/definitions/)
     await execute({queues: createNames(21), ...queueDeletion})

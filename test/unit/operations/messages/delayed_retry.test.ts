@@ -19,7 +19,7 @@ const atLeastOnce = {
 
 let broker: FakeBroker
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
 })
 
 /** Starts a broker with the queues `jobs` and `other`. `withheld` messages are neither ready nor unacknowledged. */

@@ -8,7 +8,7 @@ mockNetwork()
 
 let broker: FakeBroker
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   broker = new FakeBroker()
   broker.addQueue('b')
 })

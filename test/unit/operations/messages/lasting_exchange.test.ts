@@ -11,7 +11,7 @@ mockNetwork()
 
 let broker: FakeBroker
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   broker = new FakeBroker()
   broker.addQueue('failed', createMessages(1, {'x-last-death-queue': 'jobs', 'x-last-death-reason': 'rejected'}))
   broker.addQueue('jobs', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
