@@ -10,6 +10,8 @@ declare module 'vitest' {
   export interface ProvidedContext {
     /** A PATH that has only Node.js and `standardPrograms`, an empty home directory, and no configuration. */
     isolatedEnv: Record<'PATH' | 'HOME' | 'XDG_CONFIG_HOME', string>
+    /** Removed when the run ends. In concurrent tests, the global `onTestFinished` may belong to another test. */
+    scratchDirectory: string
     /** Replaces the system's CAs with a single one. Loading all of them takes longer than most tests. */
     singleCaEnv: Record<'SSL_CERT_FILE' | 'SSL_CERT_DIR', string>
   }
@@ -32,6 +34,7 @@ export default function setup(project: TestProject) {
     if (program) symlinkSync(program, join(env.PATH, name))
   }
   project.provide('isolatedEnv', env)
+  project.provide('scratchDirectory', directory)
   const caFile = join(directory, 'ca.pem')
   writeFileSync(caFile, String(rootCertificates[0]))
   project.provide('singleCaEnv', {SSL_CERT_FILE: caFile, SSL_CERT_DIR: '/nonexistent'})
