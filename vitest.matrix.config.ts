@@ -8,6 +8,7 @@ import {globalSetup, onBroker, reporters, withoutBroker} from './vitest.config.j
 /** The suites, with the versions that each runs on. */
 const suites: Record<string, readonly BrokerVersion[]> = {
   safety: matrixVersions,
+  slow: ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   applications: ['3.13.7', '4.2.5', '4.3'],
   cluster: matrixVersions,
   integration: matrixVersions,
@@ -160,16 +161,19 @@ const excludedOn = (version: BrokerVersion) =>
     .filter(([, only]) => !only.includes(version))
     .map(([file]) => `test/${file}.test.ts`)
 
+/** The suite `slow` has the safety tests that do not fit into .ci/run. */
+const slowFiles = 'test/safety/**/*.slow.test.ts'
+
 const project = (suite: string, version: BrokerVersion) => ({
   test: {
     ...onBroker,
     name: `${version} ${suite}`,
-    include: [`test/${suite}/**/*.test.ts`],
-    exclude: excludedOn(version),
+    include: [suite === 'slow' ? slowFiles : `test/${suite}/**/*.test.ts`],
+    exclude: [...excludedOn(version), ...(suite === 'safety' ? [slowFiles] : [])],
     // Applications mostly wait for their delays.
     ...(suite === 'applications' && {maxConcurrency: 9}),
     // Stale counts are the hazard that the safety tests are about, and applications meet them in production.
-    provide: {version, hasDefaultIntervals: ['safety', 'applications'].includes(suite)},
+    provide: {version, hasDefaultIntervals: ['safety', 'slow', 'applications'].includes(suite)},
   },
 })
 

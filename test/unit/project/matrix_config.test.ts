@@ -10,7 +10,7 @@ const projects = suiteProjects.map(({test}) => test)
 
 it('the matrix restricts only files that exist', () => {
   const excluded = new Set(projects.flatMap(({exclude}) => exclude))
-  expect([...excluded].filter((file) => !existsSync(join(root, file)))).toEqual([])
+  expect([...excluded].filter((file) => !file.includes('*') && !existsSync(join(root, file)))).toEqual([])
 })
 
 it('every safety test is in the directory of a feature', () => {
