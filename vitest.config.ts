@@ -55,7 +55,8 @@ export default defineConfig({
         test: {
           ...withoutBroker,
           name: 'unit',
-          maxWorkers: availableParallelism(),
+          // Some tests wait for a process, so one more worker than processors keeps them busy.
+          maxWorkers: availableParallelism() + 1,
           sequence: {groupOrder: 2},
           // As one project, they share the workers, which load and optimise `src` only once.
           include: ['test/{unit,commands}/**/*.test.ts'],
