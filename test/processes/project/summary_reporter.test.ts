@@ -45,6 +45,7 @@ it('prints only the progress and the totals of a passing run', () => {
 
 it('names and counts failed tests, hooks and files, after the full errors', () => {
   const {lines, stderr} = runVitest({
+    // The source of a nested run. Its `it.skip` is one of the two skipped tests that are counted below.
     'bad.test.js': `
       it('leaks', async () => { Promise.reject(new Error('leak')); await new Promise((done) => setTimeout(done)) })
       it.skip('is skipped', () => {})

@@ -43,6 +43,7 @@ function createMatrix(sources: Record<string, string[]>) {
 describe('npm run test:matrix', () => {
   it('keeps the projects that ended before it was killed, and resumes with the others', () => {
     const matrix = createMatrix({
+      // Sources of a nested run. The `it.skip` shows that a skipped test does not keep a project from passing.
       '4.3 parity': [`it('agrees', ({task}) => { task.meta.compared = [['rabbitmqctl']] })`, `it.skip('skips')`],
       processes: [`it('kills', () => { if (process.env.KILL) process.kill(process.ppid, 'SIGKILL') })`],
     })
@@ -71,6 +72,7 @@ describe('npm run test:matrix', () => {
     const failing = {
       hook: [`describe('suite', () => { afterAll(() => { throw new Error('hook') }); ${passing} })`],
       import: [passing, `throw new Error('import')`],
+      // The nested run must fail for this `it.only`, which would hide the other tests of its file.
       only: [`it.only('is alone', () => {}); ${passing}`],
       rejection: [`it('leaks', async () => { Promise.reject('leak'); await new Promise((done) => setTimeout(done)) })`],
       test: [`it('fails', () => expect(1).toBe(2))`],
