@@ -27,15 +27,10 @@ export interface ProcessInvocation {
  * commands.
  */
 class PersistentProcess {
-  readonly #nodePath: string
   #child: Promise<ChildProcess> | undefined
   #isBusy = false
   /** The standard output and error of the process, and so of the programs that rmqctl starts. */
   readonly #outputs = [openScratchFile(), openScratchFile()] as const
-
-  constructor(nodePath: string) {
-    this.#nodePath = nodePath
-  }
 
   get isBusy() {
     return this.#isBusy
@@ -45,7 +40,7 @@ class PersistentProcess {
   async run(invocation: ProcessInvocation): Promise<CommandOutcome> {
     this.#isBusy = true
     try {
-      this.#child ??= spawnChild(this.#nodePath, this.#outputs)
+      this.#child ??= spawnChild(this.#outputs)
       const child = await this.#child
       if (!child.connected) throw new Error('the rmqctl process has exited')
       child.send({...invocation, cwd: invocation.cwd ?? process.cwd()})
@@ -63,15 +58,6 @@ class PersistentProcess {
     const [stdout, stderr] = this.#outputs
     return {stdout: takeText(stdout), stderr: takeText(stderr)}
   }
-
-  async close() {
-    const child = await this.#child
-    this.#child = undefined
-    if (!child?.connected) return
-    const exited = once(child, 'exit')
-    child.disconnect()
-    await exited
-  }
 }
 
 const sharedProcesses: PersistentProcess[] = []
@@ -81,7 +67,7 @@ const sharedProcesses: PersistentProcess[] = []
  * run at the same time, and they exit with the worker.
  */
 export function runInSharedProcess(invocation: ProcessInvocation): Promise<CommandOutcome> {
-  const idle = sharedProcesses.find(({isBusy}) => !isBusy) ?? new PersistentProcess(process.execPath)
+  const idle = sharedProcesses.find(({isBusy}) => !isBusy) ?? new PersistentProcess()
   if (!sharedProcesses.includes(idle)) sharedProcesses.push(idle)
   return idle.run(invocation)
 }
@@ -102,8 +88,8 @@ function takeText(descriptor: number): string {
   return bytes.toString()
 }
 
-async function spawnChild(nodePath: string, outputs: readonly [number, number]) {
-  const child = spawn(nodePath, [script, mainBundle], {env: {}, stdio: ['ignore', ...outputs, 'ipc']})
+async function spawnChild(outputs: readonly [number, number]) {
+  const child = spawn(process.execPath, [script, mainBundle], {env: {}, stdio: ['ignore', ...outputs, 'ipc']})
   await receiveMessage(child)
   return child
 }
