@@ -4,9 +4,9 @@ import type {ServerResponse} from 'node:http'
 
 import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
 
-import {program} from '../../helpers/paths.js'
-import {Servers} from '../../helpers/servers.js'
-import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {program} from '../../../helpers/paths.js'
+import {Servers} from '../../../helpers/servers.js'
+import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 const servers = new Servers()
 afterEach(() => servers.close())
