@@ -35,22 +35,13 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
     ['wait --pid 5', ['rabbitmqctl', 'wait', '--pid', '5']],
     ['plugins directories --offline', ['rabbitmq-plugins', 'directories', '--offline']],
     ['eval -- -x', ['rabbitmqctl', 'eval', '--', '-x']],
-    [
-      '--url http://a:s3cret@mq --via TOOL --username a --password s3cret --retries 3 stop_app',
-      ['rabbitmqctl', 'stop_app'],
-    ],
     ['queues force_checkpoint --queue-pattern=-x', ['rabbitmq-queues', 'force_checkpoint', '--queue-pattern=-x']],
     ['--script-name rabbitmq-upgrade drain', ['rabbitmq-upgrade', 'drain']],
   ] as const) {
     it(`${line}: runs the tool with its own options and the arguments`, async () => {
-      expect((await recordInvocation(line.replace('TOOL', recorder).split(' '))).argv).toEqual(argv)
+      expect((await recordInvocation(line.split(' '))).argv).toEqual(argv)
     })
   }
-
-  it('each argument as one token, whatever it contains', async () => {
-    const arg = ` it's\n"$(all)" \\ *`
-    expect((await recordInvocation(['eval', arg])).argv.at(-1)).toBe(arg)
-  })
 
   it('the node, the virtual host and the timeout of a profile', async () => {
     const file = join(directory, 'config.toml')
@@ -66,18 +57,6 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
 
 describe.skipIf(process.platform === 'win32')('--via-always', () => {
   const always = {RMQCTL_VIA_ALWAYS: '1'}
-
-  it.each([
-    ['set_log_level info', ''],
-    ['eval a.', ''],
-    ['import_definitions package.json', ''],
-    ['add_user alice bunny --via-secrets-in-argv', ''],
-    ['import_definitions', 'input'],
-    ['diagnostics remote_shell', 'input'],
-    ['diagnostics observer', 'input'],
-  ])('%s: passes stdin on only if the tool reads it', async (line, stdin) => {
-    expect((await recordInvocation(line.split(' '), always, 'input')).stdin).toBe(stdin)
-  })
 
   it('makes rabbitmqctl read stdin despite options', async () => {
     const {argv} = await recordInvocation(['add_user', 'alice', '-q'], always)

@@ -37,6 +37,19 @@ describe.skipIf(process.platform === 'win32')('--dry-run', () => {
 })
 
 describe.skipIf(process.platform === 'win32')('--via passes to the node', () => {
+  it('each argument as one token, whatever it contains', async () => {
+    const arg = ` it's\n"$(all)" \\ *`
+    expect((await recordInvocation(['eval', arg])).argv.at(-1)).toBe(arg)
+  })
+
+  it("none of rmqctl's connection options", async () => {
+    const options = ['--url', 'http://a:s3cret@mq', '--username', 'a', '--password', 's3cret', '--retries', '3']
+    expect((await recordInvocation([...options, '--via', recorder, 'stop_app'])).argv).toEqual([
+      'rabbitmqctl',
+      'stop_app',
+    ])
+  })
+
   it("stdin, and the environment without rmqctl's variables", async () => {
     const {stdin, env} = await recordInvocation(
       ['eval'],
@@ -49,6 +62,18 @@ describe.skipIf(process.platform === 'win32')('--via passes to the node', () => 
 
 describe.skipIf(process.platform === 'win32')('--via-always', () => {
   const always = {RMQCTL_VIA_ALWAYS: '1'}
+
+  it.each([
+    ['set_log_level info', ''],
+    ['eval a.', ''],
+    ['import_definitions package.json', ''],
+    ['add_user alice bunny --via-secrets-in-argv', ''],
+    ['import_definitions', 'input'],
+    ['diagnostics remote_shell', 'input'],
+    ['diagnostics observer', 'input'],
+  ])('%s: passes stdin on only if the tool reads it', async (line, stdin) => {
+    expect((await recordInvocation(line.split(' '), always, 'input')).stdin).toBe(stdin)
+  })
 
   it('runs on the node what the API could do', async () => {
     expect((await recordInvocation(['list_queues', '-p', 'x', 'name', '--formatter', 'json'], always)).argv).toEqual([
