@@ -2,9 +2,8 @@ import {once} from 'node:events'
 import {type IncomingMessage, request, type ServerResponse} from 'node:http'
 import type {ServerOptions} from 'node:https'
 import {connect} from 'node:net'
-import {Readable} from 'node:stream'
 import {pipeline} from 'node:stream/promises'
-import {createGzip} from 'node:zlib'
+import {gzipSync} from 'node:zlib'
 
 import {findUnusedPort, Servers} from './servers.js'
 
@@ -158,7 +157,7 @@ export const replaceResponse =
   }
 
 const jsonHeaders = {'content-type': 'application/json'}
-const listChunk = Buffer.from('{"name":"x"},'.repeat(50_000))
+const listChunk = '{"name":"x"},'.repeat(50_000)
 
 /** Forwards the request, and responds with a JSON array of about `bytes` bytes, by default an endless one. */
 export const sendOversizedResponse =
@@ -166,13 +165,14 @@ export const sendOversizedResponse =
   async (request, response, proxy) => {
     await proxy.forward(request)
     response.writeHead(200, {...jsonHeaders, ...(isCompressed && {'content-encoding': 'gzip'})})
-    const list = Readable.from(generateList(bytes))
     // The client closes the connection when the response is too large.
-    await (isCompressed ? pipeline(list, createGzip({level: 1}), response) : pipeline(list, response)).catch(() => {})
+    await pipeline(generateList(bytes, isCompressed ? gzipSync : Buffer.from), response).catch(() => {})
   }
 
-function* generateList(bytes: number) {
-  yield '['
-  for (let sentBytes = 0; sentBytes < bytes; sentBytes += listChunk.length) yield listChunk
-  yield '{}]'
+/** A gzip stream may consist of several members (RFC 1952), so the repeated part is encoded only once. */
+function* generateList(bytes: number, encode: (text: string) => Buffer) {
+  const chunk = encode(listChunk)
+  yield encode('[')
+  for (let sentBytes = 0; sentBytes < bytes; sentBytes += listChunk.length) yield chunk
+  yield encode('{}]')
 }

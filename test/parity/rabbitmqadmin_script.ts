@@ -54,7 +54,8 @@ export async function runRabbitmqadmin(
   script ??= fetchScript(broker)
   const scriptArgs = withPortArgs(broker, args)
   recordComparison(broker.version, ['rabbitmqadmin', ...args])
-  const child = spawn(python, [await script, ...scriptArgs], {
+  // The script needs only the standard library, and `-S` saves loading the installed packages.
+  const child = spawn(python, ['-S', await script, ...scriptArgs], {
     cwd: workDirectory,
     env: {PATH: process.env.PATH ?? '', LANG: 'C.UTF-8', COLUMNS: '80', ...env},
   })

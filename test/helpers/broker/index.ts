@@ -251,7 +251,6 @@ async function probeNode({amqpPort, ...endpoint}: Endpoint, size: number): Promi
  * skip it when they start a new virtual host. On 3.10.8, `PUT /api/vhosts/{name}` then times out.
  */
 async function awaitBoot(nodes: Broker[]): Promise<void> {
-  if (nodes.length === 1) return
   const outcomes = await Promise.all(nodes.map((node) => node.rabbitmqctl('await_startup')))
   const failure = outcomes.find(({exitCode}) => exitCode !== 0)
   if (failure) throw new Error(`rabbitmqctl await_startup failed: ${failure.stderr}`)
@@ -315,9 +314,9 @@ async function start(installation: Installation, ports: NodePorts[], options: St
         await sleep(100)
       }
     }
-    await awaitBoot(brokers)
+    if (brokers.length > 1) await awaitBoot(killed.length > 0 ? killed : brokers)
   }
-  failure ??= await awaitBoot(brokers).then(() => undefined, String)
+  if (brokers.length > 1) failure ??= await awaitBoot(brokers).then(() => undefined, String)
   const [first, ...others] = brokers
   if (first && !failure) return {nodes: [first, ...others], exited, stop, restart, startWithVersion}
   const log = readFileSync(join(home, 'output.log'), 'utf8')

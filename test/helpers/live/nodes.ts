@@ -12,7 +12,10 @@ export type Outage = (typeof outages)[number]
 /** Polling options for conditions that a busy cluster reaches eventually. */
 export const clusterPollOptions = {timeout: 120_000, interval: 250}
 
-/** Runs rabbitmqctl on a node and returns its stdout. The command must succeed. */
+/**
+ * Runs rabbitmqctl on a node and returns its stdout. The command must succeed. Each call starts an Erlang runtime, which
+ * takes two processor seconds; `evalErlang` reuses one.
+ */
 export async function runCtl(node: Broker, ...args: string[]): Promise<string> {
   const {exitCode, stdout, stderr} = await node.rabbitmqctl(...args)
   if (exitCode !== 0) throw new Error(`rabbitmqctl ${args.join(' ')}: ${exitCode} ${stderr}`)
@@ -30,12 +33,14 @@ export async function takeDown(node: Broker, outage: Outage, observer: Broker): 
     process.kill(pid, 'SIGKILL')
     await vi.waitUntil(() => !existsSync(`/proc/${pid}`), clusterPollOptions)
   } else await runCtl(node, outage)
+  await waitForNode(observer, {name: node.node, running: false})
+}
+
+/** Waits until `observer` lists another node of its cluster in this state. */
+export async function waitForNode(observer: Broker, state: {name: string; running: boolean}): Promise<void> {
   const listNodes = () => sendRequest(observer, 'GET', '/nodes?columns=name,running&disable_stats=true')
   // Unlike expect.poll, this works in hooks too.
-  await vi.waitFor(
-    async () => expect(await listNodes()).toContainEqual({name: node.node, running: false}),
-    clusterPollOptions,
-  )
+  await vi.waitFor(async () => expect(await listNodes()).toContainEqual(state), clusterPollOptions)
 }
 
 /** Cures a node whose shovel supervisor has crashed, as the error of rmqctl advises. */

@@ -4,11 +4,11 @@ import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {InterceptingProxy} from '../../helpers/intercepting_proxy.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {runUntil} from '../../helpers/live/interruptions.js'
-import {clusterPollOptions, outages, runCtl, takeDown} from '../../helpers/live/nodes.js'
+import {clusterPollOptions, outages, takeDown, waitForNode} from '../../helpers/live/nodes.js'
 import {drainQueue, fillQueue, requeueHead} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 
 const ids = Array.from({length: 100}, (_, id) => `${id}`)
@@ -24,6 +24,12 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop())
 
 const rmqctl = (...args: string[]) => runRmqctl(first, args, asRmqctl)
+
+/** Does what `stop_app` or `start_app` does, without the cost of starting rabbitmqctl each time. */
+async function controlThird(action: 'stop' | 'start'): Promise<void> {
+  await evalErlang(third, `rabbit:${action}()`)
+  await waitForNode(first, {name: third.node, running: action === 'start'})
+}
 
 const shovelStart = /^PUT \/api\/parameters\/shovel/
 /** Matches the start of the nth shovel of a command. A requeue sorts with its first, and delivers with its second. */
@@ -304,8 +310,8 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
   })
 
   it('every message is there when the node returns', async () => {
-    if (outage === 'stop_app') await runCtl(third, 'start_app')
-    await cluster.restart(...(outage === 'stop_app' ? [] : [third]))
+    if (outage === 'stop_app') await controlThird('start')
+    else await cluster.restart(third)
     const totals = () => sendRequest(first, 'GET', '/queues?disable_stats=true&enable_queue_totals=true')
     for (const [index, {title, hasSpare}] of refusals.entries()) {
       const vhost = vhostOf(index)
@@ -333,8 +339,7 @@ describe('a node that stops while a command runs', () => {
     const proxy = new InterceptingProxy(first.url)
     let stopped: Promise<void> | undefined
     const url = await proxy.http(async (request, response) => {
-      if (trigger.test(`${request.method} ${request.url}`))
-        stopped ??= before().then(() => takeDown(third, 'stop_app', first))
+      if (trigger.test(`${request.method} ${request.url}`)) stopped ??= before().then(() => controlThird('stop'))
       await stopped
       const {status, headers, body} = await proxy.forward(request)
       response.writeHead(status, headers).end(body)
@@ -345,8 +350,7 @@ describe('a node that stops while a command runs', () => {
       return outcome
     } finally {
       await proxy.close()
-      await runCtl(third, 'start_app')
-      await cluster.restart()
+      await controlThird('start')
     }
   }
 

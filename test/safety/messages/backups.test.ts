@@ -17,11 +17,10 @@ import {
 } from '../../helpers/intercepting_proxy.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {collectOutcome, FaultProxy} from '../../helpers/live/fault_proxy.js'
-import {runCtl} from '../../helpers/live/nodes.js'
 import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
 import {RandomKiller} from '../../helpers/live/random_kills.js'
 import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 import {TcpProxy} from '../../helpers/tcp_proxy.js'
 
@@ -269,7 +268,7 @@ const send = (exchange: string, key: string, options: Options.Publish, payload =
  */
 async function closeAbandonedConnections(): Promise<void> {
   // `DELETE /api/connections/username/{user}` leaves it listed on 3.10.8.
-  await runCtl(broker, 'eval', '[catch amqp_connection:close(Pid) || Pid <- rabbit_direct:list_local()].')
+  await evalErlang(broker, '[catch amqp_connection:close(Pid) || Pid <- rabbit_direct:list_local()]')
 }
 
 const receive = (queue: string) =>

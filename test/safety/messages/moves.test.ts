@@ -3,10 +3,9 @@ import {describe, expect} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {runCtl} from '../../helpers/live/nodes.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
@@ -302,13 +301,13 @@ describe('move_messages', () => {
       // Transient messages are confirmed in smaller batches, so there are more acknowledgements.
       await fillQueue(broker, vhost, from, 1000, {persistent: false})
     }
-    await runCtl(broker, 'eval', `register(slow_disk, spawn(${loop})).`)
+    await evalErlang(broker, `register(slow_disk, spawn(${loop}))`)
     try {
       for (const outcome of await Promise.all(each.map(({from, to}) => rmqctl('move_messages', from, to))))
         expect(outcome).toEqual({exitCode: 0, stdout: '1000 messages moved\n', stderr: ''})
     } finally {
       // This fails if the loop has crashed.
-      await runCtl(broker, 'eval', 'slow_disk ! stop.')
+      await evalErlang(broker, 'slow_disk ! stop')
     }
     for (const {from, to} of each)
       expect([await drainQueue(broker, vhost, from), await drainQueue(broker, vhost, to)]).toEqual([[], numbers(1000)])
@@ -317,9 +316,7 @@ describe('move_messages', () => {
   it('leaves at most one shovel supervisor on the broker, however many shovels it runs', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     const countSupervisors = async () =>
-      Number(
-        await runCtl(broker, 'eval', 'length(mirrored_supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup)).'),
-      )
+      Number(await evalErlang(broker, 'length(mirrored_supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup))'))
     await Promise.all([declare('long'), declare('long to')])
     await fillQueue(broker, vhost, 'long', 5000)
     const before = await countSupervisors()

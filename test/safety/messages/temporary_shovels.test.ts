@@ -5,10 +5,9 @@ import {callApi} from '../../helpers/broker/api.js'
 import type {StartedBroker} from '../../helpers/broker/index.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {ids, runUntil} from '../../helpers/live/interruptions.js'
-import {runCtl} from '../../helpers/live/nodes.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 
 let node: StartedBroker
@@ -55,15 +54,15 @@ it('convert_queues finishes although the connections of its shovel fail midway',
     'element(2, rabbit_amqqueue:stat(element(2, rabbit_amqqueue:lookup({resource, <<"failing">>, queue, <<"orders">>}))))'
   const kill = '[exit(Pid, kill) || Pid <- rabbit_direct:list_local()], persistent_term:put(has_killed, true)'
   const loop = `fun Loop() -> case ${depth} < ${count - 3000} of true -> ${kill}; false -> timer:sleep(5), Loop() end end`
-  await runCtl(node, 'eval', `spawn(${loop}).`)
+  await evalErlang(node, `spawn(${loop})`)
   const args = ['convert_queues', '-p', 'failing', '--match', '^orders$']
   expect(await runRmqctl(node, args, asRmqctl)).toMatchObject({exitCode: 0})
-  expect(await runCtl(node, 'eval', 'persistent_term:get(has_killed).')).toBe('true\n')
+  expect(await evalErlang(node, 'persistent_term:get(has_killed)')).toBe('true')
   expect(new Set(await drainQueue(node, 'failing', 'orders')).size).toBe(count)
 })
 
 const controlSupervisor = (action: 'terminate_child' | 'restart_child') =>
-  runCtl(node, 'eval', `supervisor:${action}(rabbit_shovel_sup, rabbit_shovel_dyn_worker_sup_sup).`)
+  evalErlang(node, `supervisor:${action}(rabbit_shovel_sup, rabbit_shovel_dyn_worker_sup_sup)`)
 
 describe('while the shovel supervisor is down, as it can be after a network partition', () => {
   it.each([
@@ -96,8 +95,8 @@ describe('a shovel that the broker has stored but not started, as when its clien
   /** Calls `act` while shovel parameters have no effect. */
   async function withoutStarting(act: () => Promise<unknown>): Promise<void> {
     const supervisor = 'rabbit_shovel_dyn_worker_sup_sup'
-    await runCtl(node, 'eval', `persistent_term:put(supervisor, whereis(${supervisor})), unregister(${supervisor}).`)
-    await act().finally(() => runCtl(node, 'eval', `register(${supervisor}, persistent_term:get(supervisor)).`))
+    await evalErlang(node, `persistent_term:put(supervisor, whereis(${supervisor})), unregister(${supervisor})`)
+    await act().finally(() => evalErlang(node, `register(${supervisor}, persistent_term:get(supervisor))`))
   }
 
   it.each([
@@ -138,8 +137,8 @@ describe('while other shovels often hold the lock that a shovel needs to start a
   beforeAll(async () => {
     const hold = 'global:trans({dynamic_shovel, other}, fun() -> timer:sleep(100) end, [node()], 0)'
     const loop = `fun Loop() -> ${hold}, receive stop -> ok after 100 -> Loop() end end`
-    await runCtl(node, 'eval', `register(other_shovels, spawn(${loop})).`)
-    return () => runCtl(node, 'eval', 'other_shovels ! stop.')
+    await evalErlang(node, `register(other_shovels, spawn(${loop}))`)
+    return () => evalErlang(node, 'other_shovels ! stop')
   })
 
   it('move_messages moves each message once, and no more than --count', async () => {

@@ -17,7 +17,7 @@ import {findPid, restartShovelPlugins, runCtl} from '../../helpers/live/nodes.js
 import {createTokenIssuer} from '../../helpers/live/oauth.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
 
 const issuer = createTokenIssuer()
 let cluster: Cluster
@@ -261,11 +261,7 @@ describe('an unfinished conversion', () => {
 
 describe('with a crashed shovel supervisor', () => {
   const crashSupervisor = async () =>
-    void (await runCtl(
-      broker,
-      'eval',
-      'supervisor:terminate_child(rabbit_shovel_sup, rabbit_shovel_dyn_worker_sup_sup).',
-    ))
+    void (await evalErlang(broker, 'supervisor:terminate_child(rabbit_shovel_sup, rabbit_shovel_dyn_worker_sup_sup)'))
   const listBoundQueues = async (vhost: string) =>
     (await sendRequest(broker, 'GET', `/exchanges/${vhost}/amq.topic/bindings/source`)).map(
       ({destination}: {destination: string}) => destination,
