@@ -1,3 +1,5 @@
+import {relative} from 'node:path'
+
 import {testedVersions} from '../src/model/capabilities.js'
 import type {ProjectStatus, Revision} from './test_results.js'
 
@@ -26,9 +28,28 @@ export function parseMatrixArgs(args: string[], allProjects: string[]) {
     else if (arg !== '--project' && arg !== '--resume') vitestArgs.push(arg)
   }
   const unmatched = patterns.find((pattern) => !allProjects.some((name) => matchesPattern(name, pattern)))
-  if (unmatched !== undefined) throw new Error(`No project of the matrix matches "${unmatched}".`)
+  if (unmatched !== undefined)
+    throw new Error(`No project of the matrix matches "${unmatched}". Use a name such as "4.2.5 slow", or "* slow".`)
   const isSelected = (name: string) => patterns.length === 0 || patterns.some((it) => matchesPattern(name, it))
   return {projects: allProjects.filter(isSelected), isResumed: args.includes('--resume'), vitestArgs}
+}
+
+/**
+ * vitest ignores a filter that matches no file, as long as another one does.
+ *
+ * @param filesByProject the paths of the test files of every project, relative to the working directory
+ * @throws Error for a filter that matches no file of the selected projects
+ */
+export function checkFileFilters(filters: string[], selected: string[], filesByProject: Map<string, string[]>): void {
+  for (const filter of filters) {
+    const part = relative('.', filter.replace(/:\d+$/, '')).toLowerCase()
+    const owners = [...filesByProject]
+      .filter(([, files]) => files.some((file) => file.toLowerCase().includes(part)))
+      .map(([project]) => project)
+    if (owners.length === 0) throw new Error(`No test file of the matrix matches "${filter}".`)
+    if (!owners.some((project) => selected.includes(project)))
+      throw new Error(`"${filter}" runs only in these projects: ${owners.join(', ')}.`)
+  }
 }
 
 const statuses = ['passed', 'failed', 'missing'] as const

@@ -6,19 +6,27 @@
 import {spawnSync} from 'node:child_process'
 import {fileURLToPath, pathToFileURL} from 'node:url'
 
+import {globSync} from 'tinyglobby'
 import {parseCLI} from 'vitest/node'
 
-import {formatRows, formatTotals, parseMatrixArgs} from './matrix_projects.js'
+import {checkFileFilters, formatRows, formatTotals, parseMatrixArgs} from './matrix_projects.js'
 import {isFullRun, readResult, readRevision, statusOf, writeResult} from './test_results.js'
 
 const root = process.cwd()
 const configFile = 'vitest.matrix.config.ts'
 const {default: config} = await import(pathToFileURL(configFile).href)
-const allProjects: string[] = config.test.projects.map(({test}: {test: {name: string}}) => test.name)
+const projectConfigs: {test: {name: string; include: string[]; exclude?: string[]}}[] = config.test.projects
+const allProjects = projectConfigs.map(({test}) => test.name)
+
+const listFilesByProject = () =>
+  new Map(projectConfigs.map(({test}) => [test.name, globSync(test.include, {ignore: test.exclude ?? []})]))
 
 function parseArgsOrExit() {
   try {
-    return parseMatrixArgs(process.argv.slice(2), allProjects)
+    const args = parseMatrixArgs(process.argv.slice(2), allProjects)
+    const {filter: fileFilters, options} = parseCLI(['vitest', 'run', ...args.vitestArgs])
+    checkFileFilters(fileFilters, args.projects, listFilesByProject())
+    return {...args, fileFilters, options}
   } catch (error) {
     console.error((error as Error).message)
     process.exit(1)
@@ -53,9 +61,7 @@ function printTable(projects: string[]) {
   console.log(['', ...formatRows(projects, readStatus), formatTotals(allProjects.map(readStatus), revision)].join('\n'))
 }
 
-const {projects, isResumed, vitestArgs} = parseArgsOrExit()
-const {filter: fileFilters, options} = parseCLI(['vitest', 'run', ...vitestArgs])
+const {projects, isResumed, vitestArgs, fileFilters, options} = parseArgsOrExit()
 const remaining = isResumed ? resume(projects) : projects
 if (remaining.length > 0) process.exitCode = runVitest(remaining)
-// A run of some files gets only the totals.
-printTable(fileFilters.length > 0 ? [] : projects)
+if (fileFilters.length === 0) printTable(projects)

@@ -1,6 +1,8 @@
+import {resolve} from 'node:path'
+
 import {describe, expect, it} from 'vitest'
 
-import {formatRows, formatTotals, parseMatrixArgs} from '../../../scripts/matrix_projects.js'
+import {checkFileFilters, formatRows, formatTotals, parseMatrixArgs} from '../../../scripts/matrix_projects.js'
 import {type ProjectResult, type ProjectStatus, statusOf} from '../../../scripts/test_results.js'
 
 const statuses: Record<string, ProjectStatus> = {
@@ -39,6 +41,25 @@ describe('the arguments of the matrix', () => {
     ['--project=safety', 'No project of the matrix matches "safety"'],
   ])('must not have %s, which selects nothing', (arg, message) => {
     expect(() => parseMatrixArgs(['4.2.5', arg], projects)).toThrow(message)
+  })
+})
+
+describe('a file filter', () => {
+  const files = new Map([
+    ['4.2.5 safety', ['test/safety/messages/moves.test.ts']],
+    ['4.3 safety', ['test/safety/messages/moves.test.ts', 'test/safety/messages/delayed_retry.test.ts']],
+  ])
+  const check = (filter: string) => () => checkFileFilters(['moves', filter], ['4.2.5 safety'], files)
+
+  it.each(['Moves', './test/safety/', 'moves.test.ts:12', resolve('test/safety')])('%s is accepted', (filter) => {
+    expect(check(filter)).not.toThrow()
+  })
+
+  it.each([
+    ['mooves', 'No test file of the matrix matches "mooves".'],
+    ['delayed_retry', '"delayed_retry" runs only in these projects: 4.3 safety.'],
+  ])('%s is refused, although another one matches', (filter, message) => {
+    expect(check(filter)).toThrow(message)
   })
 })
 
