@@ -1,8 +1,8 @@
 import {chmodSync, readdirSync, statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, it} from 'vitest'
-import {withNameCache} from '../../../src/cli/completion/name_cache.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {withNameCache} from '../../../../src/cli/completion/name_cache.js'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 describe.skipIf(process.platform === 'win32')('the cache of names', () => {
   const complete = (home: string, cluster: string) =>

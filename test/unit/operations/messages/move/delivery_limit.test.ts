@@ -3,17 +3,17 @@ import {
   planDeliveryLimit,
   raiseDeliveryLimit,
   restoreDeliveryLimit,
-} from '../../../../src/operations/messages/move/delivery_limit.js'
-import {withPeeks} from '../../../../src/operations/messages/peek.js'
-import {generateMoveName, maxTemporaryAgeMs} from '../../../../src/operations/temporary.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createTestContext} from '../../../helpers/context.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+} from '../../../../../src/operations/messages/move/delivery_limit.js'
+import {withPeeks} from '../../../../../src/operations/messages/peek.js'
+import {generateMoveName, maxTemporaryAgeMs} from '../../../../../src/operations/temporary.js'
+import {useFakeClock} from '../../../../helpers/clock.js'
+import {createTestContext} from '../../../../helpers/context.js'
+import {writeDefinitionsFile} from '../../../../helpers/definitions_file.js'
+import {captureRecoveryFiles, captureShutdownHooks} from '../../../../helpers/early_exit.js'
+import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.js'
+import {connectToMock} from '../../../../helpers/mock_client.js'
+import {mockNetwork} from '../../../../helpers/network.js'
+import {run, runAs} from '../../../../helpers/run.js'
 
 mockNetwork()
 

@@ -2,12 +2,12 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {IniError, parseIni, readSection} from '../../../src/config/rabbitmqadmin/ini.js'
+import {IniError, parseIni, readSection} from '../../../../src/config/rabbitmqadmin/ini.js'
 
 type Sections = Record<string, Record<string, string> | null>
 /** Written by test/data/ini.py. */
 const recorded: Array<[string, Sections | null]> = JSON.parse(
-  readFileSync(new URL('../../data/ini.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../data/ini.json', import.meta.url), 'utf8'),
 )
 
 /** Returns null if the text is refused. */

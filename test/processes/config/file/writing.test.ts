@@ -6,12 +6,12 @@ import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 import {parse} from 'smol-toml'
 import {afterAll, describe, expect, it} from 'vitest'
-import {rewriteFile} from '../../../src/config/file/writing.js'
-import {Shutdown} from '../../../src/output/signals.js'
+import {rewriteFile} from '../../../../src/config/file/writing.js'
+import {Shutdown} from '../../../../src/output/signals.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
 afterAll(() => rmSync(directory, {recursive: true}))
-const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
+const program = fileURLToPath(new URL('../../../../bin/run.cjs', import.meta.url))
 
 const fresh = (name: string, text?: string) => {
   const file = join(mkdtempSync(join(directory, 'case-')), name)
@@ -41,7 +41,7 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
 describe.skipIf(process.platform === 'win32')('the lock of a writer', () => {
   /** Adds a line to a file in a separate process, which holds the lock until its stdin ends. */
   const script = join(directory, 'writer.mts')
-  const source = new URL('../../../src/config/file/writing.ts', import.meta.url)
+  const source = new URL('../../../../src/config/file/writing.ts', import.meta.url)
   writeFileSync(
     script,
     `const {rewriteFile} = await import('${source}')

@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {MoveInProgressError, withRouteCleanup} from '../../../../src/operations/messages/move/errors.js'
-import {openExchangeDestination} from '../../../../src/operations/messages/move/exchange_destination.js'
-import {TemporaryRoute} from '../../../../src/operations/messages/move/route.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
+import {MoveInProgressError, withRouteCleanup} from '../../../../../src/operations/messages/move/errors.js'
+import {openExchangeDestination} from '../../../../../src/operations/messages/move/exchange_destination.js'
+import {TemporaryRoute} from '../../../../../src/operations/messages/move/route.js'
+import {useFakeClock} from '../../../../helpers/clock.js'
+import {FakeBroker} from '../../../../helpers/fake_broker.js'
+import {connectToMock} from '../../../../helpers/mock_client.js'
+import {mockNetwork} from '../../../../helpers/network.js'
 
 mockNetwork()
 

@@ -13,9 +13,9 @@ import {
 import {hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it, vi} from 'vitest'
-import {rewriteFile} from '../../../src/config/file/writing.js'
-import {Shutdown} from '../../../src/output/signals.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {rewriteFile} from '../../../../src/config/file/writing.js'
+import {Shutdown} from '../../../../src/output/signals.js'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
 afterAll(() => rmSync(directory, {recursive: true}))
