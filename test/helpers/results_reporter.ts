@@ -72,6 +72,8 @@ export default class ResultsReporter implements Reporter {
   }
 
   onTestCaseResult(test: TestCase) {
+    // With `--retry`, vitest passes a test that has failed before.
+    if (test.diagnostic()?.flaky) this.#fail(this.#runOf(test.project))
     this.#checkForFailure(test)
   }
 

@@ -94,6 +94,12 @@ describe('npm run test:matrix', () => {
     expect(matrix.read('crash')?.status).toBe('failed')
   })
 
+  it('stores a failure for a test that passes on a retry', () => {
+    const matrix = createMatrix({flaky: [`let count = 0; it('passes once repeated', () => expect(count++).toBe(1))`]})
+    matrix.run(['--retry=1'])
+    expect(matrix.read('flaky')?.status).toBe('failed')
+  })
+
   it.each([['file0'], ['--testNamePattern=passes'], ['--allowOnly']])('stores no pass with %s', (arg) => {
     const matrix = createMatrix({partial: [passing, passing]})
     expect(matrix.run([arg]).status).toBe(0)
