@@ -1,7 +1,8 @@
 import {createHash} from 'node:crypto'
 import nock from 'nock'
 import {deriveResponse} from './derived_responses.js'
-import {fakeServers} from './nock_bridge.js'
+import {hasDefaultMock} from './network.js'
+import {type FakeReply, fakeServers} from './nock_bridge.js'
 import {run} from './run.js'
 
 /**
@@ -28,7 +29,7 @@ export function createMigrationShovel(queue: string, destination: 'old' | 'new')
 /**
  * Mocks the GET responses of both clusters by path; any other path returns the matching part of
  * a listing, or an empty list. Both accept writes of a
- * migration's operator policies.
+ * migration's operator policies. A nock mock with the same literal path takes precedence.
  */
 export function mockClusters(responses: Record<'blue' | 'green', Record<string, unknown>>) {
   for (const [name, overrides] of Object.entries(responses)) {
@@ -45,24 +46,22 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
       '/api/exchanges': [{vhost: '/', name: 'rmqctl-migrate-marker', type: 'fanout'}],
       ...overrides,
     }
-    nock(`http://${name}:15672`)
-      .defaultReplyHeaders({vary: 'origin'})
-      .persist()
-      .get(/^(?!.*whoami%)/)
-      .optionally()
-      .reply((request: string | {url: string}) => {
-        const {pathname, searchParams} = new URL(typeof request === 'string' ? request : request.url, 'http://host')
-        if (pathname === '/api/config/effective') return [200, bodies[pathname] ?? '[]', {'content-type': 'text/plain'}]
-        if (pathname === '/api/channels/none') return [404, {error: 'Object Not Found', reason: 'Not Found'}]
-        const [status, body] =
-          pathname in bodies ? [200, bodies[pathname]] : (deriveResponse(bodies, pathname) ?? [200, []])
-        if (pathname.startsWith('/api/definitions/')) return [200, {}]
-        return [status, searchParams.has('page') ? {items: body, page_count: 1} : body]
-      })
-      .put(/^\/api\/operator-policies\//)
-      .optionally()
-      .reply(204)
+    const origin = `http://${name}:15672`
+    const earlier = fakeServers.get(origin)
+    fakeServers.set(origin, (method, url, body) => earlier?.(method, url, body) ?? replyFrom(bodies, method, url))
   }
+}
+
+function replyFrom(bodies: Record<string, unknown>, method: string, url: URL): FakeReply | undefined {
+  const {pathname, searchParams} = url
+  if (nock.activeMocks().includes(`${method} ${url.origin}${pathname}`)) return undefined
+  if (method === 'PUT' && pathname.startsWith('/api/operator-policies/')) return [204]
+  if (method !== 'GET' || hasDefaultMock(url)) return undefined
+  if (pathname === '/api/config/effective') return [200, Buffer.from(String(bodies[pathname] ?? '[]'))]
+  if (pathname === '/api/channels/none') return [404, {error: 'Object Not Found', reason: 'Not Found'}]
+  if (pathname.startsWith('/api/definitions/')) return [200, {}]
+  const [status, body] = pathname in bodies ? [200, bodies[pathname]] : (deriveResponse(bodies, pathname) ?? [200, []])
+  return [status, searchParams.has('page') ? {items: body, page_count: 1} : (body as object)]
 }
 
 /**
@@ -72,15 +71,18 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
  */
 export function recordWrites(onRequest = (_request: string): number | undefined => undefined): Map<string, unknown> {
   const writes = new Map<string, unknown>()
-  for (const name of ['blue', 'green'])
-    fakeServers.set(`http://${name}:15672`, (method, {pathname}, body) => {
-      const request = `${name} ${method} ${pathname.replace('/api', '')}`
+  for (const name of ['blue', 'green']) {
+    const origin = `http://${name}:15672`
+    const earlier = fakeServers.get(origin)
+    fakeServers.set(origin, (method, url, body) => {
+      const request = `${name} ${method} ${url.pathname.replace('/api', '')}`
       const status = onRequest(request)
       if (status) return [status]
-      if (method === 'GET') return undefined
+      if (method === 'GET') return earlier?.(method, url, body)
       writes.set(request, body)
       return [204]
     })
+  }
   return writes
 }
 
