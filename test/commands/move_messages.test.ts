@@ -10,7 +10,7 @@ const contents = () => ({a: broker.getPayloads('a'), b: broker.getPayloads('b')}
 
 let broker: FakeBroker
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   broker = new FakeBroker()
   broker.addQueue('a', createMessages(3))
   broker.addQueue('b')

@@ -12,7 +12,7 @@ const deadLetter = (queue: string) => ({
 
 let broker: FakeBroker
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   broker = new FakeBroker()
   for (const name of ['orders', 'mails']) broker.addQueue(name, [], toFailed)
 })

@@ -6,7 +6,7 @@ import {bootMs, FakeCluster, type FakeNode} from '../helpers/fake_cluster.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 let cluster: FakeCluster
-beforeEach(() => void useFakeClock())
+beforeEach(() => void useFakeClock({minSleepMs: 2000}))
 
 const urls = (...hosts: string[]) => hosts.flatMap((host) => ['--url', `http://${host}:15672`])
 const exec = () => ['--exec', `${cluster.program} {node} restart`]

@@ -97,7 +97,7 @@ it.for([
 )
 
 it.for(decisions)('with %j, refuses "%s" (%s)', async ([settings, expected, variant]) => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   const broker = new FakeBroker()
   broker.addQueue('dead')
   broker.addQueue('limited', [], {'x-max-length': 10})

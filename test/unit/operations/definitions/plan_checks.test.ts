@@ -16,7 +16,7 @@ mockNetwork()
 
 let broker: FakeDirectory
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   broker = new FakeDirectory()
   broker.addQueue('q', createMessages(3))
   broker.addExchange('x', 'direct')

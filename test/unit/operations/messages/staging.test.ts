@@ -17,7 +17,7 @@ const listStaged = () => broker.leftovers.flatMap((name) => broker.getPayloads(n
 
 let broker: FakeBroker
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   broker = new FakeBroker()
   broker.addQueue('jobs', [], toFailed)
   broker.addQueue('failed', deadLetters())

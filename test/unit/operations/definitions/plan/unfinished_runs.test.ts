@@ -115,7 +115,7 @@ describe('with an interrupted run', () => {
   let connectionLimit: unknown
 
   beforeEach(() => {
-    useFakeClock()
+    useFakeClock({minSleepMs: 1000})
     broker = new FakeBroker()
     storeJournal(createJournal())
     broker.addExchange('events', 'direct')
@@ -621,7 +621,7 @@ describe('with an interrupted run', () => {
 })
 
 it('declares a temporary queue again if its declaration was held up and it does not work', async () => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   const broker = new FakeBroker()
   broker.addQueue('orders', createMessages(3))
   broker.addQueue('stays')

@@ -21,7 +21,7 @@ const queue = {vhost: '/', name: 'jobs', type: 'quorum', arguments: {'x-queue-ty
 
 let broker: FakeBroker
 beforeEach(() => {
-  useFakeClock()
+  useFakeClock({minSleepMs: 1000})
   broker = new FakeBroker()
   broker.addQueue('jobs', createMessages(1, {'x-last-death-queue': 'other'}), queue.arguments)
   broker.addQueue('other', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'jobs'})
