@@ -45,8 +45,6 @@ export const globalSetup = ['test/helpers/isolated_environment.ts']
 /** The projects of `npm test`. Those of `npm run test:matrix` are in vitest.matrix.config.ts. */
 export default defineConfig({
   test: {
-    // Some tests wait for the broker or a process, so one more worker than processors keeps them busy.
-    maxWorkers: availableParallelism() + 1,
     reporters,
     silent: 'passed-only',
     globalSetup,
@@ -57,6 +55,9 @@ export default defineConfig({
         test: {
           ...withoutBroker,
           name: 'unit',
+          // Some tests wait for a process, so one more worker than processors keeps them busy.
+          maxWorkers: availableParallelism() + 1,
+          sequence: {groupOrder: 2},
           // As one project, they share the workers, which load and optimise `src` only once.
           include: ['test/{unit,commands}/**/*.test.ts'],
           setupFiles: [setupEnvironment, 'test/helpers/setup_mock_network.ts'],
@@ -66,6 +67,9 @@ export default defineConfig({
         test: {
           ...onBroker,
           name: 'integration',
+          // These tests often wait for the broker, so more workers than processors keep them busy.
+          maxWorkers: availableParallelism() + 2,
+          sequence: {groupOrder: 1},
           include: ['test/integration/**/*.test.ts'],
           setupFiles: [setupEnvironment, ...onBroker.setupFiles],
         },
