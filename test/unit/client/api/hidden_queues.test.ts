@@ -23,7 +23,7 @@ beforeEach(() => {
   broker.bind('events', 'remote')
 })
 
-/** Does what 3.10.8 does when the node of a classic queue stops. test/safety/faults/degraded_cluster.test.ts shows it on a real cluster. */
+/** Does what 3.10.8 does when the node of a classic queue stops. test/safety/faults/degraded_cluster.slow.test.ts shows it on a real cluster. */
 function stopNode(): void {
   remote.overrides.state = 'down'
   omittedQueues.push({name: 'remote', vhost: '/', type: 'classic', arguments: {}, ...remote.overrides})
