@@ -39,6 +39,9 @@ export const onBroker = {
   expect: {poll: {timeout: 60_000, interval: 100}},
 } satisfies Options
 
+/** The integration tests often wait for the broker, so more workers than processors keep them busy. */
+const firstGroup = {maxWorkers: availableParallelism() + 2, sequence: {groupOrder: 1}} satisfies Options
+
 export const reporters = ['./test/helpers/summary_reporter.ts']
 export const globalSetup = ['test/helpers/isolated_environment.ts']
 
@@ -51,6 +54,7 @@ export default defineConfig({
     // `--coverage` measures what runs in the workers, not the processes that tests start.
     coverage: {provider: 'v8', include: ['src/**/*.ts'], reporter: ['text-summary', 'html', 'json-summary']},
     projects: [
+      {test: {...firstGroup, name: 'checks', include: ['test/checks/*.test.ts'], testTimeout: 300_000}},
       {
         test: {
           ...withoutBroker,
@@ -66,10 +70,8 @@ export default defineConfig({
       {
         test: {
           ...onBroker,
+          ...firstGroup,
           name: 'integration',
-          // These tests often wait for the broker, so more workers than processors keep them busy.
-          maxWorkers: availableParallelism() + 2,
-          sequence: {groupOrder: 1},
           include: ['test/integration/**/*.test.ts'],
           setupFiles: [setupEnvironment, ...onBroker.setupFiles],
         },

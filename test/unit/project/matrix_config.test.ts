@@ -18,7 +18,9 @@ it('every test file runs in npm test or in the matrix', () => {
   const list = (include: string[], ignore: string[] = []) => globSync(include, {cwd: root, ignore})
   const allProjects = matrix.test?.projects as {test: {include: string[]; exclude?: string[]}}[]
   const inMatrix = new Set(allProjects.flatMap(({test}) => list(test.include, test.exclude)))
-  expect(list(['test/**/*.test.ts'], ['test/{unit,commands}/**']).filter((file) => !inMatrix.has(file))).toEqual([])
+  expect(list(['test/**/*.test.ts'], ['test/{checks,unit,commands}/**']).filter((file) => !inMatrix.has(file))).toEqual(
+    [],
+  )
 })
 
 it('every safety test is in the directory of a feature', () => {

@@ -1,0 +1,16 @@
+// As tests, the checks use the processors while the integration tests wait for the broker.
+import {join} from 'node:path'
+
+import spawn from 'cross-spawn'
+import {expect, it} from 'vitest'
+
+import {root} from '../helpers/paths.js'
+
+it.each(['biome check .', 'knip', 'tsc --noEmit'])('%s finds nothing', (line) => {
+  const [command = '', ...args] = line.split(' ')
+  const {status, stdout, stderr} = spawn.sync(join(root, 'node_modules/.bin', command), args, {
+    cwd: root,
+    encoding: 'utf8',
+  })
+  expect(status, `${stdout}${stderr}`).toBe(0)
+})
