@@ -3,7 +3,7 @@ import {isDeepStrictEqual} from 'node:util'
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
 
-import {activateNock, defaultServer, type FakeReply, fakeServers, nockTraffic, restoreNock} from './nock_bridge.js'
+import {activateNock, defaultServer, type FakeReply, fakeServers, fallbackServer, restoreNock} from './nock_bridge.js'
 
 // nock responds to an unmatched request with 501, which a test might not notice, so these requests are collected.
 const unmatchedRequests: string[] = []
@@ -113,37 +113,27 @@ export function useSettledStatistics(): void {
   })
 }
 
-function findHealthyReply({pathname, searchParams}: URL): nock.ReplyFnResult | undefined {
+function findHealthyReply({origin, pathname, searchParams}: URL): FakeReply | undefined {
+  if (!hosts.some((host) => origin === `http://${host}:15672`)) return undefined
   const actualQuery = Object.fromEntries(searchParams)
   for (const [path, query, body, status = 200] of [...healthyBroker, ...(isSettled ? settledBroker : [])]) {
     const isSamePath = typeof path === 'string' ? pathname === `/api${path}` : path.test(pathname)
-    if (isSamePath && isDeepStrictEqual(actualQuery, query)) return [status, body, {vary: 'origin'}]
+    if (isSamePath && isDeepStrictEqual(actualQuery, query)) return [status, body]
   }
   return undefined
 }
 
-/**
- * Runs a command against a healthy broker, unless the test has mocked another response to those requests. nock prefers
- * the mocks that were added first.
- */
+let runningCount = 0
+
+/** Runs a command against a healthy broker, unless the test has mocked another response to those requests. */
 export async function withHealthyBroker<T>(runCommand: () => Promise<T>): Promise<T> {
-  const interceptors: nock.Interceptor[] = []
-  const pendingOrigins = new Set(hosts.map((host) => `http://${host}:15672`))
-  const addMocks = (origin: string) => {
-    if (!pendingOrigins.delete(origin)) return
-    const interceptor = nock(origin)
-      .persist()
-      .get((path) => findHealthyReply(new URL(path, origin)) !== undefined)
-      .optionally()
-    interceptor.reply(({url}: Request) => findHealthyReply(new URL(url)) ?? [501])
-    interceptors.push(interceptor)
-  }
-  nockTraffic.on('request', addMocks)
+  runningCount += 1
+  fallbackServer.respond = findHealthyReply
   try {
     return await runCommand()
   } finally {
-    nockTraffic.off('request', addMocks)
-    for (const interceptor of interceptors) nock.removeInterceptor(interceptor)
+    runningCount -= 1
+    if (runningCount === 0) fallbackServer.respond = undefined
   }
 }
 

@@ -2,7 +2,6 @@
  * Passes the requests of undici's pools to nock, which intercepts only `fetch` and `node:http` before 15.0.1, a version
  * that requires Node.js 22. No socket is involved, so tests of connections and their limits use `Servers` instead.
  */
-import {EventEmitter} from 'node:events'
 import {syncBuiltinESMExports} from 'node:module'
 import net from 'node:net'
 import {PassThrough} from 'node:stream'
@@ -40,8 +39,23 @@ export const fakeServers = new Map<string, FakeServer>()
 /** Responds before nock to the requests that `fakeServers` leave, whatever their origin. */
 export const defaultServer: {respond?: ((url: URL) => FakeReply | undefined) | undefined} = {}
 
-/** Emits `request` with the origin before nock gets a request, so that mocks can be added only where they are needed. */
-export const nockTraffic = new EventEmitter<{request: [origin: string]}>()
+/** Responds to the GET requests that no mock of nock matches. */
+export const fallbackServer: {respond?: ((url: URL) => FakeReply | undefined) | undefined} = {}
+
+/** Whether nock has a GET mock with this path, or with a pattern or function, which its keys do not let us evaluate. */
+const mayMatchMock = ({origin, pathname}: URL) =>
+  nock
+    .activeMocks()
+    .some(
+      (key) => key === `GET ${origin}${pathname}` || (key.startsWith('GET ') && !/^GET \w+:\/\/[^/]+\/api\//.test(key)),
+    )
+
+/** nock prefers the mocks that were added first. */
+function addLastMock({origin, pathname, searchParams}: URL, [status, body]: FakeReply): nock.Interceptor {
+  const interceptor = nock(origin).persist().get(pathname).query(searchParams).optionally()
+  interceptor.reply(status, body, {vary: 'origin'})
+  return interceptor
+}
 
 function encodeReply([status, content]: FakeReply): RawReply {
   if (typeof content === 'string') return {status, headers: {'content-type': 'text/html'}, bytes: Buffer.from(content)}
@@ -55,13 +69,15 @@ async function respond({origin, method, path, headers, body}: Dispatcher.Dispatc
   const reply =
     (await fakeServers.get(url.origin)?.(method, url, JSON.parse(String(body || '{}')))) ?? defaultServer.respond?.(url)
   if (reply) return encodeReply(reply)
-  nockTraffic.emit('request', url.origin)
+  const fallback = method === 'GET' ? fallbackServer.respond?.(url) : undefined
+  if (fallback && !mayMatchMock(url)) return encodeReply(fallback)
+  const lastMock = fallback && addLastMock(url, fallback)
   const response = await fetch(url, {
     method,
     headers: headers as Record<string, string>,
     body: (body as string) || null,
     redirect: 'manual',
-  })
+  }).finally(() => lastMock && nock.removeInterceptor(lastMock))
   const bytes = Buffer.from(await response.arrayBuffer())
   return {status: response.status, headers: Object.fromEntries(response.headers), bytes}
 }
