@@ -64,7 +64,7 @@ describe('the package, installed globally', () => {
       expect(await rmqctl('-q', 'add_user', user, 's3cret')).toBe('')
       expect(await rmqctl('-q', 'set_permissions', '-p', vhost, user, '^a', '.*', '')).toBe('')
       expect(await rmqctl('-q', 'list_permissions', '-p', vhost)).toBe(
-        `user\tconfigure\twrite\tread\n${user}\t^a\t.*\t\n`,
+        `user\tconfigure\twrite\tread\n${user}\t^a\t.*\t\nguest\t.*\t.*\t.*\n`,
       )
       expect(await rmqctl('list_queues', '-p', vhost, '--formatter', 'json')).toBe('[\n]\n')
       expect(await rmqctl('authenticate_user', '-q', user, 's3cret')).toBe('Success\n')
