@@ -2,7 +2,7 @@
  * Installs what `npm run test:matrix` and `npm run bench` need. This is the only script that changes the machine: it installs
  * Debian packages, as root. The brokers go to the user's cache.
  *
- * Usage: npm run test:setup [-- VERSION …] (default: all versions of the matrix, the application frameworks and Wine)
+ * Usage: npm run test:setup [-- VERSION …] (default: all versions, and the software of test/system/ and test/applications/)
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
 import {testedVersions} from '../src/model/capabilities.js'
@@ -24,25 +24,32 @@ const services = {
   slapd: 'slapd',
   'openssh-server': 'ssh',
 }
-const programs = [
-  'ansible',
+const commonPackages = [
   'bash',
   'curl',
   'debootstrap',
+  'jq',
+  'openssl',
+  'python3',
+  'python3-celery',
+  'python3-kombu',
+  'python3-pika',
+]
+/** Only test/system/ and the benchmarks need these. */
+const systemPackages = [
+  ...Object.keys(services),
+  'ansible',
   'fish',
   'hyperfine',
   'icinga2-bin',
-  'jq',
+  'ldap-utils',
   'less',
   'lintian',
-  'openssl',
-  'python3',
+  'openssh-client',
   'sudo',
   'tmux',
   'zsh',
 ]
-const clients = ['ldap-utils', 'openssh-client', 'python3-celery', 'python3-kombu', 'python3-pika']
-const commonPackages = [...Object.keys(services), ...programs, ...clients]
 const symfonyPackages = [
   'php-amqp',
   'php-cli',
@@ -110,9 +117,8 @@ try {
   installPackages(commonPackages)
   for (const version of requestedVersions.length > 0 ? requestedVersions : testedVersions) installBroker(version)
   if (requestedVersions.length === 0) {
-    installPackages(symfonyPackages)
+    installPackages([...systemPackages, ...symfonyPackages, ...winePackages])
     installCelery()
-    installPackages(winePackages)
     installWindowsNodejs()
   }
 } catch (error) {
