@@ -120,7 +120,8 @@ describe('npm run package', () => {
     expect(checked.match(/^.*(?=: OK$)/gm)?.sort()).toEqual(files.sort())
   })
 
-  it('builds a Debian package without lintian errors', async () => {
+  // lintian needs several minutes on a busy machine.
+  it('builds a Debian package without lintian errors', {timeout: 900_000}, async () => {
     expect(await onHost(`lintian --fail-on error ${deb}`)).not.toMatch(/^E:/m)
   })
 
