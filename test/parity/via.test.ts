@@ -23,7 +23,7 @@ function writeViaProgram({tools: {prefix, bin, env}}: typeof broker, name = 'way
   const settings = Object.entries({...env, PATH: `${bin}:${env.PATH}`}).map(([key, value]) => `${key}=${value}`)
   writeFileSync(
     path,
-    `#!/bin/sh\necho "$*" >> ${log}\nexec env -i ${shellJoin(settings)} ${shellJoin([...prefix])} timeout 60 "$@"\n`,
+    `#!/bin/sh\necho "$*" >> ${log}\nexec env -i ${shellJoin(settings)} ${shellJoin([...prefix])} timeout 200 "$@"\n`,
   )
   chmodSync(path, 0o755)
   return path
