@@ -42,6 +42,9 @@ export const onBroker = {
 /** The integration tests often wait for the broker, so more workers than processors keep them busy. */
 const firstGroup = {maxWorkers: availableParallelism() + 2, sequence: {groupOrder: 1}} satisfies Options
 
+/** Keeps the transformed modules between runs, by the hash of their content. */
+const moduleCache = {experimental: {fsModuleCache: true}} satisfies Options
+
 export const reporters = ['./test/helpers/summary_reporter.ts']
 export const globalSetup = ['test/helpers/isolated_environment.ts']
 
@@ -58,6 +61,7 @@ export default defineConfig({
       {
         test: {
           ...withoutBroker,
+          ...moduleCache,
           name: 'unit',
           // Some tests wait for a process, so one more worker than processors keeps them busy.
           maxWorkers: availableParallelism() + 1,
@@ -71,6 +75,7 @@ export default defineConfig({
         test: {
           ...onBroker,
           ...firstGroup,
+          ...moduleCache,
           name: 'integration',
           include: ['test/integration/**/*.test.ts'],
           setupFiles: [setupEnvironment, ...onBroker.setupFiles],

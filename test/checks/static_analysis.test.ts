@@ -6,8 +6,13 @@ import {expect, it} from 'vitest'
 
 import {root} from '../helpers/paths.js'
 
-it.each(['biome check .', 'knip', 'tsc --noEmit'])('%s finds nothing', (line) => {
-  const [command = '', ...args] = line.split(' ')
+const argsByCommand = {
+  biome: ['check', '.'],
+  knip: ['--cache'],
+  tsc: ['--noEmit', '--incremental', '--tsBuildInfoFile', 'node_modules/.cache/tsc/tsconfig.tsbuildinfo'],
+}
+
+it.each(Object.entries(argsByCommand))('%s finds nothing', (command, args) => {
   const {status, stdout, stderr} = spawn.sync(join(root, 'node_modules/.bin', command), args, {
     cwd: root,
     encoding: 'utf8',
