@@ -2,6 +2,8 @@ import {availableParallelism} from 'node:os'
 
 import {defineConfig, type ViteUserConfig} from 'vitest/config'
 
+import {v8Options} from './test/helpers/v8_options.js'
+
 type Options = NonNullable<ViteUserConfig['test']>
 
 /** The options of every project. There is no `retry`: a test that fails once has found something. */
@@ -10,6 +12,7 @@ const common = {
   // CI prints only the first line of each error.
   chaiConfig: {truncateThreshold: 250},
   env: {LC_ALL: 'C.UTF-8', TZ: 'UTC'},
+  execArgv: v8Options,
 } satisfies Options
 
 const setupEnvironment = 'test/helpers/setup_environment.ts'
@@ -19,8 +22,6 @@ export const withoutBroker = {
   ...common,
   // There are many small files, so they share a process and the modules that they import.
   isolate: false,
-  // The tests allocate many short-lived objects, for which V8's default would collect garbage too often.
-  execArgv: ['--max-semi-space-size=64'],
   setupFiles: [setupEnvironment],
   hookTimeout: 60_000,
   expect: {poll: {timeout: 50_000}},

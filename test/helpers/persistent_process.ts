@@ -8,6 +8,7 @@ import {fileURLToPath} from 'node:url'
 
 import type {CommandOutcome} from './broker/index.js'
 import {mainBundle} from './paths.js'
+import {v8Options} from './v8_options.js'
 
 const script = fileURLToPath(new URL('persistent_process_child.js', import.meta.url))
 
@@ -89,7 +90,10 @@ function takeText(descriptor: number): string {
 }
 
 async function spawnChild(outputs: readonly [number, number]) {
-  const child = spawn(process.execPath, [script, mainBundle], {env: {}, stdio: ['ignore', ...outputs, 'ipc']})
+  const child = spawn(process.execPath, [...v8Options, script, mainBundle], {
+    env: {},
+    stdio: ['ignore', ...outputs, 'ipc'],
+  })
   await receiveMessage(child)
   return child
 }
