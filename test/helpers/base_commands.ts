@@ -25,7 +25,7 @@ interface CommandSpec {
 }
 
 interface OutputCoverage {
-  /** Also tests `-q`, `-s` and the other formatters. The base class implements them, so one of its commands sets this. */
+  /** Also tests `-q`, `-s`, the other formatters and 403. The base class implements them, so one of its commands sets this. */
   coversBaseClass?: boolean
 }
 
@@ -38,14 +38,15 @@ function selectOutputs<T>(outputs: Record<string, T>, {coversBaseClass}: OutputC
 export const dryRunMessage = 'Dry run: nothing was changed.\n'
 
 /** Tests the behaviour shared by all commands that use a broker. @param dryRunStderr by default, the message is optional */
-export function testBrokerCommand({argv, banner, firstRequest, arrangeDryRun}: CommandSpec, dryRunStderr?: string) {
+export function testBrokerCommand(spec: CommandSpec & OutputCoverage, dryRunStderr?: string) {
+  const {argv, banner, firstRequest, arrangeDryRun, coversBaseClass} = spec
   it(`prints its banner and ${arrangeDryRun ? 'changes' : 'requests'} nothing in a dry run`, async () => {
     arrangeDryRun?.()
     const stderr = dryRunStderr ?? expect.toBeOneOf(['', dryRunMessage])
     expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr})
   })
 
-  for (const status of [401, 403]) {
+  for (const status of coversBaseClass ? [401, 403] : [401]) {
     it(`exits with 77 when the broker returns ${status}`, async () => {
       firstRequest().reply(status, {error: 'not_authorised', reason: 'Access refused'})
       const {exitCode, stderr} = await run(...argv)
