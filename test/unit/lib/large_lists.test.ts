@@ -6,7 +6,9 @@ import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_b
 import {formatCodeBlock} from '../../../src/output/formatters/markdown.js'
 import {measureColumns} from '../../../src/output/layout.js'
 
-const many = <T>(item: T) => Array<T>(1_000_000).fill(item)
+/** V8's default stack has room for about 125,000 arguments. */
+const count = 250_000
+const many = <T>(item: T) => Array<T>(count).fill(item)
 
 describe('more items than a function can take as arguments', () => {
   it('are kept as removed messages', () => {
@@ -14,7 +16,7 @@ describe('more items than a function can take as arguments', () => {
   })
 
   it('are measured as the lines of a cell', () => {
-    expect(measureColumns([[`${'\n'.repeat(1_000_000)}abc`]])).toEqual([3])
+    expect(measureColumns([[`${'\n'.repeat(count)}abc`]])).toEqual([3])
   })
 
   it('are fenced as a block of Markdown', () => {
@@ -22,6 +24,6 @@ describe('more items than a function can take as arguments', () => {
   })
 
   it('are read as a list of characters', () => {
-    expect(termToString(many(97))).toHaveLength(1_000_000)
+    expect(termToString(many(97))).toHaveLength(count)
   })
 })
