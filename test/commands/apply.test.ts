@@ -1,5 +1,5 @@
 import {describe, expect, it, vi} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
+import {skipRetryDelays, useFakeClock} from '../helpers/clock.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {management, notFound} from '../helpers/management.js'
@@ -77,6 +77,7 @@ describe('apply', () => {
   })
 
   it('waits for a virtual host that is still starting', async () => {
+    skipRetryDelays()
     const broker = createBrokerWithoutPermissions()
     const replies: [number, object?][] = [
       [204],
@@ -118,6 +119,7 @@ describe('apply', () => {
   })
 
   it('exits with 2 if the broker returns 204 but has changed nothing', async () => {
+    skipRetryDelays()
     createBrokerWithoutPermissions().on(/^POST \/definitions/, () => [204])
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain(

@@ -151,6 +151,7 @@ describe('enable_feature_flag during an upgrade', () => {
     })
 
     it('waits for the version of a node that has just started', async () => {
+      useFakeClock()
       getNodes().reply(200, [node('one', '4.2.5'), node('two')])
       getNodes().reply(200, upgraded)
       put('khepri_db').reply(204)

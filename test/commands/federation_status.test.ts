@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
+import {skipRetryDelays} from '../helpers/clock.js'
 import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -117,6 +118,7 @@ describe('federation_status', () => {
   }
 
   it('retries if the request fails because a link is starting', async () => {
+    skipRetryDelays()
     mockOverview()
     get().times(2).reply(500, '')
     mockLinks([broken])

@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {testAction, testSelection} from '../helpers/base_commands.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {
   grantAdvice,
   hiddenVhostError,
@@ -84,6 +85,7 @@ describe('purge_queue', () => {
   })
 
   it('gives no such advice if the password is wrong', async () => {
+    useFakeClock()
     purge().reply(401, {error: 'not_authorised', reason: 'Login failed'})
     management().get('/api/whoami').reply(401, {error: 'not_authorised', reason: 'Login failed'})
     const {exitCode, stderr} = await run(...argv)

@@ -1,5 +1,6 @@
-import {afterEach, describe, expect, it, vi} from 'vitest'
+import {describe, expect, it, vi} from 'vitest'
 import {testAction} from '../helpers/base_commands.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {mockMirrors} from '../helpers/mirroring.js'
 import {run} from '../helpers/run.js'
@@ -16,8 +17,6 @@ const queue = (state: string, synchronised: string[], slaves = ['rabbit@two', 'r
 const argv = ['sync_queue', '-p', 'orders', 'invoices']
 const banner = "Synchronising queue 'invoices' in vhost 'orders' ...\n"
 
-afterEach(() => void vi.useRealTimers())
-
 describe('sync_queue', () => {
   testAction({
     argv,
@@ -31,6 +30,7 @@ describe('sync_queue', () => {
   })
 
   it('waits until all mirrors are synchronised', async () => {
+    useFakeClock()
     get().reply(200, queue('running', ['rabbit@two']))
     post().reply(204)
     get().reply(200, queue('running', ['rabbit@two']))
@@ -40,6 +40,7 @@ describe('sync_queue', () => {
   })
 
   it('ignores a stale state from before the synchronisation', async () => {
+    useFakeClock()
     get().reply(200, queue('running', []))
     post().reply(204)
     get().reply(200, queue('syncing', []))
@@ -49,7 +50,7 @@ describe('sync_queue', () => {
   })
 
   it('keeps waiting while 3.13.7 reports progress for a running queue', async () => {
-    vi.useFakeTimers({toFake: ['hrtime']})
+    useFakeClock()
     get().reply(200, queue('running', []))
     post().reply(204)
     for (const count of [100, 200, 300])
@@ -70,7 +71,7 @@ describe('sync_queue', () => {
 
   for (const state of ['running', 'syncing']) {
     it(`fails if the synchronisation stops for a queue that was ${state}`, async () => {
-      vi.useFakeTimers({toFake: ['hrtime']})
+      useFakeClock()
       const later = (state: string) => () => {
         vi.advanceTimersByTime(9_000)
         return queue(state, [])

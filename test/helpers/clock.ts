@@ -42,6 +42,17 @@ export function useFakeClock({minSleepMs = 0} = {}): number[] {
   return sleepsMs
 }
 
+/**
+ * Makes `setTimeout` call back at once until the test ends, for the delays of p-retry, which does not use the program's
+ * clock. Only for a mocked network, because undici's timeouts would expire too.
+ */
+export function skipRetryDelays(): void {
+  useFakeClock()
+  const realSetTimeout = setTimeout
+  const spy = vi.spyOn(globalThis, 'setTimeout').mockImplementation((onEnd) => realSetTimeout(onEnd))
+  onTestFinished(() => spy.mockRestore())
+}
+
 /** Resolves when undici next publishes on a diagnostics channel, such as `undici:request:headers`. */
 export function waitForDiagnostic(channel: string, matches = (_message: never) => true): Promise<void> {
   return new Promise((resolve) => {

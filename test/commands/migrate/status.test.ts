@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {parse as parseYaml} from 'yaml'
 
+import {useFakeClock} from '../../helpers/clock.js'
 import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
 
 const createStatus = (queue: string, state: object) => ({
@@ -12,6 +13,7 @@ const createStatus = (queue: string, state: object) => ({
 
 describe('migrate status', () => {
   it('shows the active cluster of each queue, its messages, and the clients that are still on the old cluster', async () => {
+    useFakeClock()
     const connection = {type: 'network', vhost: '/', user: 'web', peer_host: '10.0.0.1'}
     mockClusters({
       blue: {
@@ -89,6 +91,7 @@ describe('migrate status', () => {
     ['blocked', [{name: 'a', state: 'blocked', reason: 'a resource alarm on the new cluster blocks the shovel'}]],
     ['flow', []],
   ])('tells an alarm from flow control for a shovel in the state %s', async (state, expected) => {
+    useFakeClock()
     mockClusters({
       blue: {'/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', messages: 3}]},
       green: {'/api/parameters': [createMigrationShovel('a', 'new')], '/api/shovels': [createStatus('a', {state})]},

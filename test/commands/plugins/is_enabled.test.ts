@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest'
+import {useFakeClock} from '../../helpers/clock.js'
 import {management, mockOverview} from '../../helpers/management.js'
 import {useSettledStatistics} from '../../helpers/network.js'
 import {run} from '../../helpers/run.js'
@@ -77,6 +78,7 @@ describe('plugins is_enabled', () => {
   })
 
   it('waits for the statistics of a node that has just started', async () => {
+    useFakeClock()
     mockOverview()
     getNode().reply(200, {running: true})
     getNode().reply(200, {...plugins, applications: applications.slice(0, 2)})

@@ -5,7 +5,7 @@ import {ChangeWithheld, type Execution, guardChanges} from '../../../../src/oper
 import {kindOf} from '../../../../src/operations/definitions/kinds/index.js'
 import {Outcomes} from '../../../../src/operations/definitions/plan/outcomes.js'
 import type {Change, Plan} from '../../../../src/operations/definitions/plan/plan.js'
-import {useFakeClock} from '../../../helpers/clock.js'
+import {skipRetryDelays, useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
 import {createMessages} from '../../../helpers/fake_broker.js'
 import {FakeDirectory, fullAccess} from '../../../helpers/fake_directory.js'
@@ -68,6 +68,7 @@ describe('the stages of a plan', () => {
   })
 
   it('end if the broker accepts an import but creates nothing', async () => {
+    skipRetryDelays()
     broker.addQueue('q')
     broker.accept(/^POST \/definitions/)
     await execute({queues: createNames(21), ...queueDeletion})
