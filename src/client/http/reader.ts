@@ -56,6 +56,7 @@ export class Reader {
    * Sends a GET request, and returns its JSON in the shape that current RabbitMQ versions use.
    *
    * @param path relative to `/api`
+   * @throws HttpError (404) if the object does not exist, or is deleted during the request
    */
   async getJson(path: string, query?: Record<string, string>): Promise<ParsedBody> {
     const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
@@ -73,7 +74,12 @@ export class Reader {
       warn: (warning) => this.#client.warn(warning),
     })
     this.#failover.checkDeadline()
-    return {value: normalizeResponse(path, query?.columns, value), source: describeSource(request, response)}
+    const source = describeSource(request, response)
+    // The broker looks an object up twice. If permissions or a policy are deleted in between, it responds with 200 and the
+    // result of the second lookup (rabbit_mgmt_wm_permission.erl, rabbit_mgmt_wm_policy.erl; seen on 4.2.5).
+    if (value === 'none' || value === 'not_found')
+      throw new HttpError(404, 'Not Found', `${source} that the object no longer exists.`)
+    return {value: normalizeResponse(path, query?.columns, value), source}
   }
 
   /**

@@ -280,11 +280,23 @@ describe('purge_queue and delete_queue in compatibility mode, for an administrat
     expect([await listQueues(), await listPermissions()]).toEqual([[], []])
   })
 
+  it('succeed if a parallel run removes its entry while the broker reads it', async () => {
+    await createQueues(['q'])
+    let readCount = 0
+    const proxy = await putBehindProxy(broker, (request, response, proxy) => {
+      const isRead = request.method === 'GET' && request.url === '/api/permissions/new/guest'
+      if (!isRead || ++readCount > 2) return passThrough(request, response, proxy)
+      return response.writeHead(200, {'content-type': 'application/json'}).end('"none"')
+    })
+    expect(await runRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 0, stderr: ''})
+    expect([await listQueues(), await listPermissions()]).toEqual([[], []])
+  })
+
   it('succeed in parallel', async () => {
     const names = Array.from({length: 12}, (_, index) => `q${index}`)
     await createQueues(names)
     const outcomes = await Promise.all(names.map((name) => runRmqctl(broker, ['delete_queue', '-p', 'new', name])))
-    expect(outcomes.map(({exitCode}) => exitCode)).toEqual(names.map(() => 0))
+    expect(outcomes.filter(({exitCode}) => exitCode !== 0)).toEqual([])
     expect([await listQueues(), await listPermissions()]).toEqual([[], []])
   })
 })

@@ -21,6 +21,16 @@ const shape = {
   arguments: 'object?',
 } as const
 
+describe('an object that is deleted while the broker reads it', () => {
+  it.each([
+    ['get', '/permissions/orders/ada', '"none"'],
+    ['list', '/topic-permissions/orders/ada', '"none"'],
+    ['get', '/policies/orders/limits', '"not_found"'],
+  ] as const)('is not found by %s %s, although the response is 200 with %s', async (method, path, body) => {
+    await expect((await client({body}))[method](path)).rejects.toMatchObject({status: 404, exit: 'dataError'})
+  })
+})
+
 describe('a response with an unexpected shape', () => {
   const lists: Array<[body: string, message: RegExp]> = [
     ['{"error":"x"}', /the body is an object, not a list\.$/],
@@ -48,7 +58,7 @@ describe('a response with an unexpected shape', () => {
   }
 
   it('is reported if one object is expected', async () => {
-    for (const body of ['[1]', '7', 'true', 'null'])
+    for (const body of ['[1]', '7', 'true', 'null', '"x"'])
       expect(await expectToolError((await client({body})).get('/x'))).toBeInstanceOf(UnexpectedResponse)
     const error = await expectToolError((await client({body: '{"name":[]}'})).get<Queue>('/x', {}, shape))
     expect(error.message).toMatch(/: name is a list, not a string\.$/)
