@@ -1,6 +1,7 @@
 import {mkdtempSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {setTimeout} from 'node:timers/promises'
 import {describe, expect, it, type TestContext} from 'vitest'
 
 import {sendRequest} from '../helpers/live/requests.js'
@@ -53,6 +54,18 @@ async function startInUse(context: TestContext, framework: Framework, delaySecon
   return application
 }
 
+/** Keeps sending delayed tasks, because Symfony's delay queue expires ten seconds after its last task. */
+async function whileDelayingTasks(application: Application, act: () => Promise<void>) {
+  const controller = new AbortController()
+  const keepSending = async () => {
+    while (!controller.signal.aborted) {
+      await application.send(['delay'], 1)
+      await setTimeout(1000)
+    }
+  }
+  await Promise.all([keepSending(), act().finally(() => controller.abort())])
+}
+
 describe.concurrent('Symfony Messenger', () => {
   it('is refused while no delay queue exists, because future ones would expire with their tasks', async (context) => {
     const application = await startInUse(context, symfony, 4)
@@ -75,7 +88,7 @@ describe.concurrent('Symfony Messenger', () => {
   it('is refused while tasks are delayed, and finishes them', async (context) => {
     const application = await startInUse(context, symfony)
     await application.send()
-    await expectRefusal(application, /expires/)
+    await whileDelayingTasks(application, () => expectRefusal(application, /expires/))
     await application.expectAllTasksToFinish()
   })
 })
