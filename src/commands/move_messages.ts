@@ -11,30 +11,28 @@ import {describeLastingExchanges} from '../operations/messages/lasting_exchange.
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
-import {withRouteCleanup} from '../operations/messages/move/errors.js'
-import {openExchangeDestination} from '../operations/messages/move/exchange_destination.js'
 import type {HeaderFilter} from '../operations/messages/move/header_filter.js'
-import {moveMessages, moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
+import {moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
 import {countSelected} from '../operations/messages/move/peek_all.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {
+  fetchMoveDestination,
   fetchMoveSource,
   type MoveDestination,
   type MoveSource,
-  openQueueDestination,
 } from '../operations/messages/move/source_destination.js'
+import {moveToQueue} from '../operations/messages/move/to_queue.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
 import {PartitionGuard} from '../operations/state/partitions.js'
-import {confirm} from '../output/prompt.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isExtension = true
   static override summary = 'Move messages from one queue to another'
   static override description =
-    "Move ready messages from a queue to another queue or an exchange. An interruption loses none, but can duplicate some. For details, see 'rmqctl help reference/messages'"
+    "Move ready messages from a queue to another queue. An interruption loses none, but can duplicate some. For details, see 'rmqctl help reference/messages'"
   static override usage =
-    'move_messages <source> <destination> [--count <count> | --header <name=value>] [--routing-key <key>] [--to-exchange] [--to-vhost <vhost>]'
+    'move_messages <source> <destination> [--count <count> | --header <name=value>] [--routing-key <key>] [--to-vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders invoices.failed invoices',
     '<%= config.bin %> <%= command.id %> --routing-key reports celery reports',
@@ -52,7 +50,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override verifyWith = 'list_queues'
   static override args = {
     source: Args.string({required: true, description: 'Source queue'}),
-    destination: Args.string({required: true, description: 'Destination queue, or exchange with --to-exchange'}),
+    destination: Args.string({required: true, description: 'Destination queue'}),
   }
   static override flags = {
     ...vhost,
@@ -62,7 +60,6 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       summary: 'Number of messages to move (default: all that are currently ready)',
     }),
     ...headerFilterFlag,
-    'to-exchange': Flags.boolean({summary: 'Publish the messages to an exchange, with their routing keys'}),
     'routing-key': Flags.string({
       helpValue: '<key>',
       summary: 'Routing key for the moved messages (default: each keeps its own)',
@@ -76,7 +73,6 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   }
 
   #filter: HeaderFilter | undefined
-  #hasWarned = false
 
   protected override get requirements() {
     return this.flags.header ? sortingRequirements : moveRequirements
@@ -104,28 +100,15 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   }
 
   protected override async perform() {
-    const {vhost, 'to-vhost': toVhost = vhost, 'to-exchange': toExchange} = this.flags
+    const {vhost, 'to-vhost': toVhost = vhost} = this.flags
     const {source: name, destination: to} = this.args
-    if (name === to && vhost === toVhost && !toExchange)
-      throw new UsageError('the source and the destination are the same queue')
+    if (name === to && vhost === toVhost) throw new UsageError('the source and the destination are the same queue')
     const source = await fetchMoveSource(this.client, {vhost, name}, this.flags['allow-data-loss'])
     return runAfterEarlierMoves(this.client, source, toVhost, async (earlierFailure) => {
       const summary = await this.#move(source, {vhost: toVhost, name: to})
       if (earlierFailure) throw new ToolError(`${summary}, but ${earlierFailure.message}`, 'partial')
       return summary
     })
-  }
-
-  async #acceptWarning(warning: string, signal: AbortSignal): Promise<boolean> {
-    if (this.#hasWarned) return false
-    this.#hasWarned = true
-    if (!this.io.canPrompt || this.isDryRun || this.flags['allow-data-loss']) {
-      this.client.warn(warning)
-      return false
-    }
-    this.io.alert(`Warning: ${warning}`)
-    if (!signal.aborted && (await confirm({...this.context, signal}, 'Move the messages anyway?'))) return true
-    throw new ToolError('nothing was moved.', 'differs')
   }
 
   async #move(source: MoveSource, destinationRef: ResourceRef) {
@@ -138,22 +121,14 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
     else if (!this.isDryRun) await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
-      const open = this.flags['to-exchange'] ? openExchangeDestination : openQueueDestination
-      const acceptWarning = (warning: string) => this.#acceptWarning(warning, cancellation.signal)
-      const request = {source, total, filter, selected, routingKey, isLossAllowed, acceptWarning, since: backlog.since}
+      const request = {source, total, backlog, filter, selected, routingKey, isLossAllowed}
+      const destination = await fetchMoveDestination(client, destinationRef, request)
+      const move = () => moveToQueue(client, this.io, {...request, destination, signal: cancellation.signal})
       if (this.isDryRun) {
-        await open(client, destinationRef, request).catch(ignoreError(DryRunEnd))
-        return this.#printPreview(await open(client, destinationRef, {...request, total: 0}), total, backlog)
+        await move().catch(ignoreError(DryRunEnd))
+        return this.#printPreview(destination, total, backlog)
       }
-      const destination = await open(client, destinationRef, request)
-      // The messages that a filter does not select keep their keys.
-      const options = {source, total, backlog, routingKey: filter ? undefined : routingKey, signal: cancellation.signal}
-      const counted = await withRouteCleanup(destination.route, () =>
-        moveMessages(client, this.io, {...options, ...destination}),
-      ).catch((error) => {
-        throw destination.explainFailure?.(error) ?? error
-      })
-      const result = destination.recount?.(counted) ?? counted
+      const result = await move()
       this.printer.printNotes(describeLastingExchanges(client))
       if (filter && ready > 0 && result.total === 0) this.io.warn(noMatchWarning)
       return summarizeMove(client, {result, source, cancellation, destination})
@@ -161,17 +136,13 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   }
 
   /** @throws DryRunEnd after printing what a move of `total` messages would do */
-  async #printPreview(
-    {name, route, queue, mayRequeue, fetchCapacity}: MoveDestination,
-    total: number,
-    backlog: Backlog,
-  ): Promise<never> {
-    const room = queue ? await fetchCapacity(backlog.since) : total
+  async #printPreview(destination: MoveDestination, total: number, backlog: Backlog): Promise<never> {
+    const {vhost, name, mayReject} = destination
+    const room = await destination.fetchCapacity(backlog.since)
     if (room < total)
       this.warn(`'${name}' has room for ${pluralize(room, 'more message')}, and then rejects publishes.`)
-    // An exchange may not route every message.
-    const exact = total === 0 || (queue !== undefined && !mayRequeue && !this.#filter && !backlog.isStale)
-    const preview = {messages: total, exact, vhost: route.vhost, destinations: [name]}
+    const exact = total === 0 || (!mayReject && !this.#filter && !backlog.isStale)
+    const preview = {messages: total, exact, vhost, destinations: [name]}
     await this.printer.printResult(formatMovePreview(preview, 'moved'))
     throw new DryRunEnd()
   }

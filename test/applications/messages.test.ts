@@ -25,11 +25,14 @@ async function expectEachTaskToFinishOnce(application: Application) {
 }
 
 describe.concurrent.each([celeryClassic, celeryQuorum])('$name', (framework) => {
-  it('retries tasks that were moved to its exchange', async (context) => {
+  it('retries tasks that were shovelled to its exchange', async (context) => {
     const application = await startWithBacklog(context, framework)
     await application.rmqctl('declare_queue', 'parked')
     await application.rmqctl('move_messages', framework.queue, 'parked')
-    await application.rmqctl('move_messages', 'parked', 'celery', '--to-exchange')
+    const ends = ['--src-queue', 'parked', '--dest-exchange', 'celery']
+    await application.rmqctl('declare_shovel', 'replay', ...ends, '--allow-data-loss')
+    await application.rmqctl('await', 'check_queue', 'parked', 'messages=0')
+    await application.rmqctl('delete_shovel', 'replay')
     await application.startWorker()
     await expectEachTaskToFinishOnce(application)
   })

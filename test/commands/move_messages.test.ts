@@ -1,9 +1,8 @@
-import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {generateMoveName, toMoveNamePattern} from '../../src/operations/temporary.js'
-import {Io} from '../../src/output/io.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {run, withStreams} from '../helpers/run.js'
+import {run} from '../helpers/run.js'
 import {createToken} from '../helpers/tokens.js'
 
 const contents = () => ({a: broker.getPayloads('a'), b: broker.getPayloads('b')})
@@ -292,48 +291,14 @@ describe('move_messages', () => {
     expect(contents().a).toHaveLength(1)
   })
 
-  // Messages reach a headers exchange through a staging queue, and a fanout exchange directly.
-  describe.each(['fanout', 'headers'])('to a %s exchange with a full queue', (type) => {
-    const headers = {kind: 'paid'}
-    const copiesNote = 'may also be in the other queues'
-
-    /** Binds the named queues, and returns the messages of `b`, which rejects publishes beyond `limit`. */
-    function bindQueues(names: string[], limit: number) {
-      broker.addQueue('a', createMessages(3, headers))
-      broker.addExchange('events', type)
-      broker.addQueue('c')
-      const {messages} = broker.addQueue('b', [], {'x-max-length': limit, 'x-overflow': 'reject-publish'})
-      for (const name of names) broker.bind('events', name, '', {arguments: headers})
-      return messages
-    }
-
-    it.each([
-      [['b'], false],
-      [['b', 'c'], true],
-    ])('after a rejection with the queues %j, mentions copies: %s', async (names, isMentioned) => {
-      const messages = bindQueues(names, 3)
-      broker.on(/^PUT \/parameters\/shovel/, () => void messages.push({payload: 'other'}))
-      const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange')
-      expect([exitCode, stderr.includes(copiesNote)]).toEqual([3, isMentioned])
-    })
-
-    it.each([[[]], [['--header', 'kind=paid']]])(
-      'mentions no copies if it stops at max-length, with %j',
-      async (flags) => {
-        bindQueues(['b', 'c'], 2)
-        const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange', ...flags)
-        expect([exitCode, stderr.includes(copiesNote)]).toEqual([3, false])
-        expect(contents()).toEqual({a: ['m3'], b: ['m1', 'm2']})
-        expect(broker.getPayloads('c')).toEqual(['m1', 'm2'])
-      },
-    )
-
-    it.each([
-      [['b'], false],
-      [['b', 'c'], true],
-    ])('after repeating a rejected delivery to the queues %j, warns of duplicates: %s', async (names, isWarned) => {
-      const messages = bindQueues(names, 3)
-      broker.addQueue('a', createMessages(3, headers), {'x-queue-type': 'quorum'})
+  it.each([
+    ['classic', true],
+    ['quorum', false],
+  ])(
+    'after repeating a rejected delivery out of a %s staging queue, warns of duplicates: %s',
+    async (type, isWarned) => {
+      broker.addQueue('a', createMessages(3, {kind: 'paid'}), {'x-queue-type': type})
+      const {messages} = broker.addQueue('b', [], {'x-max-length': 3, 'x-overflow': 'reject-publish'})
       // Another publisher fills the queue just before the delivery, and a consumer then makes room.
       broker.on(/^PUT \/parameters\/shovel/, () => {
         if (broker.startedShovels.length === 1) messages.push({payload: 'other'})
@@ -341,38 +306,11 @@ describe('move_messages', () => {
       broker.on(/^GET/, () => {
         if (messages.length === 3 && messages[0]?.payload === 'other') messages.shift()
       })
-      const {exitCode, stderr} = await run('move_messages', 'a', 'events', '--to-exchange', '--header', 'kind=paid')
+      const {exitCode, stderr} = await run('move_messages', 'a', 'b', '--header', 'kind=paid')
       expect([exitCode, stderr.includes('may have duplicates')]).toEqual([0, isWarned])
-      expect(broker.getPayloads('c')).toEqual(isWarned ? ['m1', 'm2', 'm3', 'm3'] : [])
-    })
-  })
-
-  it('publishes to an exchange', async () => {
-    broker.addExchange('events', 'fanout')
-    broker.bind('events', 'b')
-    expect(await run('move_messages', 'a', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
-    expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
-  })
-
-  it('keeps unroutable messages in the source', async () => {
-    broker.addQueue('a', [{payload: 'paid', headers: {kind: 'paid'}}, {payload: 'unroutable'}])
-    broker.addExchange('events', 'headers')
-    broker.bind('events', 'b', '', {arguments: {kind: 'paid'}})
-    expect(await run('move_messages', 'a', 'events', '--to-exchange')).toMatchObject({
-      exitCode: 3,
-      stderr: expect.stringContaining('only 1 of 2 messages'),
-    })
-    expect(contents()).toEqual({a: ['unroutable'], b: ['paid']})
-    expect(broker.leftovers).toEqual([])
-  })
-
-  it('keeps unroutable messages in the source, even with --allow-data-loss', async () => {
-    broker.addQueue('a', [{payload: 'paid', headers: {kind: 'paid'}}, {payload: 'unroutable'}])
-    broker.addExchange('events', 'headers')
-    broker.bind('events', 'b', '', {arguments: {kind: 'paid'}})
-    await run('move_messages', 'a', 'events', '--to-exchange', '--allow-data-loss')
-    expect(contents()).toEqual({a: ['unroutable'], b: ['paid']})
-  })
+      expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
+    },
+  )
 
   it('exits with 69 and removes its exchange if the shovel plugin is disabled', async () => {
     broker.on(/^PUT \/parameters\/shovel/, () => [400, {error: 'bad_request', reason: 'component shovel not found'}])
@@ -550,219 +488,6 @@ describe('the routing key of a moved message', () => {
   })
 })
 
-describe('the exchange of a message moved with --to-exchange', () => {
-  const move = (...options: string[]) => run('move_messages', 'a', 'events', '--to-exchange', ...options)
-  const warning = expect.stringContaining('arrive through a temporary exchange')
-  beforeEach(() => {
-    broker.addQueue(
-      'a',
-      ['paid', 'other'].map((key) => ({payload: key, routingKey: key})),
-    )
-    broker.addExchange('events', 'direct')
-    broker.bind('events', 'b', 'paid')
-  })
-
-  it.each([
-    ['fanout', []],
-    ['direct', ['--routing-key', 'paid']],
-  ])('is that exchange if it routes every message: %s with %j', async (type, options) => {
-    broker.addExchange('events', type)
-    expect(await move(...options)).toMatchObject({exitCode: 0, stderr: ''})
-    expect(broker.queues.get('b')?.messages).toMatchObject([{exchange: 'events'}, {exchange: 'events'}])
-  })
-
-  it("is not confused with the source's exchange, through which the unroutable ones return", async () => {
-    expect((await move()).stderr).toContain("keep the new exchange 'a.rmqctl':")
-    expect(broker.queues.get('b')?.messages).toMatchObject([{exchange: 'events'}])
-  })
-
-  it('causes a warning if it is internal', async () => {
-    broker.addExchange('events', 'fanout', {internal: true})
-    expect(await move()).toMatchObject({exitCode: 0, stderr: warning})
-  })
-
-  it.each([
-    ['y', [], 0, 2],
-    ['n', [], 2, 0],
-    ['n', ['--allow-data-loss'], 0, 2],
-    ['n', ['--dry-run'], 0, 0],
-  ])('needs consent at a terminal if it is temporary: %s with %j', async (answer, options, exitCode, moved) => {
-    const spy = vi.spyOn(Io.prototype, 'canPrompt', 'get').mockReturnValue(true)
-    onTestFinished(() => spy.mockRestore())
-    broker.addExchange('events', 'fanout', {internal: true})
-    const terminal = withStreams({stdin: `${answer}\n`})
-    const outcome = await terminal.run('move_messages', 'a', 'events', '--to-exchange', ...options)
-    expect(outcome).toMatchObject({exitCode, stderr: warning})
-    expect([contents().b?.length, broker.writes.length > 0]).toEqual([moved, moved > 0])
-  })
-
-  it.each([[[]], [['--header', 'task=pdf']]])(
-    'is temporary if a queue may go away with its consumer: %j',
-    async (options) => {
-      for (const message of broker.queues.get('a')?.messages ?? []) message.headers = {task: 'pdf'}
-      broker.addQueue('b').overrides = {auto_delete: true}
-      expect(await move(...options)).toMatchObject({exitCode: 3, stderr: warning})
-      expect(contents()).toEqual({a: ['other'], b: ['paid']})
-    },
-  )
-
-  const unbindAtShovel = (index: number, queue = 'b') =>
-    broker.on(/^PUT \/parameters/, (body) => {
-      if (broker.startedShovels.length === index && JSON.stringify(body).includes('dest-exchange'))
-        broker.bindings = broker.bindings.filter(({destination}) => destination !== queue)
-    })
-
-  it('gets no message whose binding was deleted during the sorting', async () => {
-    unbindAtShovel(0)
-    expect(await move()).toMatchObject({
-      exitCode: 3,
-      stderr: expect.stringContaining('the routes of the exchange have changed'),
-    })
-    expect([contents().a?.toSorted(), broker.leftovers]).toEqual([['other', 'paid'], []])
-  })
-
-  describe('if a binding is deleted during a delivery', () => {
-    const payloads = createMessages(2500).map(({payload}) => payload)
-    const filter = ['--header', 'task=pdf']
-    beforeEach(() => {
-      broker.addQueue(
-        'a',
-        payloads.map((payload) => ({payload, routingKey: 'paid', headers: {task: 'pdf'}})),
-      )
-    })
-
-    it.each([
-      ['direct', []],
-      ['direct', filter],
-      ['fanout', filter],
-    ])('loses no staged message, and repeats no earlier chunk: %s with %j', async (type, options) => {
-      broker.addExchange('events', type)
-      unbindAtShovel(3)
-      expect(await move(...options)).toMatchObject({
-        exitCode: 3,
-        stderr: expect.stringContaining("delivery of 1000 messages. These return to 'a'"),
-      })
-      expect(contents()).toEqual({
-        a: [...payloads.slice(2000), ...payloads.slice(1000, 2000)],
-        b: payloads.slice(0, 1000),
-      })
-      expect(broker.leftovers).toEqual([])
-    })
-
-    it('loses no staged message if the binding belonged to an exchange further on', async () => {
-      broker.bindings = []
-      broker.addExchange('next', 'fanout')
-      broker.bind('events', 'next', 'paid', {destination_type: 'exchange'})
-      broker.bind('next', 'b')
-      unbindAtShovel(1)
-      expect(await move()).toMatchObject({exitCode: 3})
-      expect(contents().a).toHaveLength(2500)
-    })
-
-    it('keeps and names the copies of the messages if they cannot return', async () => {
-      unbindAtShovel(1)
-      let isFailing = true
-      broker.on(/^PUT \/parameters/, (body) =>
-        isFailing && JSON.stringify(body).includes('-copies')
-          ? [400, {error: 'bad_request', reason: 'failed'}]
-          : undefined,
-      )
-      const {exitCode, stderr} = await move()
-      const [copies = ''] = broker.leftovers
-      expect([exitCode, broker.getPayloads(copies)]).toEqual([3, payloads.slice(0, 1000)])
-      expect(stderr).toContain(`move_messages -p / ${copies} a`)
-      expect(stderr).not.toContain('These return')
-      isFailing = false
-      expect(await run('move_messages', copies, 'a')).toMatchObject({exitCode: 0})
-      expect(contents().a).toHaveLength(2500)
-    })
-
-    it('gets no further chunk of a move without staging', async () => {
-      broker.addExchange('events', 'fanout')
-      unbindAtShovel(0)
-      expect(await move()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('dropped up to 1000 messages')})
-      expect(contents().a).toEqual(payloads.slice(1000))
-    })
-
-    it.each(['direct', 'fanout'])('of type %s gets all messages while another binding routes them', async (type) => {
-      broker.addExchange('events', type)
-      broker.bind('events', broker.addQueue('c').name, 'paid')
-      unbindAtShovel(1, 'c')
-      expect(await move()).toMatchObject({exitCode: 0, stderr: ''})
-      expect(contents()).toEqual({a: [], b: payloads})
-    })
-  })
-
-  it('has its routes checked between chunks without a listing of all bindings', async () => {
-    broker.addExchange('events', 'fanout')
-    broker.addQueue('a', createMessages(2500))
-    for (let index = 0; index < 25; index++) broker.bind('events', broker.addQueue(`q${index}`).name)
-    broker.once(/^PUT \/parameters/, () => void broker.requests.splice(0))
-    expect(await move()).toMatchObject({exitCode: 0})
-    expect(broker.requests.filter((request) => /^GET \/(bindings|exchanges|consumers)$/.test(request))).toEqual([])
-  })
-
-  it('leaves the messages in order that a queue behind it has no room for', async () => {
-    broker.bind('events', 'b', 'other')
-    broker.addQueue('b', [], {'x-max-length': 1, 'x-overflow': 'reject-publish'})
-    expect(await move()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('only 1 of 2')})
-    expect(broker.queues.get('a')?.messages).toEqual([{payload: 'other', routingKey: 'other'}])
-  })
-
-  it('is that exchange for routable messages, and a lasting one for those that return', async () => {
-    expect(await move()).toMatchObject({exitCode: 3, stderr: expect.not.stringContaining('Warning')})
-    expect(broker.queues.get('b')?.messages).toMatchObject([{exchange: 'events'}])
-    expect(broker.queues.get('a')?.messages).toEqual([{payload: 'other', routingKey: 'other', exchange: 'a.rmqctl'}])
-    expect([contents().b, broker.leftovers]).toEqual([['paid'], []])
-  })
-
-  it('must route the key of --routing-key, even if loss is allowed', async () => {
-    expect(await move('--routing-key', 'typo', '--allow-data-loss')).toMatchObject({exitCode: 69})
-    expect(broker.writes).toEqual([])
-  })
-
-  it('must not lead to a full queue, which a CC header could reach whatever the new key is', async () => {
-    broker.bind('events', broker.addQueue('full', createMessages(1), {'x-max-length': 1}).name, 'copy')
-    expect(await move('--routing-key', 'paid')).toMatchObject({exitCode: 2})
-  })
-
-  it('causes a warning if a queue behind it has no dead-letter route for the new key', async () => {
-    broker.addExchange('dlx', 'direct')
-    broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx'})
-    expect((await move('--routing-key', 'paid')).stderr).toContain("no route for the routing key 'paid'")
-  })
-
-  it.each([
-    ['direct', ["of 'c' has no route for the routing key 'other'"]],
-    ['fanout', ['b', 'c'].map((name) => `of '${name}' has no route for the routing key 'other'`)],
-  ])('of type %s decides which queues need a dead-letter route for a key, after one peek', async (type, warnings) => {
-    broker.addExchange('events', type)
-    broker.addExchange('dlx', 'direct')
-    broker.bind('dlx', broker.addQueue('dead').name, 'paid')
-    for (const name of ['b', 'c']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
-    broker.bind('events', 'c', 'other')
-    expect((await move()).stderr.match(/of '.' has no route[^,]*/g)).toEqual(warnings)
-    expect(broker.writes.filter((request) => request === 'POST /queues/a/get')).toHaveLength(1)
-  })
-
-  it.each([
-    ['paid', false],
-    ['other', true],
-  ])('limits unknown keys to those of its bindings, if dead letters are routed by %s', async (key, isWarned) => {
-    broker.addExchange('all', 'fanout')
-    broker.bind('all', 'a')
-    broker.addExchange('dlx', 'direct')
-    broker.bind('dlx', broker.addQueue('dead').name, key)
-    broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx'})
-    expect((await move('--dry-run')).stderr.includes('no route')).toBe(isWarned)
-  })
-
-  it('cannot return messages whose key was replaced', async () => {
-    broker.addQueue('b').overrides = {auto_delete: true}
-    expect(await move('--routing-key', 'paid')).toMatchObject({exitCode: 2})
-  })
-})
-
 describe('move_messages --dry-run', () => {
   const preview = (...args: string[]) => run('-q', 'move_messages', 'a', 'b', '--dry-run', ...args)
   const quorum = {'x-queue-type': 'quorum'}
@@ -783,12 +508,6 @@ describe('move_messages --dry-run', () => {
       () => broker.addQueue('a', createMessages(3), quorum),
       ['--count', '2'],
       "Up to 2 messages would be moved to 'b'",
-    ],
-    [
-      'an exchange',
-      () => [broker.addExchange('b', 'direct'), broker.bind('b', 'b', 'paid')],
-      ['--to-exchange'],
-      "Up to 3 messages would be moved to 'b'",
     ],
   ])('prints the count and the destination, and writes nothing: %s', async (_, arrange, args, line) => {
     arrange()

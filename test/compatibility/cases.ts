@@ -379,13 +379,6 @@ const messages: Record<string, Case | Case[]> = {
   ],
   move_messages: [
     {args: 'source target', plugin: 'shovel', since: '3.8', shows: /10 messages moved/, messages: inTarget},
-    {
-      args: 'source amq.fanout --to-exchange',
-      plugin: 'shovel',
-      since: '3.8',
-      setUp: [['POST', '/bindings/{vhost}/e/amq.fanout/q/target', {}]],
-      messages: inTarget,
-    },
     {args: 'source stranded --to-vhost shop', when: hasDownNode, needs: ['all nodes']},
   ],
   requeue_messages: {

@@ -1,6 +1,6 @@
 import amqp from 'amqplib'
 import type {Round, Step} from '../round.js'
-import {bind, type Definitions} from '../topology.js'
+import type {Definitions} from '../topology.js'
 import {atWrite} from '../trigger.js'
 import {waitFor} from '../wait.js'
 
@@ -29,18 +29,15 @@ function checkMove(round: Round, definitions: Definitions, expected: Map<string,
   } satisfies Partial<Step>
 }
 
-/** Moves the messages of `q1` to `q2`, directly or through an exchange. */
+/** Moves the messages of `q1` to `q2`. */
 export async function moveMessages(round: Round): Promise<void> {
   const {tested, plan} = round
   const definitions = round.defineTopology()
-  definitions.exchanges.push({name: 'archive', type: 'fanout'})
-  definitions.bindings.push(bind('archive', 'q2'))
   await round.deploy(definitions)
   await round.startClients()
   tested.moves = {q1: 'q2'}
-  const destination = plan.variant % 2 === 0 ? ['q2'] : ['archive', '--to-exchange']
   await round.runUnderFault({
-    args: await round.withUrls('move_messages', '--vhost', tested.vhost, 'q1', ...destination),
+    args: await round.withUrls('move_messages', '--vhost', tested.vhost, 'q1', 'q2'),
     isTrigger: atWrite(plan.fault, 4),
     ...checkMove(round, definitions, new Map([['q2', tested.backlogOf('q1')]])),
   })

@@ -5,7 +5,7 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {findRunningPid} from '../../helpers/live/node_control.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
 import {TcpProxy} from '../../helpers/tcp_proxy.js'
@@ -153,19 +153,6 @@ describe('after the response to a single binding was lost,', () => {
     const args = ['trace_tail', '-p', vhost, '--exchange', 'amq.topic:f', '--timeout', '1']
     const outcome = await runWithLostResponse(args, tenant)
     expect(outcome).toMatchObject({exitCode: 0, stderr: expect.stringContaining(warning)})
-  })
-
-  it('move_messages moves nothing through its copy of a topic exchange', async () => {
-    await sendRequest(first, 'PUT', `/exchanges/${vhost}/events`, {type: 'topic', durable: true})
-    await sendRequest(first, 'POST', `/bindings/${vhost}/e/events/q/orders`, {routing_key: 'backlog'})
-    await sendRequest(first, 'PUT', `/queues/${vhost}/backlog`, {durable: true})
-    await fillQueue(first, vhost, 'backlog', 2)
-    const args = ['move_messages', '-p', vhost, 'backlog', '--to-exchange', 'events']
-    const outcome = await runWithLostResponse(args, {}, /^POST \/api\/bindings\/.*\/q\/.*-staging-1$/)
-    expect(await drainQueue(first, vhost, 'backlog')).toEqual(['0', '1'])
-    expect(outcome.exitCode).toBe(69)
-    const exchanges: {name: string}[] = await sendRequest(first, 'GET', `/exchanges/${vhost}?columns=name`)
-    expect(exchanges.filter(({name}) => name.startsWith('rmqctl-'))).toEqual([])
   })
 
   it('declare_binding also warns if it fails', async () => {

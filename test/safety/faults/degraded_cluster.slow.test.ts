@@ -110,7 +110,6 @@ const refusals: {title: string; args: (vhost: string) => string[]; exitCode: num
   ...Object.entries({
     'from it': ['orders', 'spare'],
     'to it': ['spare', 'orders'],
-    'to its exchange': ['spare', 'amq.fanout', '--to-exchange'],
   }).map(([title, ends]) => ({
     title: `move_messages ${title}`,
     args: (vhost: string) => ['move_messages', '-p', vhost, ...ends],
@@ -509,32 +508,6 @@ describe('a destination on a node other than the source', () => {
     expect(await namesIn('replaced', 'queues')).toEqual(['orders'])
     expect(await namesIn('replaced', 'exchanges')).toEqual([...exchanges, 'orders.rmqctl'])
     expect(await namesIn('replaced', 'policies')).toEqual([])
-  })
-
-  it('gets the messages that match its binding to a direct exchange, and the others stay', async () => {
-    await createVhost(first, 'matched')
-    await declare(third, 'matched', 'orders', 0)
-    await sendRequest(first, 'POST', '/bindings/matched/e/amq.direct/q/orders', {routing_key: 'spare'})
-    await declare(first, 'matched', 'spare', ids.length)
-    await declare(first, 'matched', 'other', ids.length)
-    const move = (from: string) => rmqctl('move_messages', '-p', 'matched', from, 'amq.direct', '--to-exchange')
-    expect(await move('spare')).toMatchObject({exitCode: 0})
-    expect(await move('other')).toMatchObject({exitCode: 3})
-    for (const name of ['orders', 'other']) expect(await idsIn('matched', name)).toEqual(ids)
-  })
-
-  it('needs --allow-data-loss behind a fanout exchange before 3.13', async () => {
-    await createVhost(first, 'behind')
-    await declare(third, 'behind', 'orders', 0)
-    await sendRequest(first, 'POST', '/bindings/behind/e/amq.fanout/q/orders', {})
-    await declare(first, 'behind', 'spare', ids.length)
-    const move = ['move_messages', '-p', 'behind', 'spare', 'amq.fanout', '--to-exchange']
-    if (!isVersionAtLeast('3.13')) {
-      expect(await rmqctl(...move)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('if its node stops')})
-      move.push('--allow-data-loss')
-    }
-    expect(await rmqctl(...move)).toMatchObject({exitCode: 0})
-    expect(await idsIn('behind', 'orders')).toEqual(ids)
   })
 })
 

@@ -1,7 +1,6 @@
 import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
-import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
@@ -62,7 +61,6 @@ describe.concurrent('move_messages', () => {
     for (const [args, message] of [
       [['right', 'wrnog'], `there is no queue 'wrnog' in vhost '${vhost}'`],
       [['wrnog', 'right'], `there is no queue 'wrnog' in vhost '${vhost}'`],
-      [['--to-exchange', 'right', 'wrnog'], `there is no exchange 'wrnog' in vhost '${vhost}'`],
     ] as const)
       expect(await rmqctl('move_messages', ...args)).toEqual({exitCode: 65, stdout: '', stderr: `Error: ${message}.\n`})
     expect((await rmqctl('move_messages', '--to-vhost', 'wrnog', 'right', 'right')).exitCode).toBe(65)
@@ -71,13 +69,12 @@ describe.concurrent('move_messages', () => {
     expect(await drainQueue(broker, vhost, 'right')).toHaveLength(3)
   })
 
-  it('exits with 69 for a stream, and for an exchange that would drop everything', async ({isolatedVhost}) => {
+  it('exits with 69 for a stream', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
-    await Promise.all([declare('streamed', '--type', 'stream'), declare('kept'), rmqctl('declare_exchange', 'unbound')])
-    await fillQueue(broker, vhost, 'kept', 3)
+    await Promise.all([declare('streamed', '--type', 'stream'), declare('kept')])
+    await fillQueue(broker, vhost, 'streamed', 3)
     expect((await rmqctl('move_messages', 'streamed', 'kept')).exitCode).toBe(69)
-    expect((await rmqctl('move_messages', '--to-exchange', 'kept', 'unbound')).exitCode).toBe(69)
-    expect(await drainQueue(broker, vhost, 'kept')).toHaveLength(3)
+    expect(await drainQueue(broker, vhost, 'kept')).toEqual([])
   })
 
   it('exits with 3 if the destination is full, and reports how many messages were moved', async ({isolatedVhost}) => {
@@ -155,24 +152,6 @@ describe.concurrent('move_messages', () => {
     expect(kept).toEqual(Array.from({length: 30}, (_, id) => `${id}`))
   })
 
-  it('moves nothing to an exchange that routes to a queue that would lose messages', async ({isolatedVhost}) => {
-    const {vhost, rmqctl, declare} = isolatedVhost
-    await Promise.all([declare('whole'), declare('short', '--argument', 'x-max-length=10')])
-    for (const [name, ...extra] of [['dead end'], ['behind'], ['before'], ['lossy', '--type', 'direct']])
-      await rmqctl('declare_exchange', '--type', 'fanout', ...extra, String(name))
-    const caught = ['--type', 'direct', '--argument', 'alternate-exchange=dead end', 'caught']
-    await rmqctl('declare_exchange', ...caught)
-    await rmqctl('declare_binding', '--to-exchange', 'before', 'behind')
-    await rmqctl('declare_binding', 'lossy', 'short', '--routing-key', 'whole')
-    await fillQueue(broker, vhost, 'whole', 30)
-    const codes = []
-    for (const name of ['caught', 'before', 'lossy'])
-      codes.push((await rmqctl('move_messages', '--to-exchange', 'whole', name)).exitCode)
-    // From the first one all messages come back.
-    expect(codes).toEqual([3, 2, 2])
-    expect(await drainQueue(broker, vhost, 'whole')).toHaveLength(30)
-  })
-
   it('does not requeue messages that a quorum queue would drop', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     const limit = ['--type', 'quorum', '--argument', 'x-delivery-limit=0']
@@ -180,76 +159,8 @@ describe.concurrent('move_messages', () => {
     await Promise.all([declare('strict', ...limit), declare('refusing', ...small)])
     await fillQueue(broker, vhost, 'strict', 30)
     expect((await rmqctl('move_messages', 'strict', 'refusing')).exitCode).toBe(2)
-    await rmqctl('declare_binding', 'amq.direct', 'refusing', '--routing-key', 'no match')
-    expect((await rmqctl('move_messages', '--to-exchange', 'strict', 'amq.direct')).exitCode).toBe(2)
     expect((await drainQueue(broker, vhost, 'strict')).length).toBe(30)
   })
-
-  it('reports the copies that one queue of an exchange gets of messages that another rejects', async ({
-    isolatedVhost,
-  }) => {
-    const {vhost, rmqctl, declare} = isolatedVhost
-    const small = ['--argument', 'x-max-length-bytes=20', '--argument', 'x-overflow=reject-publish']
-    await Promise.all([declare('parked'), declare('roomy'), declare('small', ...small)])
-    for (const queue of ['roomy', 'small']) await rmqctl('declare_binding', 'amq.fanout', queue)
-    await fillQueue(broker, vhost, 'parked', 30)
-    expect(await rmqctl('move_messages', '--to-exchange', 'parked', 'amq.fanout')).toMatchObject({
-      exitCode: 3,
-      stderr: expect.stringContaining('may also be in the other queues of the exchange'),
-    })
-    const rejected = await drainQueue(broker, vhost, 'parked')
-    expect(new Set([...(await drainQueue(broker, vhost, 'small')), ...rejected])).toEqual(new Set(numbers(30)))
-    expect((await drainQueue(broker, vhost, 'roomy')).filter((id) => rejected.includes(id))).not.toEqual([])
-  })
-
-  it('leaves messages in the source that no binding of an exchange matches', async ({isolatedVhost}) => {
-    const {vhost, rmqctl, declare} = isolatedVhost
-    await Promise.all([declare('mixed'), declare('errors'), rmqctl('declare_exchange', 'logs', '--type', 'topic')])
-    await rmqctl('declare_binding', 'logs', 'errors', '--routing-key', '*.error')
-    await rmqctl('declare_binding', 'amq.topic', 'mixed', '--routing-key', '#')
-    for (const key of ['a.error', 'a.info', 'b.error'])
-      await rmqctl('publish_message', '--exchange', 'amq.topic', '--routing-key', key, key)
-    expect(await rmqctl('move_messages', '--to-exchange', 'mixed', 'logs')).toEqual({
-      exitCode: 3,
-      stdout: '',
-      stderr: expect.stringMatching(
-        /^Error: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue rejects publishes. The others are still in 'mixed'.\n$/,
-      ),
-    })
-    expect(await drainQueue(broker, vhost, 'errors')).toEqual(['a.error', 'b.error'])
-    expect(await drainQueue(broker, vhost, 'mixed')).toEqual(['a.info'])
-  })
-
-  for (const type of ['classic', 'quorum'])
-    it(`returns messages to a ${type} queue if their binding is deleted during the delivery`, async ({
-      isolatedVhost,
-      onTestFinished,
-    }) => {
-      const {vhost, rmqctl, declare, namesOf} = isolatedVhost
-      const binding = ['amq.direct', 'work', '--routing-key', 'parked']
-      await Promise.all([declare('parked', '--type', type), declare('work')])
-      await rmqctl('declare_binding', ...binding)
-      await fillQueue(broker, vhost, 'parked', 1100)
-      const proxy = new InterceptingProxy(broker.url)
-      onTestFinished(proxy.close)
-      let hasDeliveredChunk = false
-      let laterShovels = 0
-      const url = await proxy.http(async (request, response) => {
-        hasDeliveredChunk ||= request.url?.endsWith('-copies/contents') === true
-        const startsShovel = request.method === 'PUT' && request.url?.includes('/parameters/shovel/')
-        // One shovel sorts the second chunk, and the next one delivers it.
-        if (hasDeliveredChunk && startsShovel && ++laterShovels === 2) await rmqctl('delete_binding', ...binding)
-        await passThrough(request, response, proxy)
-      })
-      const args = ['move_messages', '-p', vhost, '--to-exchange', 'parked', 'amq.direct']
-      expect(await runRmqctl(broker, args, {...asRmqctl, env: {RMQCTL_URL: url}})).toMatchObject({
-        exitCode: 3,
-        stderr: expect.stringContaining('its routes changed during the delivery of 100 messages'),
-      })
-      const kept = [...(await drainQueue(broker, vhost, 'work')), ...(await drainQueue(broker, vhost, 'parked'))]
-      expect(kept.toSorted()).toEqual(numbers(1100).toSorted())
-      expect((await namesOf('queues')).toSorted()).toEqual(['parked', 'work'])
-    })
 
   it('refuses a partial move if the quorum queue would drop the remaining messages', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
@@ -271,7 +182,7 @@ describe.concurrent('move_messages', () => {
 
 // These tests affect the whole broker, or keep it busy.
 describe('move_messages', () => {
-  it('moves through an exchange to another virtual host', async ({isolatedVhost}) => {
+  it('moves to another virtual host', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     const other = encodeURIComponent('moves 2')
     await callApi(broker, 'PUT', `/vhosts/${other}`, {})
@@ -283,8 +194,7 @@ describe('move_messages', () => {
       ['move_messages', 'there', 'abroad'],
     ] as const)
       expect((await rmqctl(...argv)).stderr).toContain("but there is one in vhost 'moves 2'.")
-    await runRmqctl(broker, ['declare_binding', '-p', 'moves 2', 'amq.fanout', 'there'], asRmqctl)
-    const line = ['move_messages', '--to-vhost', 'moves 2', '--to-exchange', 'abroad', 'amq.fanout']
+    const line = ['move_messages', '--to-vhost', 'moves 2', 'abroad', 'there']
     expect((await rmqctl(...line)).stdout).toBe('3 messages moved\n')
     expect(await drainQueue(broker, 'moves 2', 'there')).toEqual(numbers(3))
     await callApi(broker, 'DELETE', `/vhosts/${other}`)

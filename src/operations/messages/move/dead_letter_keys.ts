@@ -3,12 +3,11 @@ import {fetchRouting} from '../../../client/api/bindings/topology.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {getOrCompute, groupBy} from '../../../lib/collections.js'
+import {groupBy} from '../../../lib/collections.js'
 import {InvalidName, ignoreError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {type Messages, toBoundMessages} from '../../../model/binding_match.js'
-import type {Routing} from '../../../model/routing.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {type HeaderFilter, selectMessages} from './header_filter.js'
@@ -24,8 +23,6 @@ interface KeyedMove {
    * source.
    */
   routingKey?: string | undefined
-  /** The name of the exchange that the messages are moved to. Absent if they are moved straight to a queue. */
-  exchange?: string
 }
 
 /** A queue and its dead-letter exchange, which may route or drop a dead letter depending on its routing key. */
@@ -44,58 +41,27 @@ interface KeyedRoute {
 }
 
 /**
- * Warns of each destination queue whose dead-letter exchange may have no route for the routing key of a moved message.
- * Skips queues with a `dead-letter-routing-key`.
+ * Warns if the dead-letter exchange of the destination may have no route for the routing key of a moved message. Skips a
+ * queue with a `dead-letter-routing-key`.
  *
- * @param state the virtual host, loaded with the queues in `receivers` and the bindings behind any destination exchange
  * @see https://www.rabbitmq.com/docs/dlx#routing
  */
 export async function warnOfUnroutableDeadLetters(
   client: HttpClient,
   state: VhostState,
-  receivers: readonly string[],
+  queue: string,
   move: KeyedMove,
 ): Promise<void> {
-  const routes = await fetchKeyedRoutes(client, state, receivers)
-  if (routes.length === 0) return
-  const {source, exchange} = move
+  const route = await fetchKeyedRoute(client, state, queue)
+  if (!route) return
+  const {source} = move
   const {known, bound} = await fetchSourceKeys(client, move)
-  for (const route of routes) {
-    // The messages in the receiver's own dead-letter queue have probably taken this route before.
-    const isDeadLetterQueue = source.vhost === state.facts.vhost && route.targets.has(source.name)
-    const direct = bound?.length === 0 || route.isKeyedByName ? [{routingKey: source.name}] : []
-    const inferred = bound && !isDeadLetterQueue ? [...bound, ...direct] : []
-    const received = [...known, ...inferred].flatMap((messages) =>
-      exchange === undefined ? messages : selectReceived(state, exchange, route.queue, messages),
-    )
-    for (const messages of received) {
-      if (await route.isRouted(messages)) continue
-      client.warn(describeMissingRoute(route, messages))
-      break
-    }
-  }
-}
-
-/**
- * Narrows `messages`, a set of messages described by routing key or topic pattern, to those that `exchange` may route
- * to `queue`. For example, "any key" becomes the keys `a` and `b` if the queue is bound with only these two. Returns an
- * empty array if none can reach the queue.
- */
-function selectReceived(
-  {routing, topology}: VhostState,
-  exchange: string,
-  queue: string,
-  messages: Messages,
-): Messages[] {
-  if (routing.findCertainQueues(exchange, messages).has(queue)) return [messages]
-  const mayArrive = (each: Messages) => routing.findReachableQueues(exchange, each).has(queue)
-  if (!mayArrive(messages)) return []
-  if (messages.routingKey !== undefined) return [messages]
-  const sources = routing.findReachableExchanges(exchange)
-  return topology.bindings
-    .filter((each) => each.destination_type === 'queue' && each.destination === queue && sources.includes(each.source))
-    .map(({source, routing_key: key}) => toBoundMessages(routing.findExchange(source)?.type, key))
-    .filter(mayArrive)
+  // The messages in the destination's own dead-letter queue have probably taken this route before.
+  const isDeadLetterQueue = source.vhost === state.facts.vhost && route.targets.has(source.name)
+  const direct = bound?.length === 0 || route.isKeyedByName ? [{routingKey: source.name}] : []
+  const inferred = bound && !isDeadLetterQueue ? [...bound, ...direct] : []
+  for (const messages of [...known, ...inferred])
+    if (!(await route.isRouted(messages))) return client.warn(describeMissingRoute(route, messages))
 }
 
 function describeMissingRoute({queue, exchange, isKeyedByName}: KeyedRoute, {routingKey}: Messages): string {
@@ -106,28 +72,19 @@ function describeMissingRoute({queue, exchange, isKeyedByName}: KeyedRoute, {rou
   return `the dead-letter exchange '${exchange}' of '${queue}' ${problem}, so such messages are lost if they are rejected or expire. To give them a key that it routes, use --routing-key${isKeyedByName ? ` ${shellQuote(queue)}` : ''}.`
 }
 
-async function fetchKeyedRoutes(
-  client: HttpClient,
-  state: VhostState,
-  names: readonly string[],
-): Promise<KeyedRoute[]> {
+async function fetchKeyedRoute(client: HttpClient, state: VhostState, queue: string): Promise<KeyedRoute | undefined> {
   const {vhost} = state.facts
-  const routingByExchange = new Map<string, Promise<Routing>>()
-  const routes: KeyedRoute[] = []
-  for (const queue of names) {
-    const {deadLetterExchange: exchange, deadLetterKey} = state.retention(queue)
-    if (exchange === undefined || deadLetterKey !== undefined) continue
-    const routing = await getOrCompute(routingByExchange, exchange, () => fetchRouting(client, vhost, exchange))
-    const types = routing.findReachableExchanges(exchange).map((name) => routing.findExchange(name)?.type)
-    if (exchange !== '' && !types.includes('direct') && !types.includes('topic')) continue
-    const isRouted = async (messages: Messages) => {
-      if (exchange !== '') return routing.reachesQueue(exchange, messages) === 'certainly'
-      return (await queues.exists(client, vhost, messages.routingKey ?? '').catch(ignoreError(InvalidName))) === true
-    }
-    const isKeyedByName = exchange !== '' && (await isRouted({routingKey: queue}))
-    routes.push({queue, exchange, targets: routing.findReachableQueues(exchange), isRouted, isKeyedByName})
+  const {deadLetterExchange: exchange, deadLetterKey} = state.retention(queue)
+  if (exchange === undefined || deadLetterKey !== undefined) return undefined
+  const routing = await fetchRouting(client, vhost, exchange)
+  const types = routing.findReachableExchanges(exchange).map((name) => routing.findExchange(name)?.type)
+  if (exchange !== '' && !types.includes('direct') && !types.includes('topic')) return undefined
+  const isRouted = async (messages: Messages) => {
+    if (exchange !== '') return routing.reachesQueue(exchange, messages) === 'certainly'
+    return (await queues.exists(client, vhost, messages.routingKey ?? '').catch(ignoreError(InvalidName))) === true
   }
-  return routes
+  const isKeyedByName = exchange !== '' && (await isRouted({routingKey: queue}))
+  return {queue, exchange, targets: routing.findReachableQueues(exchange), isRouted, isKeyedByName}
 }
 
 /**

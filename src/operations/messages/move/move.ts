@@ -15,9 +15,9 @@ import {generateMoveName} from '../../temporary.js'
 import type {Backlog} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
-import type {MoveResult, ShovelOutcome} from './route.js'
+import type {MoveResult, ShovelOutcome, TemporaryRoute} from './route.js'
 import {IdleShovelError, moveChunk} from './shovel.js'
-import type {MoveDestination, MoveSource} from './source_destination.js'
+import type {DestinationChecks, MoveDestination, MoveSource} from './source_destination.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
@@ -34,8 +34,13 @@ export const sortingRequirements: Requirements = {
   features: ['matchingOfXHeaders', ...moveRequirements.features],
 }
 
-export interface MoveOptions extends Omit<MoveDestination, 'name' | 'recount'> {
+export interface MoveOptions {
   source: MoveSource
+  route: TemporaryRoute
+  /** The queue to which the route leads directly. Not set for a route through staging queues. */
+  queue?: MoveDestination
+  /** Not set if the route checks each delivery itself. */
+  checks?: DestinationChecks
   /** The number of messages to move. */
   total: number
   /** The message counts of the source queue from `countBacklog`. They may be outdated when the first shovel starts. */
@@ -77,15 +82,14 @@ class CapacityShrank extends Error {}
  * Moves messages in chunks, with one shovel per chunk, so that the move can be cancelled between chunks.
  *
  * @throws ToolError (65) if the source or the destination queue is deleted
- * @throws ToolError (3) if a receiving queue becomes unavailable, a shovel makes no progress, or anything else fails
+ * @throws ToolError (3) if the destination becomes unavailable, a shovel makes no progress, or anything else fails
  *   after the first chunk; see also `moveChunk`
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
   const {source, queue} = options
-  if (options.total === 0) return createResult(0)
   const move = new Move(client, io, options, {
     source: await fetchDepth(client, source),
-    destination: queue && options.mayRequeue ? await fetchDepth(client, queue) : undefined,
+    destination: queue?.mayReject ? await fetchDepth(client, queue) : undefined,
   })
   const raisedLimit = {close: () => restoreDeliveryLimit(client, source, move.shovelName)}
   const run = () => withRouteCleanup(raisedLimit, () => move.run())
@@ -146,7 +150,7 @@ class Move {
     const {result, options} = this
     const {source, queue, backlog, route, signal} = options
     if (this.#mayHaveBeenOvertaken) await this.#checkDestination()
-    else this.#capacity = await options.fetchCapacity(backlog.since)
+    else this.#capacity = await this.#fetchCapacity(backlog.since)
     await this.#moveChunks()
     if (!result.wasDisrupted) Object.assign(result, await route.flush(signal))
     if (result.wasDisrupted || result.isStarved) return
@@ -169,9 +173,13 @@ class Move {
   async #checkDestination(): Promise<void> {
     const {total, moved} = this.result
     const since = clock.now()
-    const reason = await this.options.findLoss(total - moved)
+    const reason = await this.options.checks?.findLoss(total - moved)
     if (reason !== undefined) throw moved === 0 ? dataLossError(reason) : new ToolError(`${reason}.`, 'differs')
-    this.#capacity = await this.options.fetchCapacity(since)
+    this.#capacity = await this.#fetchCapacity(since)
+  }
+
+  async #fetchCapacity(since?: number): Promise<number> {
+    return this.options.checks?.fetchCapacity(since) ?? Number.POSITIVE_INFINITY
   }
 
   async #moveChunks(): Promise<void> {
@@ -184,8 +192,7 @@ class Move {
       const transferred = await this.#transferChunk(chunk).catch(ignoreError(CapacityShrank))
       if (transferred) this.#record(chunk, transferred)
       if (result.wasDisrupted) break
-      await assertReceiversAvailable(client, options, movedBefore)
-      await assertStillRoutes(options, movedBefore, chunk.size)
+      if (options.queue) await assertStillAvailable(client, options.source, options.queue, movedBefore)
     }
   }
 
@@ -213,7 +220,7 @@ class Move {
   /** Sizes the next chunk so that it fits into the destination. @returns `undefined` if the destination is full */
   async #planNextChunk(largest: Chunk): Promise<Chunk | undefined> {
     const {moved, total} = this.result
-    if (this.#capacity === 0 && moved > 0) this.#capacity = await this.options.fetchCapacity()
+    if (this.#capacity === 0 && moved > 0) this.#capacity = await this.#fetchCapacity()
     const size = Math.min(largest.size, this.#capacity, total - moved)
     return size === 0 ? undefined : {...largest, size}
   }
@@ -253,19 +260,17 @@ class Move {
   }
 
   /**
-   * Subtracts rejected and unroutable messages from `result.moved`, and sets `result.rejected`. A shovel counts such
+   * Subtracts rejected messages from `result.moved`, and sets `result.rejected`. A shovel counts such
    * messages as moved, although they are back in the source queue.
    */
   async #countRejected(): Promise<void> {
     const {result, options} = this
     const {source, queue, signal} = options
     const isFull = (this.#capacity === 0 || result.isBlocked) && result.moved < result.total && !signal.aborted
-    const rejectedCount = options.mayRequeue
+    const rejectedCount = queue?.mayReject
       ? await fetchRejectedCount(this.client, {source, destination: queue, size: result.moved}, this.initial)
       : 0
-    const unroutableCount = options.countUnroutable?.() ?? 0
-    result.wasRejected ||= rejectedCount > unroutableCount
-    const requeued = Math.min(result.moved, Math.max(rejectedCount, unroutableCount))
+    const requeued = Math.min(result.moved, rejectedCount)
     result.moved -= requeued
     result.rejected = isFull ? result.total - result.moved : requeued
   }
@@ -284,14 +289,14 @@ async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, exp
 }
 
 /**
- * Checks after a chunk that the receiving queues are available. A queue that goes down rejects messages, which the
+ * Checks after a chunk that the destination is available. A queue that goes down rejects messages, which the
  * shovel requeues in the source but counts as moved.
  *
  * @param moved the number of messages moved before the last shovel started
- * @throws ToolError (3) if a receiver is unavailable
+ * @throws ToolError (3) if it is unavailable
  */
-async function assertReceiversAvailable(client: HttpClient, {source, route, receivers}: MoveOptions, moved: number) {
-  await assertAvailable(client, route.vhost, receivers).catch((error) => {
+async function assertStillAvailable(client: HttpClient, source: MoveSource, queue: MoveDestination, moved: number) {
+  await assertAvailable(client, queue.vhost, [queue.name]).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
     const summary = moved > 0 ? `the move stopped after at least ${pluralize(moved, 'message')}` : 'the move stopped'
     const remainderText = source.risk
@@ -299,19 +304,4 @@ async function assertReceiversAvailable(client: HttpClient, {source, route, rece
       : `The remaining messages are still in '${source.name}'.`
     throw new ToolError(`${summary}, because ${error.message} ${remainderText}`, 'partial')
   })
-}
-
-/**
- * Checks, after a shovel has moved a chunk of messages, that the destination exchange still routes every message to a queue.
- * If a binding was deleted meanwhile, the broker would confirm the messages and drop them.
- *
- * @param moved the number of messages moved before the last chunk
- * @throws ToolError (3) if messages of the last chunk may have been dropped
- */
-async function assertStillRoutes({source, stillRoutes}: MoveOptions, moved: number, chunkSize: number) {
-  if (!stillRoutes || (await stillRoutes())) return
-  throw new ToolError(
-    `the move stopped after at least ${pluralize(moved, 'message')}, because the exchange has lost a route. It may have dropped up to ${pluralize(chunkSize, 'message')}. Any others are still in '${source.name}'.`,
-    'partial',
-  )
 }

@@ -18,6 +18,7 @@ import {Origins} from './origins.js'
 import {maxPeekedMessages, peekAll, peekAtQuorumQueue} from './peek_all.js'
 import {RequeueRoute} from './requeue_route.js'
 import type {MoveResult} from './route.js'
+import type {DestinationChecks} from './source_destination.js'
 
 interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal'> {
   filter: HeaderFilter | undefined
@@ -181,7 +182,7 @@ class Requeue {
    *
    * @returns the functions with which the move checks `queues` again, and measures their capacity
    */
-  async #checkOrigins(queues: readonly string[]): Promise<Pick<MoveOptions, 'findLoss' | 'fetchCapacity'>> {
+  async #checkOrigins(queues: readonly string[]): Promise<DestinationChecks> {
     const {client} = this
     const {source, total, backlog, filter} = this.options
     const load = () => loadVhost(client, source.vhost, {queues})
@@ -207,8 +208,7 @@ class Requeue {
     const route = new RequeueRoute(client, options.source, {...options, selected, origins: this.#origins, approve})
     await route.openTo(queues)
     // The route checks the availability of the queues that it has messages for.
-    const move = () =>
-      moveMessages(client, this.context.io, {...options, ...checks, route, receivers: [], mayRequeue: false})
+    const move = () => moveMessages(client, this.context.io, {...options, route, checks})
     const sorted = await withRouteCleanup(route, move).catch((error) => {
       throw route.withDeliveries(error, 'requeued')
     })

@@ -11,7 +11,7 @@ import {evidenceKinds, type Origin, type Origins} from './origins.js'
 import type {BindingDestination} from './route.js'
 import {StagedRoute} from './staged_route.js'
 import type {StagingOptions} from './staging_plan.js'
-import {countStaged, type StagingQueue, toExchangeTarget, toQueueTarget} from './staging_queues.js'
+import {countStaged, type StagingQueue, toQueueTarget} from './staging_queues.js'
 
 interface RequeueRouteOptions extends StagingOptions {
   origins: Origins
@@ -105,7 +105,7 @@ export class RequeueRoute extends StagedRoute {
     this.#evidenceExchange ??= await this.#addEvidenceExchanges()
     await mapConcurrently(found, (origin) => this.#bindEvidence(origin))
 
-    const to = toExchangeTarget({vhost: this.vhost, name: this.#evidenceExchange}, [])
+    const to = {vhost: this.vhost, name: this.#evidenceExchange, type: 'exchange'} as const
     return this.transfer({from, to, count}, {signal})
   }
 

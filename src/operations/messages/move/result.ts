@@ -5,14 +5,13 @@ import {describeMessages} from '../../../model/queue_counts.js'
 import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
 import type {Cancellation} from './cancellation.js'
 import type {MoveResult} from './route.js'
-import type {MoveDestination} from './source_destination.js'
 
 interface MoveReport {
   result: MoveResult
   source: ResourceRef
   cancellation: Cancellation
-  /** The destination queue or exchange; `undefined` if there are several, as with `requeue_messages`. */
-  destination?: Pick<MoveDestination, 'name' | 'queue' | 'countUnroutable' | 'mayDeliverRejected'>
+  /** The destination queue; `undefined` if there are several, as with `requeue_messages`. */
+  destination?: ResourceRef
 }
 
 /**
@@ -27,19 +26,13 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   const {total, moved, rejected, returned, isStarved, wasDisrupted} = result
   const target = destination ? ` to '${destination.name}'` : ''
   if (wasDisrupted) throw await createDisruptionError(client, report)
-  // After an interruption, the remaining messages may well be routable.
+  // After an interruption, the remaining messages might well have been accepted.
   const wasCutShort = cancellation.signal.aborted && moved + rejected < total
-  if (rejected > 0 && !wasCutShort) {
-    const reason = describeRejection(destination)
-    const duplicates =
-      result.wasRejected && destination?.mayDeliverRejected
-        ? ' A message that one queue has rejected may also be in the other queues of the exchange.'
-        : ''
+  if (rejected > 0 && !wasCutShort)
     throw new ToolError(
-      `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.${duplicates}`,
+      `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${destination ? `'${destination.name}'` : 'a queue'} rejects publishes. The others are still in '${source.name}'.`,
       'partial',
     )
-  }
   const remaining = total + returned - moved
   const isInterrupted = cancellation.report(
     `${moved} of ${pluralize(total + returned, 'message')} ${selectPlural(moved, 'was', 'were')} moved${target}${remaining > 0 ? `, and ${pluralize(remaining, 'is', 'are')} still in '${source.name}'` : ''}.`,
@@ -56,21 +49,12 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
  * so it states the current lengths of the source and destination queues.
  */
 async function createDisruptionError(client: HttpClient, {source, destination}: MoveReport): Promise<ToolError> {
-  const {name, queue} = destination ?? {}
   const sourceCount = await fetchCountIfKnown(client, source)
-  const destinationCount = queue && (await fetchCountIfKnown(client, queue))
-  const destinationText =
-    destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
+  const destinationText = destination
+    ? ` and ${describeMessages(await fetchCountIfKnown(client, destination))} in '${destination.name}'`
+    : ''
   return new ToolError(
     `the broker or its shovel failed during the move. There ${sourceCount === 1 ? 'is' : 'are'} ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. In-flight messages may be in both.`,
     'partial',
   )
-}
-
-/** Says why a destination has not accepted all messages, as a clause. */
-function describeRejection(destination: MoveReport['destination']): string {
-  if (destination?.queue) return `'${destination.name}' rejects publishes`
-  if (destination?.countUnroutable)
-    return `no binding of '${destination.name}' matches the others, or a queue rejects publishes`
-  return 'a queue rejects publishes'
 }

@@ -35,11 +35,6 @@ export interface ShovelOutcome {
    * messages in a temporary staging queue before delivering them.
    */
   isBlocked?: boolean
-  /**
-   * Whether a queue has rejected a message that was published to it. A move that stops by itself to stay within a
-   * length limit does not count as rejected.
-   */
-  wasRejected?: boolean
 }
 
 export interface MoveResult extends ShovelOutcome {
@@ -47,8 +42,7 @@ export interface MoveResult extends ShovelOutcome {
   total: number
   moved: number
   /**
-   * The number of messages left in the source because they were rejected or unroutable, or because a destination queue is
-   * full.
+   * The number of messages left in the source because they were rejected, or because a destination queue is full.
    */
   rejected: number
   /**
@@ -85,7 +79,6 @@ export class TemporaryRoute {
   readonly #declaredPolicies: string[] = []
   readonly #declaredExchanges: ResourceRef[] = []
   readonly #declaredQueues = new Set<string>()
-  readonly #topicExchanges = new Set<string>()
   #sourceNodes: readonly string[] = []
   /**
    * Maps each queue that may become unroutable to the fanout exchange that `#ensureGuard` has put in front of it. While
@@ -131,28 +124,6 @@ export class TemporaryRoute {
       await route.#announce()
       if (isTemporary(queue.name)) await route.#enterInFrontOf({name: queue.name, type: 'queue'})
       else await route.#enterAtLastingExchange(queue)
-    })
-    return route
-  }
-
-  /**
-   * Opens a `TemporaryRoute` to `exchange`. A shovel cannot publish to an internal exchange, so the route puts a
-   * temporary exchange in front of such an exchange.
-   */
-  static async toExchange(
-    client: HttpClient,
-    source: ResourceRef,
-    exchange: ResourceRef & {internal: boolean},
-    name?: string,
-  ): Promise<TemporaryRoute> {
-    const route = new TemporaryRoute(client, source, exchange.vhost, name)
-    await route.open(async () => {
-      await route.#announce()
-      // The binding also proves that the user may write to the exchange.
-      await route.#enterInFrontOf({name: exchange.name, type: 'exchange'})
-      if (exchange.internal) return
-      await route.#deleteExchange({vhost: route.vhost, name: route.exchange})
-      route.exchange = exchange.name
     })
     return route
   }
@@ -227,7 +198,6 @@ export class TemporaryRoute {
     const isClaim = this.#hasGeneratedName && suffix === undefined
     const vhost = isClaim ? this.#source.vhost : this.vhost
     this.#declaredExchanges.push({vhost, name})
-    if (type === 'topic') this.#topicExchanges.add(name)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
     await exchanges.declare(this.#client, vhost, name, properties)
@@ -239,11 +209,6 @@ export class TemporaryRoute {
   protected async addDisposableQueue(name: string, declaration: queues.QueueDeclaration): Promise<void> {
     this.#declaredQueues.add(name)
     await queues.declare(this.#client, this.vhost, name, declaration)
-  }
-
-  /** Prevents `close` from deleting a queue that was declared with `addDisposableQueue`. */
-  protected keepQueue(name: string): void {
-    this.#declaredQueues.delete(name)
   }
 
   async bind(source: string, destination: BindingDestination, routingKey = '', args: JsonObject = {}): Promise<void> {
@@ -289,9 +254,7 @@ export class TemporaryRoute {
 
   #createBinding(source: string, {name, type}: BindingDestination, routingKey = '', args: JsonObject = {}) {
     const binding = {vhost: this.vhost, source, destination: name, destination_type: type}
-    // A retry would succeed even if the first attempt has broken a topic binding; see `selectBindingsToImport`.
-    const outcomeIfLost = async () => (this.#topicExchanges.has(source) ? 'unknown' : 'undone')
-    return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args}, outcomeIfLost)
+    return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args})
   }
 
   /** Calls `runShovel` to move one chunk of messages, after checking that the exchange that it publishes to is intact. */

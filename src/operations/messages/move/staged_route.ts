@@ -8,13 +8,11 @@ import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
-import type {Binding} from '../../../model/topology.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {chooseLastingExchange, declareLastingExchange} from '../lasting_exchange.js'
 import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
-import {hasLostRoute, restageIfUnrouted} from './lost_routes.js'
 import {type BindingDestination, type MoveResult, type ShovelOutcome, TemporaryRoute} from './route.js'
 import {planStagingQueues, type StagingOptions, toStagingPolicy} from './staging_plan.js'
 import {
@@ -22,6 +20,7 @@ import {
   countStaged,
   createStagingError,
   deleteStaging,
+  openTransferRoute,
   rollBackStaging,
   type Staging,
   type StagingQueue,
@@ -35,8 +34,8 @@ import {
 } from './staging_queues.js'
 
 /**
- * Why a move returns messages to the source queue. `unselected`: they do not match --header. `unmatched`: the destination
- * exchange has no binding for them, or `requeue_messages` has no original queue to send them to.
+ * Why a move returns messages to the source queue. `unselected`: they do not match --header. `unmatched`:
+ * `requeue_messages` has no origin to send them to.
  */
 type ReturnReason = 'unselected' | 'unmatched'
 
@@ -55,40 +54,32 @@ interface Layout {
   queueCount: number
 }
 
-/** A temporary staging queue, and the queue or exchange to which its messages are delivered. */
+/** A temporary staging queue, and the queue to which its messages are delivered. */
 interface Lane extends Omit<Transfer, 'count'> {
   /**
    * Whether it was verified before the move that the destination (`to`) would lose no message. If not, each delivery
    * verifies it. Neither check runs with --allow-data-loss.
    */
   isChecked: boolean
-  /**
-   * The queue that keeps backup copies of the staged messages during their delivery to an exchange. If the exchange
-   * loses a binding meanwhile and drops messages, they are recovered from here; see `TransferTarget.stillRoutes`.
-   */
-  copies?: StagingQueue | undefined
 }
-
-/** The routing key and the arguments by which a binding matches messages. */
-export type BindingPattern = Pick<Binding, 'routing_key' | 'arguments'>
 
 type TransferResult = Awaited<ReturnType<typeof transferStaged>>
 
 /**
  * A `TemporaryRoute` that moves messages in two hops. One shovel publishes them to a temporary exchange, which sorts
  * them into a staging queue for each destination. Another shovel delivers them from there, so that consumers do not see
- * that exchange's name. The exception is `openExchangeCopy` without --header, which stages only unroutable messages.
+ * that exchange's name.
  *
  * Messages without a destination return to the source queue only at the end of the move. A priority queue would
  * otherwise deliver them again, ahead of the unsorted ones.
  */
 export class StagedRoute extends TemporaryRoute {
-  /** The number of messages delivered to each queue or exchange, by name. Those that got none are absent. */
+  /** The number of messages delivered to each queue, by name. Those that got none are absent. */
   readonly delivered = new Map<string, number>()
   /** How many messages were sent back to the source queue instead of being moved, for each `ReturnReason`. */
   readonly returned: Record<ReturnReason, number> = {unselected: 0, unmatched: 0}
   /** The temporary exchange that routes messages to the staging queues. With --header, it gets only the matching messages. */
-  readonly sortingExchange: string
+  protected readonly sortingExchange: string
   readonly #client: HttpClient
   readonly #options: StagingOptions
   readonly #staging: Staging
@@ -120,7 +111,7 @@ export class StagedRoute extends TemporaryRoute {
     return this.returned.unselected + this.returned.unmatched
   }
 
-  /** Adds to the error of a failed move how many messages each queue or exchange has received. */
+  /** Adds to the error of a failed move how many messages each queue has received. */
   withDeliveries(error: unknown, verb: 'moved' | 'requeued'): unknown {
     if (!(error instanceof ToolError) || this.delivered.size === 0) return error
     return new ToolError(error.message, error.exit, {cause: error, notes: describeDeliveries(this.delivered, verb)})
@@ -142,13 +133,27 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
+   * Opens the route for a move of the messages that --header selects to one queue.
+   *
+   * @throws ToolError as `openStaged` does, (77) if the user may not publish to the queue
+   */
+  async openToQueue(to: TransferTarget): Promise<void> {
+    await this.openStaged({type: 'fanout', queueCount: 1}, async () => {
+      const staging = await this.addTarget(to, {isChecked: false})
+      await this.bind(this.sortingExchange, staging)
+      // This proves the permissions on the destination before any message leaves the source.
+      await (await openTransferRoute(this.#client, {...staging, vhost: this.vhost}, to)).close()
+    })
+  }
+
+  /**
    * Declares the exchanges that filter and sort the messages, and calls `complete` to add the staging queues and their
    * bindings.
    *
    * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source queue could
    *   not take back the messages that --header does not match; (69) if the staging queues exceed `max-queues`
    */
-  async openStaged({type, alternate, queueCount}: Layout, complete: () => Promise<unknown>): Promise<void> {
+  protected async openStaged({type, alternate, queueCount}: Layout, complete: () => Promise<unknown>): Promise<void> {
     const {filter} = this.#options
     this.#declaration = await planStagingQueues(
       this.#client,
@@ -179,34 +184,17 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /** Declares and returns the temporary queue that collects the messages for one destination. */
-  async addTarget(to: TransferTarget, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
+  protected async addTarget(to: TransferTarget, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
     const from = await this.addStagingQueue()
     this.#lanes.push({from, to, isChecked})
     return {name: from.name, type: 'queue'}
   }
 
   /**
-   * Declares the staging queue for a move with a single destination, and binds it to `sortingExchange` with each routing key
-   * and set of arguments in `patterns`.
-   *
-   * @throws ToolError (77) if the user lacks the permissions to publish to `to`
-   */
-  async addOnlyTarget(to: TransferTarget, patterns: readonly BindingPattern[]): Promise<void> {
-    const from = await this.addStagingQueue()
-    const copies = to.stillRoutes && (await this.addQueueForCopies())
-    this.#lanes.push({from, to, copies, isChecked: !this.#options.filter})
-    for (const {name} of copies ? [from, copies] : [from])
-      for (const each of patterns)
-        await this.bind(this.sortingExchange, {name, type: 'queue'}, each.routing_key, each.arguments)
-    // This proves the permissions on the target before any message leaves the source.
-    await (await to.openRoute(this.#client, from)).close()
-  }
-
-  /**
    * Declares an exchange and a staging queue that collect messages to return to the source. The exchange's name ends with
    * `reason`.
    */
-  async addReturnPath(reason: ReturnReason): Promise<void> {
+  protected async addReturnPath(reason: ReturnReason): Promise<void> {
     const from = await this.addStagingQueue()
     // New messages may take the room that these have left in the source.
     this.#returnLanes.set(reason, {from, to: toQueueTarget(this.#staging.source, 'return'), isChecked: false})
@@ -223,8 +211,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Declares a queue for copies of the staged messages. With the copies, rmqctl can recover messages that an exchange
-   * drops as unroutable, and read headers without requeueing the originals.
+   * Declares a queue for copies of the staged messages. rmqctl reads their headers, so that it need not requeue the
+   * originals.
    *
    * The queue has the same type as the staging queues, so that it survives the same node failures. It has no length
    * limit or dead-letter exchange, because a rejected or dead-lettered copy would result in a duplicate message.
@@ -263,8 +251,8 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Runs the shovel that sorts one chunk of messages into the staging queues, and then empties each into its destination
-   * queue or exchange. A destination that fails does not hold up the others.
+   * Runs the shovel that sorts one chunk of messages into the staging queues, and then empties each into its
+   * destination. A destination that fails does not hold up the others.
    *
    * @throws ToolError (3) if a destination is deleted or unavailable, or would lose messages
    */
@@ -293,7 +281,7 @@ export class StagedRoute extends TemporaryRoute {
     const wasDisrupted = outcome.wasDisrupted || results.some((result) => result?.wasDisrupted)
     const isBlocked = results.some((result) => result && result.remaining > 0)
     this.#hasFailed = wasDisrupted || isBlocked
-    return {...outcome, wasDisrupted, isBlocked, wasRejected: results.some((result) => result?.wasRejected)}
+    return {...outcome, wasDisrupted, isBlocked}
   }
 
   /**
@@ -335,17 +323,7 @@ export class StagedRoute extends TemporaryRoute {
     const guard = transfer.isChecked
       ? repeatAfterDelay(this.#client, check, this.#createdAt)
       : await runCheck(this.#client, check)
-    if (await hasLostRoute(transfer.to))
-      throw new ToolError('the routes of the exchange have changed. Run the command again.', 'partial')
-    const keepQueue = (name: string) => this.keepQueue(name)
-    const recover = () => restageIfUnrouted(this.#client, this.#staging, transfer, {signal, keepQueue})
-    const result = await this.transfer(transfer, {guard, signal}).catch(async (error) => {
-      if (!(error instanceof MoveInProgressError)) await recover()
-      throw error
-    })
-    await recover()
-    if (transfer.copies) await queues.purge(this.#client, this.vhost, transfer.copies.name)
-    return result
+    return this.transfer(transfer, {guard, signal})
   }
 
   protected async transfer(transfer: Transfer, options: {guard?: Guard; signal: AbortSignal}): Promise<TransferResult> {
@@ -353,10 +331,8 @@ export class StagedRoute extends TemporaryRoute {
     return transferStaged(this.#client, this.#staging, transfer, options)
   }
 
-  async #explainFailure({vhost, name, receivers, stillRoutes}: TransferTarget, cause: ToolError): Promise<ToolError> {
-    // An exchange may have the name of its queue, and its error says where the messages are.
-    const isQueue = !stillRoutes && receivers.includes(name)
-    const isDeleted = isQueue && !(await queues.exists(this.#client, vhost, name).catch(() => true))
+  async #explainFailure({vhost, name}: TransferTarget, cause: ToolError): Promise<ToolError> {
+    const isDeleted = !(await queues.exists(this.#client, vhost, name).catch(() => true))
     const summary = isDeleted
       ? `queue '${name}' was deleted during the move.`
       : `not all messages could be moved to '${name}': ${cause.message}`
@@ -406,6 +382,6 @@ function explainStop(error: unknown): never {
   throw new ToolError(`the move stopped: ${error.message}`, 'partial', {cause: error})
 }
 
-/** Returns a line such as `5 messages moved to 'invoices'` for each queue or exchange in `delivered`. */
+/** Returns a line such as `5 messages moved to 'invoices'` for each queue in `delivered`. */
 export const describeDeliveries = (delivered: ReadonlyMap<string, number>, verb: 'moved' | 'requeued'): string[] =>
   [...delivered].map(([name, count]) => `${pluralize(count, 'message')} ${verb} to '${name}'`)

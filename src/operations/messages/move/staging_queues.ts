@@ -15,7 +15,7 @@ import {countReady, fetchDepth, fetchQuorumRefreshMs, type ResourceRef} from '..
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {StagedMessagesError, withRouteCleanup} from './errors.js'
-import {TemporaryRoute} from './route.js'
+import {type BindingDestination, TemporaryRoute} from './route.js'
 import {moveChunk} from './shovel.js'
 
 /**
@@ -56,10 +56,8 @@ export async function countStaged(client: HttpClient, queue: StagingQueue): Prom
   return depth.messages
 }
 
-/** The queue or exchange to which the messages of a staging queue go. */
-export interface TransferTarget extends ResourceRef {
-  /** The queues that may receive the messages. */
-  receivers: readonly string[]
+/** The queue to which the messages of a staging queue go, or an exchange of the move that sorts them further. */
+export interface TransferTarget extends ResourceRef, BindingDestination {
   /** The routing key with which to publish all messages to the destination, instead of their own keys. */
   routingKey?: string | undefined
   /**
@@ -68,36 +66,19 @@ export interface TransferTarget extends ResourceRef {
    * were subject to them before the move.
    */
   operation?: 'move' | 'requeue' | 'return'
-  /**
-   * Checks whether the target exchange still routes every staged message to a queue. Not set for a queue, for rmqctl's
-   * own exchanges, or for an exchange that was not certain to route every message before the move.
-   */
-  stillRoutes?: (() => Promise<boolean>) | undefined
-  openRoute: (client: HttpClient, from: ResourceRef) => Promise<TemporaryRoute>
 }
 
-/** Describes a queue as the target of staged messages, which normally reach it through the exchange `QUEUE.rmqctl`. */
+/** Returns the `TransferTarget` for a queue. */
 export const toQueueTarget = (
   {vhost, name}: ResourceRef,
   operation: TransferTarget['operation'] = 'move',
-): TransferTarget => ({
-  vhost,
-  name,
-  receivers: [name],
-  operation,
-  openRoute: (client, from) => TemporaryRoute.toQueue(client, from, {vhost, name}, from.name),
-})
+): TransferTarget => ({vhost, name, type: 'queue', operation})
 
-/**
- * Creates the `TransferTarget` that sends staged messages to one of the move's own temporary exchanges, which routes them to
- * the queues in `receivers`.
- */
-export const toExchangeTarget = ({vhost, name}: ResourceRef, receivers: readonly string[]): TransferTarget => ({
-  vhost,
-  name,
-  receivers,
-  openRoute: async (client, from) => new TemporaryRoute(client, from, vhost, name),
-})
+/** Opens the route on which a shovel empties the staging queue `from`. The caller must close it. */
+export const openTransferRoute = async (client: HttpClient, from: ResourceRef, to: TransferTarget) =>
+  to.type === 'queue'
+    ? TemporaryRoute.toQueue(client, from, to, from.name)
+    : new TemporaryRoute(client, from, to.vhost, to.name)
 
 /** A pending delivery of `count` messages from a staging queue to a queue or an exchange. */
 export interface Transfer {
@@ -106,46 +87,43 @@ export interface Transfer {
   count: number
 }
 
-/** Thrown before a staging queue is emptied into a queue or an exchange, if a receiving queue would lose messages. */
+/** Thrown before a staging queue is emptied, if its destination would lose messages. */
 export class WouldLoseMessages extends ToolError {}
 
 /**
- * Checks that the queues in `to.receivers` can take `count` messages from the staging queue `from` without a risk of
+ * Checks that the queue `to` can take `count` messages from the staging queue `from` without a risk of
  * message loss, other than the risks that `to.operation` tolerates.
  *
- * @throws WouldLoseMessages (3), or ToolError (65) if a receiving queue does not exist
+ * @throws WouldLoseMessages (3), or ToolError (65) if the queue does not exist
  */
 export async function assertKept(client: HttpClient, {from, to, count}: Transfer): Promise<void> {
-  const {vhost, receivers, routingKey, operation = 'move'} = to
-  const state = await loadVhost(client, vhost, {queues: routingKey ? [...receivers, routingKey] : receivers})
-  for (const name of receivers) if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
-  const risks = await measureArrivalRisks(client, state, receivers, {source: from, messages: count, routingKey})
+  const {vhost, name, routingKey, operation = 'move'} = to
+  const state = await loadVhost(client, vhost, {queues: routingKey ? [name, routingKey] : [name]})
+  if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
+  const risks = await measureArrivalRisks(client, state, [name], {source: from, messages: count, routingKey})
   const immediateRisks = risks.filter(({when}) => when === 'now')
   const reason = operation === 'return' ? findRefusal('requeue', immediateRisks) : findRefusal(operation, risks)
   if (reason !== undefined) throw new WouldLoseMessages(`${reason}.`, 'partial')
 }
 
 /**
- * Returns how many messages can be sent from a staging queue to `receivers` without creating duplicates. A message that
- * a full receiver rejects stays in the staging queue. It is then a duplicate if another receiver has accepted it, or if
- * `reject-publish-dlx` has dead-lettered it. If neither can happen, there is no limit.
+ * Returns how many messages can be sent to a target without creating duplicates. A message that `reject-publish-dlx`
+ * dead-letters also stays in the staging queue. Any other target has no limit.
  */
-async function fetchSafeCapacity(client: HttpClient, {vhost, receivers}: TransferTarget): Promise<number> {
-  if (receivers.length === 0) return Number.POSITIVE_INFINITY
-  const state = await loadVhost(client, vhost, {queues: receivers})
-  const existing = receivers.filter((name) => state.findQueue(name))
-  const duplicating = existing.filter(
-    (name) => existing.length > 1 || state.possibleRetentions(name).some((each) => each.deadLettersRejections),
-  )
-  return fetchMinCapacity(client, state, duplicating)
+async function fetchSafeCapacity(client: HttpClient, {vhost, name, type}: TransferTarget): Promise<number> {
+  if (type === 'exchange') return Number.POSITIVE_INFINITY
+  const state = await loadVhost(client, vhost, {queues: [name]})
+  const mayDuplicate =
+    state.findQueue(name) && state.possibleRetentions(name).some((each) => each.deadLettersRejections)
+  return fetchMinCapacity(client, state, mayDuplicate ? [name] : [])
 }
 
 /**
  * Moves the messages of the staging queue `from` to the queue or exchange `to`.
  *
  * @param guard repeats the caller's check for message loss if the request that starts the first shovel is delayed
- * @returns how many messages remain because the destination is full or has
- *   rejected them. For `wasDisrupted` and `wasRejected`, see `ShovelOutcome`.
+ * @returns how many messages remain because the destination is full or has rejected them. For `wasDisrupted`, see
+ *   `ShovelOutcome`.
  * @throws ToolError as `moveChunk` does, (69) if the destination is unavailable
  */
 export async function transferStaged(
@@ -153,15 +131,13 @@ export async function transferStaged(
   {shovelName}: Staging,
   {from, to, count}: Transfer,
   {guard, signal}: {guard?: Guard; signal?: AbortSignal},
-): Promise<{remaining: number; wasDisrupted: boolean; wasRejected: boolean}> {
-  await assertAvailable(client, to.vhost, to.receivers)
-  const route = await to.openRoute(client, from)
+): Promise<{remaining: number; wasDisrupted: boolean}> {
+  const receivers = to.type === 'queue' ? [to.name] : []
+  await assertAvailable(client, to.vhost, receivers)
+  const route = await openTransferRoute(client, from, to)
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
-  // A classic queue on another node than the shovel can miss its last acknowledgements. Behind an exchange, one queue
-  // may have accepted a message that another rejected.
-  const mayRepetitionDuplicate = from.type === 'classic' || to.receivers.length > 1
   return withRouteCleanup(route, async () => {
-    const result = {remaining: count, wasDisrupted: false, wasRejected: false}
+    const result = {remaining: count, wasDisrupted: false}
     let isRepeating = false
     while (result.remaining > 0) {
       const capacity = await fetchSafeCapacity(client, to)
@@ -172,12 +148,12 @@ export async function transferStaged(
       const {wasDisrupted} = await moveChunk(guardedClient, {...chunk, routingKey: to.routingKey})
       result.wasDisrupted ||= wasDisrupted
       await route.assertOpen()
-      await assertAvailable(client, to.vhost, to.receivers)
+      await assertAvailable(client, to.vhost, receivers)
       const unsent = Math.max(0, result.remaining - capacity)
       const remaining = Math.max(unsent, await countStaged(client, from))
-      result.wasRejected ||= remaining > unsent
       if (remaining >= result.remaining) break
-      if (isRepeating && mayRepetitionDuplicate)
+      // A classic queue on another node than the shovel can miss its last acknowledgements.
+      if (isRepeating && from.type === 'classic')
         client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
       isRepeating = remaining > unsent
       result.remaining = remaining

@@ -54,23 +54,6 @@ describe('a classic queue on another node, before 3.13', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('gets none through a fanout exchange without --allow-data-loss', async () => {
-    expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 2})
-    expect(broker.writes).toEqual([])
-  })
-
-  it('gets them through a direct exchange, which rmqctl can copy', async () => {
-    broker.addExchange('events', 'direct')
-    expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
-    expect(broker.getPayloads('remote')).toEqual(all)
-  })
-
-  it('gets them through an exchange if it has a synchronised mirror', async () => {
-    remote.overrides.synchronised_slave_nodes = ['rabbit@three']
-    expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
-    expect(broker.getPayloads('remote')).toEqual(all)
-  })
-
   it('may be the dead-letter queue while it is down', async () => {
     stopNode()
     const outcome = await run('get_messages', 'local', '--reject')

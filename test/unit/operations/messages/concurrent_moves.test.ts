@@ -24,62 +24,60 @@ beforeEach(() => {
   broker = new FakeBroker()
   broker.addQueue('jobs', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
   broker.addQueue('failed', deadLetters(3))
-  broker.addExchange('events', 'fanout')
-  broker.bind('events', 'jobs')
 })
 
-describe.each(['move_messages failed jobs', 'move_messages failed events --to-exchange', 'requeue_messages failed'])(
-  '%s',
-  (command) => {
-    const move = () => run('-q', ...command.split(' '))
+describe.each([
+  'move_messages failed jobs',
+  'move_messages failed jobs --header x-last-death-queue=jobs',
+  'requeue_messages failed',
+])('%s', (command) => {
+  const move = () => run('-q', ...command.split(' '))
 
-    it('gives way to a move that starts at the same time, and then counts again', async () => {
-      broker.once(firstWrite, () => {
+  it('gives way to a move that starts at the same time, and then counts again', async () => {
+    broker.once(firstWrite, () => {
+      const other = startOtherMove()
+      broker.once(shovelListing, () => {
+        broker.exchanges.delete(other)
+        broker.addQueue('failed', deadLetters(1))
+      })
+    })
+    expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
+    expect([broker.getPayloads('jobs'), broker.leftovers]).toEqual([['m1'], []])
+  })
+
+  it('does not take a source for empty while another move has staged its messages', async () => {
+    broker.addQueue('failed')
+    broker.once(shovelListing, () => {
+      broker.once(/^GET \/queues\/failed/, () => {
         const other = startOtherMove()
         broker.once(shovelListing, () => {
           broker.exchanges.delete(other)
           broker.addQueue('failed', deadLetters(1))
         })
       })
-      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
-      expect([broker.getPayloads('jobs'), broker.leftovers]).toEqual([['m1'], []])
     })
+    expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
+  })
 
-    it('does not take a source for empty while another move has staged its messages', async () => {
-      broker.addQueue('failed')
-      broker.once(shovelListing, () => {
-        broker.once(/^GET \/queues\/failed/, () => {
-          const other = startOtherMove()
-          broker.once(shovelListing, () => {
-            broker.exchanges.delete(other)
-            broker.addQueue('failed', deadLetters(1))
-          })
-        })
-      })
-      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
+  it('prints each warning once, although it has started again', async () => {
+    broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['policymaker']}])
+    broker.once(firstWrite, () => {
+      const other = startOtherMove()
+      broker.once(shovelListing, () => void broker.exchanges.delete(other))
     })
+    expect((await move()).stderr.match(/as Celery does/g)).toHaveLength(1)
+  })
 
-    it('prints each warning once, although it has started again', async () => {
-      broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['policymaker']}])
-      broker.addExchange('events', 'fanout', {internal: true})
-      broker.once(firstWrite, () => {
-        const other = startOtherMove()
-        broker.once(shovelListing, () => void broker.exchanges.delete(other))
-      })
-      expect((await move()).stderr.match(/as Celery does/g)).toHaveLength(1)
-    })
+  it('reports the exact number if another move has ended since it counted', async () => {
+    broker.once(firstWrite, () => void broker.addQueue('failed', deadLetters(1)))
+    expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
+  })
 
-    it('reports the exact number if another move has ended since it counted', async () => {
-      broker.once(firstWrite, () => void broker.addQueue('failed', deadLetters(1)))
-      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
-    })
-
-    it('does not give way to a move out of another queue', async () => {
-      broker.on(firstWrite, () => void startOtherMove('jobs'))
-      expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^3 messages /)})
-    })
-  },
-)
+  it('does not give way to a move out of another queue', async () => {
+    broker.on(firstWrite, () => void startOtherMove('jobs'))
+    expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^3 messages /)})
+  })
+})
 
 describe('a move that waits for others', () => {
   it('starts as soon as they have cleaned up', async () => {

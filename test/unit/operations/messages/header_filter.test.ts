@@ -77,22 +77,9 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
     expect([contents()[1], broker.getPayloads('a')?.length, broker.leftovers]).toEqual([moved, moved ? 3 : 5, []])
   })
 
-  it.each([{'x-max-length': 1}, {'x-max-length-bytes': 2}])(
-    'needs room under %j behind an exchange only for them',
-    async (args) => {
-      broker.addQueue('b', [], args)
-      broker.addExchange('events', 'direct')
-      broker.bind('events', 'b', 'k1')
-      expect(await move('events', '--to-exchange', '--header', 'task=mail')).toMatchObject({exitCode: 0})
-    },
-  )
-
-  it('sends no message that one of two queues would reject, which would duplicate it', async () => {
-    broker.addQueue('short', [], {'x-max-length': 1, 'x-overflow': 'reject-publish'})
-    broker.addExchange('events', 'fanout')
-    for (const name of ['b', 'short']) broker.bind('events', name)
-    expect(await move('events', '--to-exchange', '--header', 'task=pdf')).toMatchObject({exitCode: 3})
-    expect(contents()).toEqual(['m1,m3,m5,m4', 'm2'])
+  it.each([{'x-max-length': 1}, {'x-max-length-bytes': 2}])('needs room under %j only for them', async (args) => {
+    broker.addQueue('b', [], args)
+    expect(await move('b', '--header', 'task=mail')).toMatchObject({exitCode: 0})
   })
 
   it('sends no message that its queue would both reject and dead-letter', async () => {
@@ -104,12 +91,10 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
   })
 
   it.each([[['--header', 'task=mail']], [['--count', '1']]])(
-    'takes no new message for unroutable with %j',
+    'takes no new message for rejected with %j',
     async (options) => {
-      broker.addExchange('events', 'direct')
-      broker.bind('events', 'b', 'k1')
       broker.once(/^PUT \/parameters/, () => void broker.queues.get('a')?.messages.push({payload: 'new'}))
-      expect(await move('events', '--to-exchange', ...options)).toMatchObject({exitCode: 0})
+      expect(await move('b', ...options)).toMatchObject({exitCode: 0})
     },
   )
 
@@ -126,18 +111,6 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
       stderr: expect.stringContaining('only 1 of 2 messages'),
     })
     expect(contents()).toEqual(['m1,m3,m5,m4', 'm2'])
-  })
-
-  it.each([
-    ['fanout', 'task=pdf', '2 messages moved', 'm2,m4'],
-    ['direct', 'task=pdf', 'only 1 of 2 messages', 'm4'],
-    ['direct', 'tries="3"', '1 message moved', 'm4'],
-  ])('publishes to a %s exchange by %s', async (exchangeType, pair, summary, moved) => {
-    broker.addExchange('events', exchangeType)
-    broker.bind('events', 'b', 'k4')
-    const {stdout, stderr} = await move('events', '--to-exchange', '--header', pair)
-    expect(stdout + stderr).toContain(summary)
-    expect([contents()[1], contents().join().split(',').length, broker.leftovers]).toEqual([moved, 5, []])
   })
 })
 
