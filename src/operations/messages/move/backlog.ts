@@ -41,10 +41,18 @@ export async function countBacklog(
     const last = await fetchDepth(client, source)
     if (last.messages_ready >= wanted) return {...last, since, isStale: true}
     const isSingle = last.messages === 1 && last.messages_ready === 1
-    if (isSingle && (await peekAtQuorumQueue(client, context, source, 1))?.length === 1) return {...last, since}
+    if (isSingle && (await hasOneMessage(client, context, source))) return {...last, since}
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
   const depth = await context.io.withProgress(activity, () => fetchFreshDepth(client, source))
   await warnOfDelayed(client, source, depth, wanted)
   return {...depth, since}
+}
+
+const maxPeekDurationMs = 60_000
+
+async function hasOneMessage(client: HttpClient, context: Context, source: ResourceRef & DeliveryLimitPlan) {
+  // A peek deletes the policy that it sets. Its own client keeps these writes out of the changes of the command.
+  const peekClient = client.withTimeout(Math.min(client.remainingMs, maxPeekDurationMs) / 1000)
+  return (await peekAtQuorumQueue(peekClient, context, source, 1))?.length === 1
 }

@@ -54,11 +54,7 @@ export async function peekAtQuorumQueue(
   // A peek at only some of the redelivered messages would put them behind the others.
   const get = () => messages.get(client, source, {count: maxOrderedPeek, ackMode: 'keep', truncate: 0})
   try {
-    const {effectiveCount} = client.changes
-    const peeked = await withPeeks(client, context, source, (peek) => peek(get))
-    // The temporary policy is gone again, so a later check may still report that nothing was changed.
-    client.changes.effectiveCount = effectiveCount
-    return peeked
+    return await withPeeks(client, context, source, (peek) => peek(get))
   } catch (error) {
     const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
     if (isRefused || error instanceof DryRunEnd || error instanceof messages.UnreadableMessages) return undefined
