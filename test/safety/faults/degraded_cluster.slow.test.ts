@@ -328,7 +328,13 @@ it('the quorum queue has every message after all outages', async () => {
   expect(await idsIn('replicated', 'orders')).toEqual(ids)
 })
 
+/** Before 3.13, a move to a classic queue on another node is refused, because a node failure would lose messages. */
+const isMoveRefused = !isVersionAtLeast('3.13')
+const consent = isMoveRefused ? ['--allow-data-loss'] : []
+
 describe('a node that stops while a command runs', () => {
+  const moveExitCode = isMoveRefused ? 2 : 3
+
   /** Runs rmqctl through a reverse proxy that stops the third node before it forwards the first matching request. */
   async function runStopping(
     trigger: Pick<RegExp, 'test'>,
@@ -381,7 +387,7 @@ describe('a node that stops while a command runs', () => {
     ['classic', {}, 20],
     ['quorum', {'x-queue-type': 'quorum'}, 20],
     ['strict', {'x-queue-type': 'quorum'}, 3],
-  ])('makes move_messages from a %s queue exit with 3 if it hosts the destination', async (vhost, args, limit) => {
+  ])('loses no message of a move from a %s queue if it hosts the destination', async (vhost, args, limit) => {
     const many = Array.from({length: 1000}, (_, id) => `${id}`)
     await createVhost(first, vhost)
     await declare(third, vhost, 'orders', 0)
@@ -393,8 +399,8 @@ describe('a node that stops while a command runs', () => {
     const move = ['move_messages', '-p', vhost, 'spare', 'orders']
     const {exitCode, stderr} = await runStopping(shovelStart, move)
     expect([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))].sort()).toEqual(many.sort())
-    expect(stderr).toContain(`is down on node ${third.node}`)
-    expect(exitCode).toBe(3)
+    expect(stderr).toContain(isMoveRefused ? 'if its node stops' : `is down on node ${third.node}`)
+    expect(exitCode).toBe(moveExitCode)
   })
 
   it('loses no previously redelivered message of a default quorum queue if it hosts the destination', async () => {
@@ -409,11 +415,11 @@ describe('a node that stops while a command runs', () => {
     if (isVersionAtLeast('4.0')) await expect.poll(countRedeliveries, clusterPollOptions).toBe(30)
     const {exitCode} = await runStopping(shovelStart, ['move_messages', '-p', vhost, 'spare', 'orders'])
     expect(new Set([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))]).size).toBe(count)
-    expect(exitCode).toBe(3)
+    expect(exitCode).toBe(moveExitCode)
     expect(await sendRequest(first, 'GET', `/policies/${vhost}`)).toEqual([])
   })
 
-  it('makes move_messages to another virtual host exit with 3', async () => {
+  it('loses no message of a move to another virtual host', async () => {
     await createVhost(first, 'there')
     await createVhost(first, 'here')
     await declare(third, 'there', 'empty', 0)
@@ -421,7 +427,7 @@ describe('a node that stops while a command runs', () => {
     const move = ['move_messages', '-p', 'here', 'spare', 'empty', '--to-vhost', 'there']
     const {exitCode} = await runStopping(shovelStart, move)
     expect([...(await idsIn('here', 'spare')), ...(await idsIn('there', 'empty'))].sort()).toEqual(ids.toSorted())
-    expect(exitCode).toBe(3)
+    expect(exitCode).toBe(moveExitCode)
   })
 
   it.each([
@@ -429,13 +435,13 @@ describe('a node that stops while a command runs', () => {
     ['classic', 2],
     ['quorum', 2],
   ])(
-    'makes a requeue from a %s queue exit with 3 at shovel %i if it hosts the queue of origin',
+    'loses no message of a requeue from a %s queue at shovel %i if it hosts the queue of origin',
     async (type, shovel) => {
       const vhost = `dead-${type}-${shovel}`
       await prepareDeadLetters(vhost, type)
       const {exitCode} = await runStopping(nthShovelStart(shovel), ['requeue_messages', '-p', vhost, 'failed'])
       expect([...(await idsIn(vhost, 'failed')), ...(await idsIn(vhost, 'orders'))].sort()).toEqual(ids.toSorted())
-      expect(exitCode).toBe(3)
+      expect(exitCode).toBe(moveExitCode)
     },
   )
 
@@ -443,8 +449,10 @@ describe('a node that stops while a command runs', () => {
     const vhost = 'staged'
     await prepareDeadLetters(vhost, 'quorum')
     await declare(first, vhost, 'spare', 0)
-    await runUntil(third, ['requeue_messages', '-p', vhost, 'failed'], nthShovelStart(2), (kill) => kill())
-    expect(await runStopping(/^GET/, ['move_messages', '-p', vhost, 'failed', 'spare'])).toMatchObject({exitCode: 0})
+    await runUntil(third, ['requeue_messages', '-p', vhost, 'failed', ...consent], nthShovelStart(2), (kill) => kill())
+    expect(await runStopping(/^GET/, ['move_messages', '-p', vhost, 'failed', 'spare', ...consent])).toMatchObject({
+      exitCode: 0,
+    })
     expect(await idsIn(vhost, 'spare')).toEqual(ids)
   })
 
@@ -477,7 +485,7 @@ describe('a destination on a node other than the source', () => {
     await prepare('across')
     await declare(first, 'across', 'spare', 0)
     const exchanges = await namesIn('across', 'exchanges')
-    expect(await rmqctl('move_messages', '-p', 'across', 'orders', 'spare')).toMatchObject({exitCode: 0})
+    expect(await rmqctl('move_messages', '-p', 'across', 'orders', 'spare', ...consent)).toMatchObject({exitCode: 0})
     expect(await idsIn('across', 'spare')).toEqual(ids)
     expect(await namesIn('across', 'queues')).toEqual(['orders', 'spare'])
     expect(await namesIn('across', 'exchanges')).toEqual([...exchanges, 'spare.rmqctl'])
@@ -493,7 +501,9 @@ describe('a destination on a node other than the source', () => {
       const vhost = `deleted-at-${shovel}`
       await prepareDeadLetters(vhost, 'quorum')
       const remove = () => sendRequest(third, 'DELETE', `/queues/${vhost}/orders`)
-      expect(await runUntil(first, [...args, '-p', vhost], nthShovelStart(shovel), remove)).toMatchObject({exitCode})
+      expect(await runUntil(first, [...args, '-p', vhost, ...consent], nthShovelStart(shovel), remove)).toMatchObject({
+        exitCode,
+      })
       expect((await idsIn(vhost, 'failed')).sort()).toEqual(ids.toSorted())
       expect(await namesIn(vhost, 'queues')).toEqual(['failed'])
     },
@@ -502,7 +512,8 @@ describe('a destination on a node other than the source', () => {
   it('is replaced with its messages, and only its lasting exchange stays', async () => {
     await prepare('replaced')
     const exchanges = await namesIn('replaced', 'exchanges')
-    expect(await rmqctl(...replaceQueue('replaced'))).toMatchObject({exitCode: 0})
+    if (isMoveRefused) expect(await rmqctl(...replaceQueue('replaced'))).toMatchObject({exitCode: 2})
+    expect(await rmqctl(...replaceQueue('replaced'), ...consent)).toMatchObject({exitCode: 0})
     // A classic queue on another node may miss the last acknowledgements of a shovel that ends, and deliver these messages again.
     expect([...new Set(await idsIn('replaced', 'orders'))]).toEqual(ids)
     expect(await namesIn('replaced', 'queues')).toEqual(['orders'])

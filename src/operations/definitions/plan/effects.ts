@@ -1,9 +1,11 @@
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
+import * as queues from '../../../client/api/queues/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
 import {hasRates} from '../../../client/api/statistics.js'
+import {countNodes} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {describeUnwritable} from '../../../client/table_values.js'
 import {clock} from '../../../lib/clock.js'
@@ -15,11 +17,13 @@ import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {predictBehaviour} from '../../../model/behaviour/compare.js'
 import {compareFutureQueues, compareKeptQueues} from '../../../model/behaviour/default_type.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
+import {replicaFields} from '../../../model/queue.js'
 import {describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
 import {deadLettersExcess} from '../../../model/risks/changes.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {listPermissionWarnings, planDeliveries} from '../../messages/lasting_exchange.js'
+import {isReplicated, nodeFailureDetail} from '../../messages/move/node_failures.js'
 import {listBlockedUsers} from '../../replace/block_clients.js'
 import {describePublishers} from '../../replace/exchange.js'
 import {listJournals} from '../../replace/journal.js'
@@ -157,6 +161,8 @@ async function analyseVhost(
     changes.push(await withReplacementBlocker(client, change, downNodes))
     const detail = change.action === 'replace' && (await describeClientLosses(client, change, queueUsers))
     if (detail) clientRisks.push(toRisk(toRiskObject(change), duringReplacement(detail)))
+    if (await mayLoseReturningMessages(client, change, after))
+      clientRisks.push(toRisk(toRiskObject(change), duringReplacement(nodeFailureDetail)))
   }
   const findRisks = (each: VhostState) => findPlanRisks(each, changes)
   const {risks, state} = acceptsAllRisks
@@ -168,6 +174,14 @@ async function analyseVhost(
     risks: [...risks, ...clientRisks],
     notes: [...describeExcess(state, planned), ...returns.notes],
   }
+}
+
+/** Whether a replacement moves messages back from its temporary quorum queue to a queue that can fail without it. */
+async function mayLoseReturningMessages(client: HttpClient, change: Change, after: VhostState): Promise<boolean> {
+  const {vhost, name} = toResourceRef(change.item)
+  if (!movesMessages(change) || !keepsMessages(change) || after.findQueue(name)?.type !== 'classic') return false
+  if (!(await treatsDownQueuesAsMissing(client)) || (await countNodes(client)) === 1) return false
+  return change.live?.type !== 'classic' || !isReplicated(await queues.get(client, vhost, name, replicaFields))
 }
 
 const replacesQuorumQueue = (change: Change) => keepsMessages(change) && change.live?.type === 'quorum'

@@ -1,57 +1,43 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {replicaFields} from '../../../model/queue.js'
+import {type Queue, replicaFields} from '../../../model/queue.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {maxTemporaryAgeMs} from '../../temporary.js'
-
-// Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms a shovel's publishes
-// and drops the messages (seen on 3.10.8). Later versions reject them.
+import {dataLossError} from './errors.js'
 
 /**
- * Returns up to two nodes that host the source queue of a shovel. If a destination queue may become unroutable, the
- * move declares a queue on each of these nodes to reject unroutable messages, so that they stay in the source
- * (`defineRejectingQueue`). With two, one such queue survives any single node failure that the source survives.
- *
- * @returns an empty array from 3.13 on, where a node failure makes no queue unroutable
+ * Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms a shovel's publishes
+ * and drops the messages (seen on 3.10.8). Later versions reject them.
  */
-export async function fetchSourceNodes(client: HttpClient, {vhost, name}: ResourceRef): Promise<string[]> {
-  if (!(await treatsDownQueuesAsMissing(client))) return []
-  const {node, online, slave_nodes: mirrors} = await queues.get(client, vhost, name, replicaFields)
-  return [...new Set([node, online, mirrors].flatMap((names) => names || []))].slice(0, 2)
-}
+export const nodeFailureDetail =
+  'is a classic queue, and RabbitMQ before 3.13 drops the messages that are moved to it if its node stops meanwhile'
+
+/** Whether a queue, read with `replicaFields`, keeps running when its node stops. */
+export const isReplicated = (queue: Queue): boolean =>
+  queue.type !== 'classic' || Boolean(queue.synchronised_slave_nodes?.length)
 
 /**
- * Whether a single node failure could make a destination queue unroutable while the shovel's source queue keeps
- * running. Before 3.13, a classic queue without a synchronised mirror loses its bindings while its node is down.
+ * Says why the failure of one node could lose the messages of a move, because `destination` would stop while the shovel
+ * keeps consuming from `source`. Returns `undefined` if it cannot.
  *
- * @param sourceNodes the result of `fetchSourceNodes`
  * @throws QueueNotFound
  * @throws QueueUnavailable
  */
-export async function mayBecomeUnroutable(
+export async function findNodeFailureLoss(
   client: HttpClient,
-  {vhost, name}: ResourceRef,
-  sourceNodes: readonly string[],
-): Promise<boolean> {
-  if (sourceNodes.length === 0) return false
-  const queue = await queues.get(client, vhost, name, replicaFields)
-  const isReplicated = queue.type !== 'classic' || Boolean(queue.synchronised_slave_nodes?.length)
-  return !isReplicated && sourceNodes.some((node) => node !== queue.node)
+  source: ResourceRef,
+  destination: ResourceRef,
+): Promise<string | undefined> {
+  if (!(await treatsDownQueuesAsMissing(client))) return undefined
+  const to = await queues.get(client, destination.vhost, destination.name, replicaFields)
+  if (isReplicated(to)) return undefined
+  const from = await queues.get(client, source.vhost, source.name, replicaFields)
+  const sourceNodes = [from.node, from.online, from.slave_nodes].flatMap((names) => names || [])
+  return sourceNodes.some((node) => node !== to.node) ? `'${destination.name}' ${nodeFailureDetail}` : undefined
 }
 
-/**
- * Defines, on the given node, a queue that rejects every publish. A move routes otherwise unroutable messages to it, so that
- * the shovel requeues them in the source. If rmqctl fails to delete the queue, it expires after a day or disappears when its
- * node stops.
- */
-export function defineRejectingQueue(node: string): queues.QueueDeclaration {
-  const queueArguments = {
-    'x-queue-type': 'classic',
-    'x-queue-master-locator': 'client-local',
-    'x-max-length': 0,
-    'x-overflow': 'reject-publish',
-    'x-expires': maxTemporaryAgeMs,
-  }
-  return {node, durable: false, auto_delete: false, arguments: queueArguments}
+/** @throws ToolError (2) with the reason from `findNodeFailureLoss`, if there is one */
+export async function assertSurvivesNodeFailure(client: HttpClient, source: ResourceRef, destination: ResourceRef) {
+  const reason = await findNodeFailureLoss(client, source, destination)
+  if (reason !== undefined) throw dataLossError(reason)
 }

@@ -2,6 +2,7 @@ import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {ignoreError} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
 import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
@@ -14,6 +15,7 @@ import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
 import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
 import {createResult, type MoveOptions, moveMessages} from './move.js'
+import {assertSurvivesNodeFailure} from './node_failures.js'
 import {Origins} from './origins.js'
 import {maxPeekedMessages, peekAll, peekAtQuorumQueue} from './peek_all.js'
 import {RequeueRoute} from './requeue_route.js'
@@ -184,7 +186,7 @@ class Requeue {
    */
   async #checkOrigins(queues: readonly string[]): Promise<DestinationChecks> {
     const {client} = this
-    const {source, total, backlog, filter} = this.options
+    const {source, total, backlog, filter, isLossAllowed} = this.options
     const load = () => loadVhost(client, source.vhost, {queues})
     // The user may have taken a long time to confirm a queue.
     const state = queues.every(this.#origins.isTrusted) ? this.state : await load()
@@ -194,6 +196,8 @@ class Requeue {
     const reason = await this.#findLoss(state, queues, total, backlog.since)
     if (reason !== undefined) throw dataLossError(reason)
     const names = records.map(({name}) => name)
+    if (!isLossAllowed)
+      await mapConcurrently(names, (name) => assertSurvivesNodeFailure(client, source, {vhost: source.vhost, name}))
     const lossyQueues = names.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
     return {
       findLoss: async (messages) => this.#findLoss(await load(), names, messages),

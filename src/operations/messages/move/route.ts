@@ -1,24 +1,14 @@
 import * as bindings from '../../../client/api/bindings/index.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
-import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {toExactPattern} from '../../../model/byte_pattern.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {
-  generateMoveName,
-  isAbandoned,
-  isTemporary,
-  movePrefix,
-  overridePriority,
-  toMoveNamePattern,
-} from '../../temporary.js'
+import {generateMoveName, isAbandoned, isTemporary, movePrefix, toMoveNamePattern} from '../../temporary.js'
 import {declareLastingExchange} from '../lasting_exchange.js'
 import {CompetingMoveError} from './errors.js'
-import {defineRejectingQueue, fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
 
 export interface ShovelOutcome {
   /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
@@ -58,10 +48,9 @@ export interface BindingDestination {
 }
 
 /**
- * The exchange to which the shovel of a move publishes, and the temporary exchanges, queues and policies behind it. A
- * route created by `TemporaryRoute.toQueue()` keeps messages in the source queue if the destination queue disappears:
- * - If the destination is deleted, the exchange is auto-deleted, which stops the shovel.
- * - If the destination's node goes down, the broker rejects the messages; see `#addRejectingExchange`.
+ * The exchange to which the shovel of a move publishes, and the temporary exchanges and queues behind it. If the queue of
+ * a route from `toQueue` is deleted, its exchange is auto-deleted, which stops the shovel and keeps the messages in the
+ * source.
  */
 export class TemporaryRoute {
   /**
@@ -76,16 +65,8 @@ export class TemporaryRoute {
   exchange: string
   /** The destination queue, if the shovel publishes to that queue's own exchange (`QUEUE.rmqctl`). */
   #queue: string | undefined
-  readonly #declaredPolicies: string[] = []
   readonly #declaredExchanges: ResourceRef[] = []
   readonly #declaredQueues = new Set<string>()
-  #sourceNodes: readonly string[] = []
-  /**
-   * Maps each queue that may become unroutable to the fanout exchange that `#ensureGuard` has put in front of it. While
-   * the queue's node is down, that exchange makes the broker reject messages for the queue instead of dropping them.
-   */
-  readonly #guards = new Map<string, Promise<string>>()
-  #rejectingExchange: Promise<string> | undefined
   readonly #client: HttpClient
   readonly #source: ResourceRef
   readonly #hasGeneratedName: boolean
@@ -144,21 +125,10 @@ export class TemporaryRoute {
   async #enterAtLastingExchange(queue: ResourceRef): Promise<void> {
     this.exchange = await declareLastingExchange(this.#client, queue)
     this.#queue = queue.name
-    if (!(await mayBecomeUnroutable(this.#client, queue, this.#sourceNodes))) return
-    // Unlike an argument, a policy can be removed from the exchange after the move.
-    const name = await this.#addRejectingExchange()
-    this.#declaredPolicies.push(name)
-    await policies.set(this.#client, 'policies', this.vhost, name, {
-      pattern: toExactPattern(this.exchange),
-      'apply-to': 'exchanges',
-      priority: overridePriority,
-      definition: {'alternate-exchange': name},
-    })
   }
 
   /** Calls `declare` to create the temporary exchanges, queues and bindings, and deletes them again if it throws. */
   async open(declare: () => Promise<unknown>): Promise<void> {
-    this.#sourceNodes = await fetchSourceNodes(this.#client, this.#source)
     try {
       await declare()
     } catch (error) {
@@ -211,50 +181,9 @@ export class TemporaryRoute {
     await queues.declare(this.#client, this.vhost, name, declaration)
   }
 
-  async bind(source: string, destination: BindingDestination, routingKey = '', args: JsonObject = {}): Promise<void> {
-    const {name, type} = destination
-    const needsGuard =
-      type === 'queue' && (await mayBecomeUnroutable(this.#client, {vhost: this.vhost, name}, this.#sourceNodes))
-    const target: BindingDestination = needsGuard
-      ? {name: await this.#ensureGuard(destination), type: 'exchange'}
-      : destination
-    await this.#createBinding(source, target, routingKey, args)
-  }
-
-  /**
-   * Returns a fanout exchange, declared on first use, that forwards to `queue` and prevents message loss while the queue's
-   * node is down. Before 3.13, the queue's bindings vanish during such an outage. The fanout's alternate exchange then
-   * routes to queues that reject every publish, so that the shovel requeues the messages in the source.
-   */
-  #ensureGuard(queue: BindingDestination): Promise<string> {
-    const addGuard = async (suffix: string) => {
-      this.#rejectingExchange ??= this.#addRejectingExchange()
-      const guard = await this.addExchange('fanout', {suffix, alternateExchange: await this.#rejectingExchange})
-      await this.#createBinding(guard, queue)
-      return guard
-    }
-    const guard = this.#guards.get(queue.name) ?? addGuard(`guard-${this.#guards.size}`)
-    this.#guards.set(queue.name, guard)
-    return guard
-  }
-
-  /**
-   * Declares the alternate exchange that gets the messages for a queue whose node is down (before 3.13). It is bound to
-   * temporary queues that reject every publish, so that the shovel requeues the messages in the source.
-   */
-  async #addRejectingExchange(): Promise<string> {
-    const exchange = await this.addExchange('fanout', {suffix: 'reject'})
-    for (const [index, node] of this.#sourceNodes.entries()) {
-      const name = `${exchange}-${index}`
-      await this.addDisposableQueue(name, defineRejectingQueue(node))
-      await this.#createBinding(exchange, {name, type: 'queue'})
-    }
-    return exchange
-  }
-
-  #createBinding(source: string, {name, type}: BindingDestination, routingKey = '', args: JsonObject = {}) {
+  async bind(source: string, {name, type}: BindingDestination, routingKey = '', args: JsonObject = {}): Promise<void> {
     const binding = {vhost: this.vhost, source, destination: name, destination_type: type}
-    return bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args})
+    await bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args})
   }
 
   /** Calls `runShovel` to move one chunk of messages, after checking that the exchange that it publishes to is intact. */
@@ -296,10 +225,8 @@ export class TemporaryRoute {
       throw createError(`the bindings of exchange '${this.exchange}' have changed`)
   }
 
-  /** Deletes the temporary policies, exchanges and queues of the route. */
+  /** Deletes the temporary exchanges and queues of the route. */
   async close(): Promise<void> {
-    for (const name of this.#declaredPolicies.splice(0))
-      await ignoreNotFound(policies.clear(this.#client, 'policies', this.vhost, name))
     for (const exchange of this.#declaredExchanges.splice(0)) await this.#deleteExchange(exchange)
     for (const name of this.#declaredQueues) await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
     this.#declaredQueues.clear()

@@ -23,6 +23,7 @@ import {
 } from './delivery_limit.js'
 import {dataLossError} from './errors.js'
 import {smallestSelection} from './header_filter.js'
+import {assertSurvivesNodeFailure} from './node_failures.js'
 import type {StagingOptions} from './staging_plan.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
@@ -121,6 +122,7 @@ export async function fetchMoveDestination(
   const risk = isLossAllowed ? undefined : await findMoveRisk(client, state, name, request, backlog.since)
   if (risk) throw dataLossError(describeWithAdvice(state, risk, request))
   if (total > 0) {
+    if (!isLossAllowed) await assertSurvivesNodeFailure(client, request.source, queueRef)
     await warnOfUnroutableDeadLetters(client, state, name, request)
     await warnOfDeniedConsumers(client, queueRef)
   }

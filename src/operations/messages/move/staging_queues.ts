@@ -15,6 +15,7 @@ import {countReady, fetchDepth, fetchQuorumRefreshMs, type ResourceRef} from '..
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {StagedMessagesError, withRouteCleanup} from './errors.js'
+import {findNodeFailureLoss} from './node_failures.js'
 import {type BindingDestination, TemporaryRoute} from './route.js'
 import {moveChunk} from './shovel.js'
 
@@ -102,7 +103,10 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
   if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
   const risks = await measureArrivalRisks(client, state, [name], {source: from, messages: count, routingKey})
   const immediateRisks = risks.filter(({when}) => when === 'now')
-  const reason = operation === 'return' ? findRefusal('requeue', immediateRisks) : findRefusal(operation, risks)
+  const reason =
+    operation === 'return'
+      ? findRefusal('requeue', immediateRisks)
+      : (findRefusal(operation, risks) ?? (await findNodeFailureLoss(client, from, to)))
   if (reason !== undefined) throw new WouldLoseMessages(`${reason}.`, 'partial')
 }
 

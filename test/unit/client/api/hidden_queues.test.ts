@@ -41,17 +41,54 @@ const replaceExchange = () =>
   )
 
 describe('a classic queue on another node, before 3.13', () => {
-  it('gets the messages of a move', async () => {
-    expect(await run('move_messages', 'local', 'remote')).toMatchObject({exitCode: 0})
-    expect(broker.getPayloads('remote')).toEqual(all)
-    expect(broker.leftovers).toEqual([])
+  describe.each([
+    'move_messages local remote',
+    'move_messages local remote --header kind=paid',
+    'requeue_messages local',
+  ])('%s', (line) => {
+    const move = (...options: string[]) => run(...line.split(' '), ...options)
+    beforeEach(() => {
+      broker.addQueue('local', createMessages(3, {kind: 'paid', 'x-first-death-queue': 'remote'}))
+      Object.assign(remote.arguments, {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'local'})
+    })
+
+    it('is refused, because the queue would drop messages if its node stopped', async () => {
+      expect(await move()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('if its node stops')})
+      expect([broker.getPayloads('local'), broker.startedShovels]).toEqual([all, []])
+    })
+
+    it.each<[string, () => unknown, string[]]>([
+      ['with --allow-data-loss', () => {}, ['--allow-data-loss']],
+      ['to a synchronised mirror', () => (remote.overrides.synchronised_slave_nodes = ['rabbit@three']), []],
+      ['to the node of the source', () => (remote.overrides.node = 'rabbit@one'), []],
+      ['on 3.13', () => Object.assign(broker, {version: '3.13.7'}), []],
+    ])('moves the messages %s', async (_, arrange, options) => {
+      arrange()
+      expect(await move(...options)).toMatchObject({exitCode: 0})
+      expect([broker.getPayloads('remote'), broker.leftovers]).toEqual([all, []])
+    })
   })
 
-  it('leaves them in the source if it stops during the move', async () => {
-    broker.on(/^PUT \/parameters\/shovel/, stopNode)
-    expect(await run('move_messages', 'local', 'remote')).toMatchObject({exitCode: 3})
-    expect(broker.getPayloads('local')).toEqual(all)
-    expect(broker.leftovers).toEqual([])
+  it('gets no dead letters if it is found as their origin only during a requeue', async () => {
+    broker.addQueue('local', createMessages(3, {'NServiceBus.FailedQ': 'remote'}), {'x-queue-type': 'quorum'})
+    const outcome = await run('requeue_messages', 'local', '--yes')
+    expect(outcome).toMatchObject({exitCode: 3, stderr: expect.stringContaining('if its node stops')})
+    expect([broker.getPayloads('local'), broker.leftovers]).toEqual([all, []])
+  })
+
+  it.each<[string, number, object, string[], boolean]>([
+    ['as a classic queue', 2, {}, [], true],
+    ['as a quorum queue', 2, {type: 'quorum'}, [], false],
+    ['with a synchronised mirror', 2, {}, ['rabbit@one'], false],
+    ['on a single node', 1, {}, [], false],
+  ])('is at risk when it is replaced %s', async (_, nodeCount, fields, mirrors, isAtRisk) => {
+    const nodes = ['rabbit@two', 'rabbit@one'].slice(0, nodeCount).map((name) => ({name, running: true}))
+    broker.on(/^GET \/nodes/, () => [200, nodes])
+    remote.overrides.synchronised_slave_nodes = mirrors
+    const queues = [{name: 'remote', arguments: {'x-max-length': 100}, ...fields}]
+    const {stdout, stderr} = await run('diff', '-p', '/', writeDefinitionsFile(JSON.stringify({queues})))
+    expect(stdout).toContain('remote')
+    expect(`${stdout}${stderr}`.includes('if its node stops')).toBe(isAtRisk)
   })
 
   it('may be the dead-letter queue while it is down', async () => {

@@ -17,7 +17,6 @@ beforeEach(() => {
 })
 
 const source = {vhost: '/', name: 'a', type: 'classic'}
-const putOnOtherNode = () => (broker.addQueue('b').overrides = {node: 'rabbit@two'})
 
 describe('a temporary route', () => {
   const open = () => TemporaryRoute.toQueue(connectToMock(), source, {vhost: '/', name: 'b'})
@@ -32,29 +31,6 @@ describe('a temporary route', () => {
     await route.assertOpen()
     broker.exchanges.delete('entry')
     await expect(route.assertOpen()).rejects.toThrow("the exchange 'entry' was deleted")
-  })
-
-  it('falls back on a queue that rejects everything if a node failure can unbind the destination', async () => {
-    putOnOtherNode()
-    const route = await open()
-    expect([...broker.policies.values()]).toMatchObject([
-      {pattern: '^b\\.rmqctl$', 'apply-to': 'exchanges', definition: {'alternate-exchange': `${route.name}-reject`}},
-    ])
-    expect(broker.queues.get(`${route.name}-reject-0`)?.arguments).toMatchObject({
-      'x-max-length': 0,
-      'x-overflow': 'reject-publish',
-    })
-    await route.close()
-    expect(broker.leftovers).toEqual([])
-  })
-
-  it('guards such a queue behind a temporary exchange too', async () => {
-    putOnOtherNode()
-    const route = new TemporaryRoute(connectToMock(), source, '/')
-    await route.open(async () => route.bind(await route.addExchange('direct'), {name: 'b', type: 'queue'}))
-    expect(broker.exchanges.get(`${route.name}-guard-0`)).toMatchObject({
-      arguments: {'alternate-exchange': `${route.name}-reject`},
-    })
   })
 
   it('repeats an interrupted binding', async () => {
