@@ -139,7 +139,7 @@ async function emulateRabbitmqadmin(
  */
 async function passOnIfDelegated(context: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
   if (!tool.isCompatibilityMode) return false
-  const linkCount = countDelegations(context.env) || Number(hasMarkerFlags(tool.name, argv))
+  const linkCount = countDelegations() || Number(hasMarkerFlags(tool.name, argv))
   if (linkCount > 0) await (await import('./cli/via/run.js')).runHiddenTool(context, tool.name, argv, linkCount)
   return linkCount > 0
 }

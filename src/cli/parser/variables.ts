@@ -49,10 +49,10 @@ export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInv
 const diagnosticCommands = ['config:show', 'config:check', 'doctor']
 
 /**
- * Matches the `RMQCTL_…` variables that completion, --via, oclif and the tests use internally, so that
+ * Matches the `RMQCTL_…` variables that completion, oclif and the tests use internally, so that
  * `reportIgnoredVariables` does not warn of them.
  */
-const internalVariablePattern = /^RMQCTL_(TAB_|TEST_|VIA_DEPTH$|BINPATH$|REDIRECTED$)/
+const internalVariablePattern = /^RMQCTL_(TAB_|TEST_|BINPATH$|REDIRECTED$)/
 
 /**
  * Warns of `RMQCTL_…` variables that have no effect, without printing their values. Scripts may define their own, such as

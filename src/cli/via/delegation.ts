@@ -1,17 +1,12 @@
 /**
  * Detects the loop in which --via starts rmqctl instead of the node's CLI tool, because `rabbitmqctl` is a symlink to
- * rmqctl. The calling rmqctl leaves up to three markers, since each can fail: an environment variable (which sudo drops),
- * its process title (invisible across ssh), and extra flags (which a sudo rule for an exact command line rejects).
+ * rmqctl. The calling rmqctl marks itself by its process title, which survives sudo. Where the title is not visible, as across
+ * ssh, it adds flags instead. It does not always add them, because a sudo rule for an exact command line would reject them.
  */
 
 import {listAncestorNames} from '../../lib/processes.js'
 
 const processTitle = 'rmqctl --via'
-/**
- * The environment variable that counts how often rmqctl has started itself through --via, to detect a loop. Its name has a
- * leading underscore, because rmqctl does not pass `RMQCTL_…` variables to the programs that it starts.
- */
-const depthVariable = '_RMQCTL_VIA_DEPTH'
 
 /**
  * Returns the flags that mark a command line as started by --via: `--script-name=TOOL` twice. The repetition is the
@@ -20,26 +15,14 @@ const depthVariable = '_RMQCTL_VIA_DEPTH'
 const toMarkerFlags = (tool: string) => [`--script-name=${tool}`, `--script-name=${tool}`]
 
 /** Counts the rmqctl processes on this machine that have started this one through `via`. */
-export function countDelegations(env: NodeJS.ProcessEnv): number {
-  const delegatingAncestors = listAncestorNames().filter((name) => name === processTitle)
-  return Math.max(Number(env[depthVariable]) || 0, delegatingAncestors.length)
-}
+export const countDelegations = (): number => listAncestorNames().filter((name) => name === processTitle).length
 
-/**
- * Runs the program of --via with a marker in this process's title and in the environment. If that program turns out to be
- * rmqctl again, the markers keep it from delegating endlessly.
- *
- * @param run starts the program, and must pass on the `env` parameter, which holds the marker
- */
-export async function whileDelegating<T>(
-  env: NodeJS.ProcessEnv,
-  run: (env: NodeJS.ProcessEnv) => Promise<T>,
-): Promise<T> {
-  const depth = countDelegations(env) + 1
+/** Calls `run`, which starts the program of --via, with the marker in this process's title. */
+export async function whileDelegating<T>(run: () => Promise<T>): Promise<T> {
   const {title} = process
   process.title = processTitle
   try {
-    return await run({...env, [depthVariable]: `${depth}`})
+    return await run()
   } finally {
     process.title = title
   }

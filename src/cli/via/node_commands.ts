@@ -70,8 +70,7 @@ export async function resolveNodeCommands(
     const command = via.isLocal
       ? await toCommand([getLocalTool(env, tool, via.source)], via.source, args)
       : await toCommand(via.template, via.source, [tool, ...args])
-    const run = (timeoutMs: number) =>
-      whileDelegating(env, (markedEnv) => runStep(markedEnv, command.argv, via.source, timeoutMs))
+    const run = (timeoutMs: number) => whileDelegating(() => runStep(env, command.argv, via.source, timeoutMs))
     return {...command, run}
   }
   return {restart, drain: await toViaCommand('drain'), revive: await toViaCommand('revive')}

@@ -49,11 +49,11 @@ const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit
  */
 export async function runProgram({io, env}: Context, call: ViaCall): Promise<void> {
   if (call.isPreview) return io.logVerbatim(shellJoin(call.redactedArgv))
-  if (countDelegations(env) > 0)
+  if (countDelegations() > 0)
     throw new ConfigError(
       `via has started rmqctl itself, so ${call.source} is not run again: make it reach the node's CLI tool.`,
     )
-  await whileDelegating(env, (markedEnv) => runInPlace({io, env: markedEnv}, call))
+  await whileDelegating(() => runInPlace({io, env}, call))
 }
 
 /**
@@ -76,9 +76,7 @@ export async function runHiddenTool(
     throw new ConfigError(
       `via has started rmqctl itself, and PATH has no other ${tool}: make via reach the tool that comes with RabbitMQ.`,
     )
-  await whileDelegating(env, (markedEnv) =>
-    runInPlace({io, env: markedEnv}, {argv: [path, ...args], source: 'via', readsStdin: true}),
-  )
+  await whileDelegating(() => runInPlace({io, env}, {argv: [path, ...args], source: 'via', readsStdin: true}))
 }
 
 async function runInPlace(
@@ -170,12 +168,12 @@ export function readOutput(
   source: string,
   timeoutMs: number,
 ): Promise<string | undefined> {
-  return whileDelegating(env, async (markedEnv) => {
+  return whileDelegating(async () => {
     let cancelTimer = () => {}
     try {
       const child = spawnProgram(program, args, {
         stdio: ['ignore', 'pipe', 'ignore'],
-        env: withoutOwnVariables(markedEnv),
+        env: withoutOwnVariables(env),
       })
       const chunks: Buffer[] = []
       child.stdout?.on('data', (chunk) => chunks.push(chunk))
