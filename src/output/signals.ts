@@ -92,8 +92,13 @@ export class Shutdown {
    */
   reraise(): void {
     if (!this.signal.aborted) return
-    if (this.#parent) throw new AlreadyReported(toSignalExitCode(this.signal.reason))
+    if (this.#parent) throw this.createInterruption()
     this.#termination.raise(this.signal.reason)
+  }
+
+  /** Creates the error that ends a command silently after a signal, or after stdout has failed. */
+  createInterruption(): AlreadyReported {
+    return new AlreadyReported(this.signal.aborted ? toSignalExitCode(this.signal.reason) : exitCodes.output)
   }
 
   /** Makes the process exit when a write to stdout fails, as with a closed pipe or a full disk. Call it once. */

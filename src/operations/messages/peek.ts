@@ -145,6 +145,8 @@ function mayHoldMessages(error: unknown): boolean {
  * Runs `work` with a wrapper for requests that fetch and requeue messages. The wrapper first sets
  * `plan.temporaryPolicy`, if any, to raise the queue's delivery limit. The policy is deleted afterwards, or before an
  * early exit. It stays, with a warning, if the last request has failed and the broker may still requeue its messages.
+ *
+ * @throws AlreadyReported if `work` peeks after an early exit has begun
  */
 export async function withPeeks<T>(
   client: HttpClient,
@@ -155,9 +157,9 @@ export async function withPeeks<T>(
   const {temporaryPolicy} = plan
   if (!temporaryPolicy) return work((request) => request())
   let lastPeek: Promise<unknown> | undefined
-  let isExiting = false
+  let restoring: Promise<void> | undefined
   const peek: Peek = async (request) => {
-    if (isExiting) await new Promise(() => {})
+    if (restoring) throw shutdown.createInterruption()
     const response = raiseDeliveryLimit(client, plan).then(request)
     lastPeek = response
     return response
@@ -169,9 +171,7 @@ export async function withPeeks<T>(
       )
     else await clearTemporaryPolicy(client, plan)
   }
-  const removeHook = shutdown.addHook(() => {
-    isExiting = true
-    return restore()
-  })
-  return withRouteCleanup({close: restore}, () => work(peek)).finally(removeHook)
+  const close = () => (restoring ??= restore())
+  const removeHook = shutdown.addHook(close)
+  return withRouteCleanup({close}, () => work(peek)).finally(removeHook)
 }

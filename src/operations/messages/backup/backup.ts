@@ -44,7 +44,9 @@ export async function backUpMessages(
         : undefined
     },
   })
-  const report = () => reportInterruption(io, drain, name, file ? `The file ${file.path}` : 'The reader of the pipe')
+  const destination = file ? `The file ${file.path}` : 'The reader of the pipe'
+  let reporting: Promise<void> | undefined
+  const report = () => (reporting ??= reportInterruption(context, drain, name, destination))
   const removeShutdownHook = shutdown.addHook(report)
   try {
     await drain.run()
@@ -52,6 +54,8 @@ export async function backUpMessages(
     if (error instanceof BackupFileError) await report()
     throw error
   } finally {
+    // Otherwise the process could exit before the shutdown hook has written the recovery file.
+    await reporting
     removeShutdownHook()
     warnOfDifferences(io, drain, name)
   }
@@ -77,8 +81,8 @@ function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: st
  * Reports what was removed before a signal or an output failure ended the command. Stops the removal first, and writes
  * any messages that the output may have missed to a recovery file.
  */
-async function reportInterruption(io: Io, drain: Drain, name: string, destination: string): Promise<void> {
-  await drain.stop()
+async function reportInterruption({io, shutdown}: Context, drain: Drain, name: string, destination: string) {
+  await drain.stop(shutdown.createInterruption())
   const recovered = await drain.recoveryBuffer.writeToFile()
   const {removed} = drain
   const remainderText = `are still in '${name}', even if they appear in the output.`

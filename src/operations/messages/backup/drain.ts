@@ -3,7 +3,7 @@ import * as messages from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute} from '../../../lib/collections.js'
-import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
 import {findPeekDelay, type Peek, type PeekPlan, selectExceeded} from '../peek.js'
@@ -76,7 +76,7 @@ export class Drain {
   readonly recoveryBuffer = new RecoveryBuffer()
   /** The latest HTTP request that removes messages from the queue. `stop` waits for it. */
   #removalRequest: Promise<Received[]> | undefined
-  #isStopped = false
+  #interruption: AlreadyReported | undefined
   readonly #client: HttpClient
   readonly #options: DrainOptions
 
@@ -94,12 +94,9 @@ export class Drain {
     return this.#options.count - this.removed
   }
 
-  /**
-   * Stops removing messages, and waits for the removal request in flight, so that its outcome is known. Call it only during
-   * shutdown: if `run()` still has messages to remove, its promise never resolves.
-   */
-  async stop(): Promise<void> {
-    this.#isStopped = true
+  /** Stops removing messages, and waits for the removal request in flight, so that its outcome is known. */
+  async stop(interruption: AlreadyReported): Promise<void> {
+    this.#interruption = interruption
     await this.#removalRequest?.catch(() => {})
   }
 
@@ -107,6 +104,7 @@ export class Drain {
    * Saves and removes up to `count` messages.
    *
    * @throws BackupFileError if the backup file cannot be written
+   * @throws the error given to `stop`, in place of the next request
    * @throws ToolError if a request fails or a message must stay in the queue. If any messages were removed, or may have
    *   been, the error says so.
    */
@@ -121,7 +119,7 @@ export class Drain {
       }
       if (peeked) await this.#save(peeked.chunk)
       else this.#removesFirst = true
-      if (this.#isStopped) await new Promise(() => {})
+      if (this.#interruption) throw this.#interruption
       const size = peeked?.chunk.length ?? Math.min(chunkSize, this.#wantedCount)
       const removed = size > 0 ? await this.#remove(size).finally(() => this.#save([])) : []
       // Another peek would count toward the delivery limit of messages that are not saved.
@@ -148,7 +146,7 @@ export class Drain {
       if (!peeked) return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#options)}
       return await this.#selectChunk(peeked, firstSeen)
     } catch (error) {
-      if (error instanceof BackupFileError) throw error
+      if (error instanceof BackupFileError || error instanceof AlreadyReported) throw error
       await this.#save([])
       if (error instanceof TooLarge && isChunked && count > 1) return 'too large'
       throw this.#addProgressToError(error)
@@ -229,7 +227,7 @@ export class Drain {
   async #fetchAndRequeue(maxCount: number): Promise<Received[]> {
     const {plan, peek, isChunked} = this.#options
     while (this.#wantedCount > 0) {
-      if (this.#isStopped) await new Promise(() => {})
+      if (this.#interruption) throw this.#interruption
       const count = Math.min(maxCount, this.#wantedCount, plan.maxCount)
       const peeked = await peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
       // From 4.3, the delivery count does not prove that a message has left.

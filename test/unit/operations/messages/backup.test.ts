@@ -4,6 +4,7 @@ import {syncBuiltinESMExports} from 'node:module'
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import type {Message} from '../../../../src/client/api/messages/index.js'
 import {HttpClient} from '../../../../src/client/http/client.js'
+import {AlreadyReported} from '../../../../src/lib/errors.js'
 import {backUpMessages} from '../../../../src/operations/messages/backup/backup.js'
 import {BackupFile, BackupFileError} from '../../../../src/operations/messages/backup/backup_file.js'
 import {Drain, type DrainOptions} from '../../../../src/operations/messages/backup/drain.js'
@@ -127,6 +128,20 @@ describe('an interrupted backup', () => {
     await interruption
     expect(readRecovered()).toEqual(['m1', 'm2'])
   })
+
+  it('sends no further request, and ends only after the recovery file is written', async () => {
+    const [interrupt, readRecovered] = [captureShutdownHooks(), captureRecoveryFiles()]
+    broker.addQueue('orders', createMessages(2))
+    vi.spyOn(fs, 'fstatSync').mockReturnValue({isFIFO: () => true, isFile: () => false} as fs.Stats)
+    applyFileSpies()
+    broker.on(/^POST /, () => {
+      if (broker.writes.length === 2) void interrupt()
+    })
+    await expect(backUpMessages(client, createSilentContext(), backup)).rejects.toThrow(AlreadyReported)
+    expect(readRecovered()).toEqual(['m1'])
+    expect(broker.getPayloads('orders')).toEqual(['m2'])
+    expect(broker.writes).toHaveLength(2)
+  })
 })
 
 describe('a drain', () => {
@@ -141,17 +156,8 @@ describe('a drain', () => {
 
   it('starts no removal once it is stopped', async () => {
     broker.addQueue('orders', createMessages(1))
-    const drain = await new Promise<Drain>((resolve) => {
-      const stopped: Drain = createDrain({
-        count: 1,
-        async save() {
-          await stopped.stop()
-          setImmediate(resolve, stopped)
-        },
-      })
-      void stopped.run()
-    })
-    await drain.stop()
+    const drain: Drain = createDrain({count: 1, save: () => drain.stop(new AlreadyReported(130))})
+    await expect(drain.run()).rejects.toThrow(AlreadyReported)
     expect(broker.getPayloads('orders')).toEqual(['m1'])
   })
 

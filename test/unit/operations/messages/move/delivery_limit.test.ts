@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {AlreadyReported} from '../../../../../src/lib/errors.js'
 import {
   planDeliveryLimit,
   raiseDeliveryLimit,
@@ -191,7 +192,7 @@ describe('a temporary policy', () => {
     const request = vi.fn(async () => {})
     await withPeeks(connectToMock(), createTestContext(), await plan(), async (peek) => {
       await interrupt()
-      void peek(request)
+      await expect(peek(request)).rejects.toThrow(AlreadyReported)
     })
     expect(request).not.toHaveBeenCalled()
   })
