@@ -32,6 +32,7 @@ import {describeLastingExchanges} from '../../operations/messages/lasting_exchan
 import {waitForLeaseRelease} from '../../operations/replace/lease.js'
 import {findTrustProblem} from '../../operations/replace/recovery.js'
 import {awaitPendingCounts} from '../../operations/state/counts.js'
+import type {IdlePeriods} from '../../operations/state/idle_queues.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 import {type DataLossFlags, dataLossFlags, hasName, resolveConsent} from '../flags/data_loss.js'
@@ -123,6 +124,7 @@ export class PlanRunner {
   #comparison: Comparison | undefined
   readonly #printedNotes = new Set<string>()
   readonly #outcomes = new Outcomes()
+  readonly #idlePeriods: IdlePeriods = new Map()
   readonly #progress = new PlanProgress()
   readonly #command: ConnectedCommand
   readonly #steps: PlanSteps
@@ -170,7 +172,7 @@ export class PlanRunner {
    * repeated.
    */
   async plan(options: AnalysisOptions = {}): Promise<Comparison> {
-    this.#comparison = await this.#steps.compare(options)
+    this.#comparison = await this.#steps.compare({...options, idlePeriods: this.#idlePeriods})
     const {notes, plan} = this.#comparison
     const unmatchedNotes = (this.#steps.getFlags()['allow-data-loss-for'] ?? [])
       .filter((name) => !plan.risks.some((risk) => hasName(risk, name)))
@@ -233,6 +235,7 @@ export class PlanRunner {
       io,
       changes,
       outcomes,
+      idlePeriods: this.#idlePeriods,
       username: user.name,
       isAdministrator: session.isAdministrator(user),
       allowsLoss: resolveConsent(this.#steps.getFlags(), comparison.plan.risks),

@@ -7,7 +7,6 @@ import {QueueNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {writeIf} from '../../client/http/revalidation.js'
 import {clock} from '../../lib/clock.js'
-import {getOrCompute} from '../../lib/collections.js'
 import {maxOf} from '../../lib/numbers.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {keyOf} from '../../model/topology.js'
@@ -23,34 +22,26 @@ export interface IdlePeriod {
   isEmpty?: boolean
 }
 
-/**
- * Caches the latest `IdlePeriod` of each quorum queue, separately for each rmqctl command. The outer key is the object
- * `client.changes`, which identifies a command because all its HTTP clients share it.
- */
-const periodsByCommand = new WeakMap<object, Map<string, IdlePeriod | undefined>>()
+/** The latest `IdlePeriod` of each observed quorum queue, by `keyOf`. A plan and its execution share one map. */
+export type IdlePeriods = Map<string, IdlePeriod | undefined>
 
-const getPeriods = (client: HttpClient) => getOrCompute(periodsByCommand, client.changes, () => new Map())
+const isUnchanged = (log: Awaited<ReturnType<typeof findLogPosition>>, period: IdlePeriod | undefined) =>
+  log?.isApplied === true && log.position === period?.position
 
-/** Returns the latest period in which this command has seen no change in the Raft log of a quorum queue, if any. */
-export const findIdlePeriod = (client: HttpClient, queue: ResourceRef): IdlePeriod | undefined =>
-  getPeriods(client).get(keyOf(queue))
-
-async function observeQueue(client: HttpClient, queue: ResourceRef): Promise<IdlePeriod | undefined> {
+async function observeQueue(client: HttpClient, queue: ResourceRef, known: IdlePeriods) {
   const log = await findLogPosition(client, queue.vhost, queue.name)
-  const previous = findIdlePeriod(client, queue)
-  if (log?.isApplied && log.position === previous?.position) return previous
-  const period = log && {queue, position: log.position, since: clock.now()}
-  getPeriods(client).set(keyOf(queue), period)
-  return period
+  const key = keyOf(queue)
+  if (!isUnchanged(log, known.get(key))) known.set(key, log && {queue, position: log.position, since: clock.now()})
+  return known.get(key)
 }
 
 /**
  * Reads the Raft log positions of quorum queues, and returns for each the period in which its log has been unchanged. If a
- * log has not moved since an earlier call, its period keeps the earlier start, so that `awaitExactCounts` need not wait
- * again for the queue to refresh its message count. Queues whose log cannot be read are omitted.
+ * log has not moved, that is the period that `known` already has, so that `awaitExactCounts` need not wait again for the
+ * queue to refresh its message count. New periods are added to `known`. Queues whose log cannot be read are omitted.
  */
-export const observeQueues = async (client: HttpClient, refs: readonly ResourceRef[]): Promise<IdlePeriod[]> =>
-  (await mapConcurrently(refs, (queue) => observeQueue(client, queue))).flatMap((period) => period ?? [])
+export const observeQueues = async (client: HttpClient, refs: readonly ResourceRef[], known: IdlePeriods = new Map()) =>
+  (await mapConcurrently(refs, (queue) => observeQueue(client, queue, known))).flatMap((period) => period ?? [])
 
 /**
  * Waits until quorum queues have refreshed their message counts since their idle periods began. The counts are then
@@ -64,8 +55,8 @@ export async function awaitExactCounts(client: HttpClient, periods: readonly Idl
 }
 
 /** Whether the Raft log of a queue is unchanged since its idle period began. */
-export const isStillIdle = async (client: HttpClient, period: IdlePeriod): Promise<boolean> =>
-  (await observeQueue(client, period.queue)) === period
+const isStillIdle = async (client: HttpClient, period: IdlePeriod): Promise<boolean> =>
+  isUnchanged(await findLogPosition(client, period.queue.vhost, period.queue.name), period)
 
 /**
  * Deletes or purges a quorum queue if its Raft log is unchanged since `period` began. A message that arrives between the

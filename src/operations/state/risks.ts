@@ -9,13 +9,13 @@ import {groupBy} from '../../lib/collections.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
-import {consumeConcurrently} from '../../lib/parallel.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../model/queue_counts.js'
 import type {Retention} from '../../model/retention.js'
 import {findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
 import {dependsOnBacklog} from '../../model/risks/exemptions.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.js'
+import {keyOf} from '../../model/topology.js'
 import {emptyVolume, type QueueRecord, sumVolumes, type VhostState} from '../../model/vhost_state.js'
 import {
   fetchFreshDepth,
@@ -25,7 +25,7 @@ import {
   type ResourceRef,
   type VolumeRequest,
 } from './counts.js'
-import {findIdlePeriod, type IdlePeriod, isStillIdle, observeQueues} from './idle_queues.js'
+import {type IdlePeriod, type IdlePeriods, observeQueues} from './idle_queues.js'
 import {loadVhost} from './load.js'
 
 /** The causes of risks that arise when a queue is full, whether by `max-length` or by `max-length-bytes`. */
@@ -58,25 +58,28 @@ export async function measureRisks(
  *
  * @param since when the check began, as returned by `clock.now()`. A quorum queue that is to be deleted can be proven
  *   idle only if `observeQueues` had read its Raft log by then.
+ * @param idlePeriods the earlier observations of quorum queues, to which this call adds its own
  */
 export async function measureChangeRisks(
   client: HttpClient,
   loaded: VhostState,
   findRisks: (state: VhostState) => Risk[],
   since: number,
+  idlePeriods: IdlePeriods,
 ): Promise<{state: VhostState; risks: Risk[]}> {
-  const state = await withProvenEmpty(client, loaded)
+  const state = await withProvenEmpty(client, loaded, idlePeriods)
   const risks = findRisks(state)
   const toRef = (name: string) => ({vhost: state.facts.vhost, name})
   const selectQuorum = (objects: readonly {name: string}[]) =>
     [...new Set(objects.map(({name}) => name))].filter(
       (name) => state.findQueue(name)?.type === 'quorum' && isMeasurable(state.findQueue(name)),
     )
-  const findPeriods = (names: string[]) => names.flatMap((name) => findIdlePeriod(client, toRef(name)) ?? [])
+  const findPeriod = (name: string) => idlePeriods.get(keyOf(toRef(name)))
+  const findPeriods = (names: string[]) => names.flatMap((name) => findPeriod(name) ?? [])
   const limited = listOpenVolumes(state, risks)
   const possiblyEmpty = risks.filter(dependsOnBacklog)
   const deleted = selectQuorum(risks.filter(({cause, name}) => cause === 'deletion' && state.consumers(name) === 0))
-  await observeQueues(client, selectQuorum([...limited, ...possiblyEmpty]).map(toRef))
+  await observeQueues(client, selectQuorum([...limited, ...possiblyEmpty]).map(toRef), idlePeriods)
   const periods = [
     ...findPeriods(selectQuorum(possiblyEmpty)),
     ...findPeriods(deleted).filter((each) => each.since <= since),
@@ -85,14 +88,16 @@ export async function measureChangeRisks(
   if (requests.length === 0) return {state, risks}
 
   const findLastChange = ({name, type}: VolumeRequest) =>
-    (type === 'quorum' ? findIdlePeriod(client, toRef(name))?.since : undefined) ?? since
+    (type === 'quorum' ? findPeriod(name)?.since : undefined) ?? since
   const lastChange = maxOf(requests.map(findLastChange))
   // Once another virtual host has waited, this one does not start over.
   const start = clock.now() < since + quorumRefreshMs ? lastChange : Math.min(since, lastChange)
   const counted = await withVolumes(client, state, requests, start)
   const current = findPeriods(deleted).length > 0 ? await withCurrentConsumers(client, counted, deleted) : counted
-  const unreadable = selectQuorum(possiblyEmpty).filter((name) => !findIdlePeriod(client, toRef(name)))
-  const measured = await withActivity(client, withUnreadableLogs(current, unreadable), periods, start)
+  const unreadable = selectQuorum(possiblyEmpty).filter((name) => !findPeriod(name))
+  const observed = periods.map(({queue}) => queue)
+  const latest = new Set(await observeQueues(client, observed, idlePeriods))
+  const measured = withActivity(withUnreadableLogs(current, unreadable), periods, latest, start)
   return {state: measured, risks: findRisks(measured)}
 }
 
@@ -110,13 +115,11 @@ export function assumeChangeRisks(
 }
 
 /** Marks as empty the quorum queues that `measureChangeRisks` has proven empty before, and that are unchanged since. */
-async function withProvenEmpty(client: HttpClient, state: VhostState): Promise<VhostState> {
+async function withProvenEmpty(client: HttpClient, state: VhostState, idlePeriods: IdlePeriods): Promise<VhostState> {
   const candidates = state.queues.filter((queue) => isAvailable(queue) && countOf(queue) === 0)
   const refs = candidates.map(({name}) => ({vhost: state.facts.vhost, name}))
-  const periods = await observeQueues(
-    client,
-    refs.filter((ref) => findIdlePeriod(client, ref)?.isEmpty),
-  )
+  const proven = refs.filter((ref) => idlePeriods.get(keyOf(ref))?.isEmpty)
+  const periods = await observeQueues(client, proven, idlePeriods)
   const names = periods.filter(({isEmpty}) => isEmpty).map(({queue}) => queue.name)
   if (names.length === 0) return state
   const volumes = new Map(state.facts.volumes)
@@ -173,18 +176,18 @@ function withUnreadableLogs(state: VhostState, names: readonly string[]): VhostS
 
 /**
  * Checks whether the quorum queues in `periods` have had traffic, and returns `state` with the results in `activity`. A
- * queue is `active` if its Raft log has moved past the position recorded in its `IdlePeriod`. It is `idle`, so that its
+ * queue is `active` if its period is not among the `latest`, because its Raft log has moved. It is `idle`, so that its
  * message count is exact, if the log has not changed since the time `since`. Also sets each period's `isEmpty` to
  * whether its queue is idle and has no messages.
  */
-async function withActivity(client: HttpClient, state: VhostState, periods: readonly IdlePeriod[], since: number) {
+function withActivity(state: VhostState, periods: readonly IdlePeriod[], latest: Set<IdlePeriod>, since: number) {
   const activity = new Map(state.facts.activity)
-  await consumeConcurrently([...periods], async (period) => {
+  for (const period of periods) {
     const {name} = period.queue
-    if (!(await isStillIdle(client, period))) activity.set(name, 'active')
+    if (!latest.has(period)) activity.set(name, 'active')
     else if (period.since <= since) activity.set(name, 'idle')
     period.isEmpty = activity.get(name) === 'idle' && state.volume(name).messages === 0
-  })
+  }
   return state.withFacts({activity})
 }
 

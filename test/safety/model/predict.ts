@@ -18,9 +18,11 @@ export async function predictRisks(client: HttpClient, vhost: string, operation:
     return (await measureRisks(client, state, (each) => predictArrival(each, operation))).risks
   }
   const state = await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'})
+  const idlePeriods = new Map()
   if (operation.type === 'delete queue' && state.findQueue(operation.name)?.type === 'quorum')
-    await observeQueues(client, [{vhost, name: operation.name}])
-  return (await measureChangeRisks(client, state, (each) => predictChange(each, operation), clock.now())).risks
+    await observeQueues(client, [{vhost, name: operation.name}], idlePeriods)
+  const findRisks = (each: VhostState) => predictChange(each, operation)
+  return (await measureChangeRisks(client, state, findRisks, clock.now(), idlePeriods)).risks
 }
 
 const predictArrival = (state: VhostState, {name, count, ifRejected}: Arrival) =>

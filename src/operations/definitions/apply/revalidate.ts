@@ -8,7 +8,7 @@ import {isSameJson, type JsonObject} from '../../../lib/json.js'
 import {type Risk, type RiskObject, toRiskKey} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {Io} from '../../../output/io.js'
-import {awaitExactCounts} from '../../state/idle_queues.js'
+import {awaitExactCounts, type IdlePeriods} from '../../state/idle_queues.js'
 import {measureChangeRisks} from '../../state/risks.js'
 import {parameter, queue, vhost} from '../kinds/index.js'
 import {fetchItems, itemKeyOf} from '../kinds/kind.js'
@@ -29,6 +29,8 @@ export interface Execution {
   /** All changes of the plan. */
   changes: readonly Change[]
   outcomes: Outcomes
+  /** The proofs that quorum queues are empty, without which they are not deleted. `checkRisks` updates them. */
+  idlePeriods: IdlePeriods
   /** The user who applies the plan. */
   username: string
   isAdministrator: boolean
@@ -100,7 +102,7 @@ export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
   await checkLinkRisks(execution, changes)
   // The policies of the plan end an idle period too. Waiting before the load keeps the counts of classic queues current.
-  await awaitExactCounts(client, await observeDeletedQueues(client, changes))
+  await awaitExactCounts(client, await observeDeletedQueues(client, changes, execution.idlePeriods))
   const since = clock.now()
   for (const [name, group] of groupBy(changes.filter(needsState), vhostNameOf))
     await checkVhostRisks(execution, name, group, since)
@@ -145,7 +147,7 @@ async function checkVhostRisks(
     findRemainingRisks(each, planned, outcomes).filter((risk) => isRefused(execution, risk, due))
   // A queue that stays because its deletion has failed may depend on an object that is still to be deleted.
   while (due.some(outcomes.isPending)) {
-    const {risks} = await measureChangeRisks(client, state, findRisks, since)
+    const {risks} = await measureChangeRisks(client, state, findRisks, since, execution.idlePeriods)
     if (risks.length === 0) break
     failRiskyChanges(outcomes, due.filter(outcomes.isPending), risks)
   }

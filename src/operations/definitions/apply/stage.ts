@@ -306,13 +306,13 @@ async function tryChange(execution: Execution, change: Change): Promise<boolean>
   }
 }
 
-async function applyChange({client, outcomes, isAdministrator}: Execution, change: Change): Promise<unknown> {
+async function applyChange({client, outcomes, isAdministrator, idlePeriods}: Execution, change: Change) {
   const {kind, action, item, live, effects} = change
   // An administrator uses an import, which needs no permissions in the virtual host.
   if (action === 'create' && isAdministrator && kind.isImportable)
     return bulk.create(client, kind.category, [toDefinition(kind, item)])
   if (action === 'create') return kind.create(client, item, effects.grantee !== undefined)
-  if (action === 'delete') return kind.remove(client, item, effects.hasRisk === true)
+  if (action === 'delete') return kind.remove(client, item, effects.hasRisk === true, idlePeriods)
   return (kind.update as NonNullable<Kind['update']>)(
     client,
     item,

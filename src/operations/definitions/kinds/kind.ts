@@ -5,6 +5,7 @@ import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../../
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {FeatureName} from '../../../model/capabilities.js'
 import type {AccessLevel} from '../../preflight.js'
+import type {IdlePeriods} from '../../state/idle_queues.js'
 import {isEmptyValue} from './values.js'
 
 /** The top-level lists of a definitions file, in the order in which RabbitMQ exports them. */
@@ -105,7 +106,7 @@ export interface Kind {
   create: (client: HttpClient, item: JsonObject, keepsGrant?: boolean) => Promise<unknown>
   /** Changes an existing object. Absent if the broker cannot do that, so that the object must be replaced. */
   update?: (client: HttpClient, item: JsonObject, live: JsonObject) => Promise<unknown>
-  remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>
+  remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean, idlePeriods: IdlePeriods) => Promise<unknown>
 }
 
 /** The definition of a broker object (`item`), with its type (`kind`), such as queue or policy. */

@@ -4,8 +4,9 @@ import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitUndefined} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import {listRejectedArguments, unsupportedArguments} from '../../../model/queue_arguments.js'
+import {keyOf} from '../../../model/topology.js'
 import {withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
-import {findIdlePeriod, writeIfIdle} from '../../state/idle_queues.js'
+import {writeIfIdle} from '../../state/idle_queues.js'
 import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
 import {toMap} from './values.js'
 
@@ -113,11 +114,11 @@ export const queue: FindableKind = {
     const declaration = {durable, auto_delete, arguments: args} as queues.QueueDeclaration
     return queues.declare(client, String(item.vhost), String(item.name), declaration)
   },
-  async remove(client, item, isLossAllowed) {
+  async remove(client, item, isLossAllowed, idlePeriods) {
     const [vhost, name] = [String(item.vhost), String(item.name)]
     const remove = (sender: HttpClient) => queues.remove(sender, vhost, name, [])
     if (isLossAllowed) return remove(client)
-    const period = findIdlePeriod(client, {vhost, name})
+    const period = idlePeriods.get(keyOf({vhost, name}))
     // The broker rejects if-empty and if-unused for a quorum queue, which needs an idle period instead.
     if (!period?.isEmpty) return queues.remove(client, vhost, name, ['if-empty', 'if-unused'])
     if (!(await writeIfIdle(client, period, remove)))

@@ -30,6 +30,7 @@ import {listJournals} from '../../replace/journal.js'
 import {findStaleReplicaRisk, listDownNodes} from '../../replace/queues/members.js'
 import {type ClientFacts, fetchClientFacts, fetchDeclarationRules} from '../../state/activity.js'
 import {listDefaultExchangePublishers, listPublishers} from '../../state/clients.js'
+import type {IdlePeriods} from '../../state/idle_queues.js'
 import {loadWholeVhost} from '../../state/load.js'
 import {assumeChangeRisks, measureChangeRisks} from '../../state/risks.js'
 import {isRmqctlObject, isTemporary} from '../../temporary.js'
@@ -91,6 +92,8 @@ export interface AnalysisOptions {
    * counts or sizes, and may therefore report risks that these would have ruled out.
    */
   acceptsAllRisks?: boolean
+  /** Receives the observations of quorum queues, so that applying the plan need not wait for their counts again. */
+  idlePeriods?: IdlePeriods
 }
 
 /**
@@ -100,9 +103,9 @@ export interface AnalysisOptions {
 export async function analyseChanges(
   client: HttpClient,
   changes: readonly Change[],
-  {loaded, acceptsAllRisks = false}: AnalysisOptions,
+  {loaded, acceptsAllRisks = false, idlePeriods = new Map()}: AnalysisOptions,
 ): Promise<Analysis> {
-  if (!acceptsAllRisks) await observeDeletedQueues(client, changes)
+  if (!acceptsAllRisks) await observeDeletedQueues(client, changes, idlePeriods)
   const since = clock.now()
   const analyses = await mapConcurrently(groupBy(changes, vhostNameOf), async ([name, group]): Promise<Analysis> => {
     if (group.some(({kind, action}) => kind === vhost && action === 'create'))
@@ -110,7 +113,7 @@ export async function analyseChanges(
     const known = loaded?.get(name)
     const state = known ? group.some(needsState) && known.state : await loadAffectedState(client, name, group)
     const analysis = state
-      ? await analyseVhost(client, group, {since, acceptsAllRisks}, {...known, state})
+      ? await analyseVhost(client, group, {since, acceptsAllRisks, idlePeriods}, {...known, state})
       : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
     const described = await withDefaultTypeEffects(client, analysis.changes, known)
     const checked = await withDefaultTypeBlockers(client, name, described)
@@ -129,7 +132,7 @@ export async function analyseChanges(
 async function analyseVhost(
   client: HttpClient,
   planned: readonly Change[],
-  {since, acceptsAllRisks}: {since: number; acceptsAllRisks: boolean},
+  {since, acceptsAllRisks, idlePeriods}: {since: number; acceptsAllRisks: boolean; idlePeriods: IdlePeriods},
   loaded: Partial<LoadedVhost> & {state: VhostState},
 ): Promise<Analysis> {
   const before = await ignorePendingDeletions(client, loaded.state)
@@ -167,7 +170,7 @@ async function analyseVhost(
   const findRisks = (each: VhostState) => findPlanRisks(each, changes)
   const {risks, state} = acceptsAllRisks
     ? assumeChangeRisks(before, findRisks)
-    : await measureChangeRisks(client, before, findRisks, since)
+    : await measureChangeRisks(client, before, findRisks, since, idlePeriods)
   const returns = await analyseReturns(client, before, changes)
   return {
     changes: returns.changes.map((change) => withDeletedContents(change, state)),

@@ -11,7 +11,7 @@ import {dependsOnBacklog, isExempt} from '../../../model/risks/exemptions.js'
 import {type Risk, toQueueRisks, toRiskKey} from '../../../model/risks/risk.js'
 import {findExchangeRisks} from '../../../model/risks/routes.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
-import {type IdlePeriod, observeQueues} from '../../state/idle_queues.js'
+import {type IdlePeriods, observeQueues} from '../../state/idle_queues.js'
 import {loadVhost, type Needs, withoutTemporaryPolicies} from '../../state/load.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
@@ -48,7 +48,7 @@ export async function loadPlanState(
  * queue lags, so 0 means empty only after the queue has been idle for a while. The queues of all virtual hosts are
  * watched together, so that rmqctl waits only once. Deletions with `effects.hasRisk` are skipped.
  */
-export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[]): Promise<IdlePeriod[]> {
+export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[], known: IdlePeriods) {
   const deletions = changes.filter(({action, effects}) => action === 'delete' && !effects.hasRisk)
   const deleted = await mapConcurrently(deletions, async ({kind, item}) => {
     if (kind !== vhost) return kind === queue ? [item] : []
@@ -56,7 +56,7 @@ export async function observeDeletedQueues(client: HttpClient, changes: readonly
     return listed.map(({name, type}) => ({vhost: String(item.name), name, type}))
   })
   const quorumQueues = deleted.flat().filter(({type}) => type === 'quorum')
-  return observeQueues(client, quorumQueues.map(toResourceRef))
+  return observeQueues(client, quorumQueues.map(toResourceRef), known)
 }
 
 /**

@@ -30,6 +30,7 @@ const createExecution = ({changes}: Plan, allowsLoss = false): Execution => ({
   io: createTestContext().io,
   changes,
   outcomes: new Outcomes(),
+  idlePeriods: new Map(),
   username: 'guest',
   isAdministrator: true,
   allowsAnyLoss: allowsLoss,
