@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
+import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {accessFlags, definitionFileArgs, scopeFlags, toAccessOptions, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {abortAndReport} from '../cli/plans/abort.js'
@@ -13,9 +13,8 @@ import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {toSelection} from '../operations/definitions/plan/unfinished_runs.js'
 import type {RunSelection} from '../operations/replace/recovery.js'
-import {PartitionGuard} from '../operations/state/partitions.js'
 
-export default class Apply extends ApiCommand<typeof Apply> {
+export default class Apply extends MultiStepCommand<typeof Apply> {
   static override summary = 'Apply definitions files to the broker'
   static override description =
     'Apply definitions files to the broker. Objects that the files do not list are kept unless --prune is set. A destructive change requires an explicit option; without it, nothing is changed'
@@ -49,10 +48,8 @@ export default class Apply extends ApiCommand<typeof Apply> {
     }),
   }
   static override verifyWith = 'diff'
-  static override isExtension = true
   static override exits = planExits
   static override limits = {idleMs: 0}
-  static override effect = 'write' as const
 
   #desired: DesiredState | undefined
   readonly #planRunner = new PlanRunner(this, {
@@ -95,8 +92,8 @@ export default class Apply extends ApiCommand<typeof Apply> {
     await abortAndReport(this, {selection, vhost: this.explicitVhost, flags: this.flags})
   }
 
-  protected override createPartitionGuards() {
-    return [new PartitionGuard(this, {mustProceed: this.flags.abort})]
+  protected override get partitionGuard() {
+    return {mustProceed: this.flags.abort}
   }
 
   protected override banner() {

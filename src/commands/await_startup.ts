@@ -21,16 +21,13 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   #blocker: string | undefined
 
   /**
-   * Whether to keep waiting while the management API is unreachable. False if rmqctl is called as rabbitmqctl with
-   * `via = "local"`, in which case the real rabbitmqctl does the waiting. Waiting for the API would hang a script that
-   * enables the management plugin after `await_startup`.
+   * Accepts `--timeout 0`, with which the command checks once, and an unreachable API, for which it waits. If rmqctl is
+   * called as rabbitmqctl with `via = "local"`, the real rabbitmqctl waits instead. Waiting for the API would hang a
+   * script that enables the management plugin after `await_startup`.
    */
-  protected override get waitsForApi() {
-    return !this.hidesLocalTool
+  protected override async assertCanStart(contactsApi: boolean) {
+    if (contactsApi && this.hidesLocalTool) await this.via.assertApiResponds()
   }
-
-  /** Accepts `--timeout 0`, with which the command checks once. */
-  protected override assertTimeLeft() {}
 
   /**
    * If several URLs are configured, prefers the URL of the node that --node names. Whether that node exists is checked

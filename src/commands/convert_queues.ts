@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
+import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {vhost} from '../cli/parser/flags.js'
 import {abortAndReport} from '../cli/plans/abort.js'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan_runner.js'
@@ -16,9 +16,8 @@ import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {queueCommandArgs} from '../operations/diagnostics/finding.js'
 import type {Requirements} from '../operations/preflight.js'
 import type {RunSelection} from '../operations/replace/recovery.js'
-import {PartitionGuard} from '../operations/state/partitions.js'
 
-export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
+export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'
   static override description =
     "Convert the named classic queues, or all eligible ones, to quorum queues with the same messages and bindings. Messages can be duplicated: see 'rmqctl help reference/definitions'"
@@ -49,11 +48,9 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     ...recoveryFlags(),
   }
   static override verifyWith = 'list_queues'
-  static override isExtension = true
   static override state = 'beta'
   static override exits = planExits
   static override limits = {idleMs: 0}
-  static override effect = 'write' as const
 
   readonly #planRunner = new PlanRunner(this, {
     compare: (options) => this.#compare(options),
@@ -108,8 +105,8 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     return {...comparison, plan: {...comparison.plan, unmanaged: 0}}
   }
 
-  protected override createPartitionGuards() {
-    return [new PartitionGuard(this, {mustProceed: this.flags.abort})]
+  protected override get partitionGuard() {
+    return {mustProceed: this.flags.abort}
   }
 
   protected override banner() {

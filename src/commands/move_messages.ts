@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../cli/base/action.js'
+import {printOutcome} from '../cli/base/action.js'
+import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
@@ -24,10 +25,8 @@ import {
 import {moveToQueue} from '../operations/messages/move/to_queue.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
-import {PartitionGuard} from '../operations/state/partitions.js'
 
-export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
-  static override isExtension = true
+export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> {
   static override summary = 'Move messages from one queue to another'
   static override description =
     "Move ready messages from a queue to another queue. An interruption loses none, but can duplicate some. For details, see 'rmqctl help reference/messages'"
@@ -78,8 +77,8 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     return this.flags.header ? sortingRequirements : moveRequirements
   }
 
-  protected override createPartitionGuards() {
-    return [new PartitionGuard(this, {hasSeparateWriter: true})]
+  protected override get partitionGuard() {
+    return {hasSeparateWriter: true}
   }
 
   protected override validate() {
@@ -99,7 +98,11 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     return `Moving messages from '${source}'${origin} to '${destination}' in vhost '${toVhost}' ...`
   }
 
-  protected override async perform() {
+  protected override async work() {
+    await printOutcome(this, await this.perform())
+  }
+
+  protected async perform() {
     const {vhost, 'to-vhost': toVhost = vhost} = this.flags
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost) throw new UsageError('the source and the destination are the same queue')

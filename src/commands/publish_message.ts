@@ -1,5 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
+import {printOutcome} from '../cli/base/action.js'
+import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {isRegularFile, publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
 import {findDownReceiver, type Message} from '../client/api/messages/index.js'
 import {AlreadyReported, exitCodes, ToolError, UsageError} from '../lib/errors.js'
@@ -7,10 +8,8 @@ import {QueueUnavailable} from '../model/queue_counts.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
-import {PartitionGuard} from '../operations/state/partitions.js'
 
-export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
-  static override isExtension = true
+export default class PublishMessage extends MultiStepCommand<typeof PublishMessage> {
   static override summary = 'Publish a message'
   static override description =
     'Publish a message and wait for the publisher confirm. A publish that may have reached the broker is never retried. With --from, restore messages saved by get_messages: each goes only to its original queue, unless --exchange or --routing-key is set'
@@ -61,8 +60,8 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
    * Guards only a restore, after which the user may delete the backup. A pipe is not refused, because it may carry the only
    * copy of its messages, as from `get_messages --remove`.
    */
-  protected override createPartitionGuards() {
-    return this.flags.from === undefined ? [] : [new PartitionGuard(this, {mustProceed: this.#restoresFromPipe})]
+  protected override get partitionGuard() {
+    return this.flags.from === undefined ? undefined : {mustProceed: this.#restoresFromPipe}
   }
 
   protected override progress() {
@@ -83,7 +82,11 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     if (down?.isCertain) throw new QueueUnavailable(down.queue)
   }
 
-  protected override async perform() {
+  protected override async work() {
+    await printOutcome(this, await this.perform())
+  }
+
+  protected async perform() {
     const {vhost, concurrency = 1} = this.flags
     const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'], !this.#restoresFromPipe)
     const publications = new Publications(concurrency)

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
+import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
@@ -16,11 +16,9 @@ import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import {countWithheld} from '../operations/state/delayed_messages.js'
-import {PartitionGuard} from '../operations/state/partitions.js'
 import {confirm} from '../output/prompt.js'
 
-export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> {
-  static override isExtension = true
+export default class RequeueMessages extends MultiStepCommand<typeof RequeueMessages> {
   static override summary = 'Return dead-lettered or failed messages to their original queues'
   static override description =
     "Return the messages of a dead-letter or error queue to the queues that their headers name. A message without an origin remains. For details, see 'rmqctl help reference/messages'"
@@ -55,7 +53,6 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     }),
     ...timeout,
   }
-  static override effect = 'write' as const
 
   #filter: HeaderFilter | undefined
 
@@ -63,8 +60,8 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     return {...sortingRequirements, purpose: 'requeue messages'}
   }
 
-  protected override createPartitionGuards() {
-    return [new PartitionGuard(this, {hasSeparateWriter: true})]
+  protected override get partitionGuard() {
+    return {hasSeparateWriter: true}
   }
 
   protected override async prepare() {

@@ -6,6 +6,7 @@ import {AlreadyReported, NothingChanged, ResponseOverdue, TimedOut, ToolError, U
 import {formatList} from '../lib/text.js'
 import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.js'
+import {preflight} from '../operations/preflight.js'
 import {LeaseHeldError} from '../operations/restart/journal.js'
 import {planRestart, type RestartOptions, type RestartPlan, restartRequirements} from '../operations/restart/plan.js'
 import {
@@ -107,12 +108,8 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     await super.prepare()
   }
 
-  protected override get requirements() {
-    return restartRequirements
-  }
-
   protected override async preflight() {
-    await super.preflight().catch((error) => {
+    await preflight(this.client, restartRequirements).catch((error) => {
       throw error instanceof ResponseOverdue ? frozenNodeError(error) : error
     })
   }

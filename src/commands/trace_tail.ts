@@ -23,6 +23,7 @@ import {
   parseFirehoseMessage,
   type TraceEvent,
 } from '../operations/messages/trace/trace_event.js'
+import {preflight} from '../operations/preflight.js'
 
 const pollMs = 250
 /** How long before its access token expires `trace_tail` stops, so that it can still disable tracing with that token. */
@@ -84,8 +85,8 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     return `Following messages in vhost '${this.flags.vhost}' ...`
   }
 
-  protected override get requirements() {
-    return this.flags.enable ? {purpose: 'enable tracing'} : undefined
+  protected override async preflight() {
+    if (this.flags.enable) await preflight(this.client, {purpose: 'enable tracing'})
   }
 
   protected override async work() {

@@ -1,11 +1,9 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.js'
 import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
 import {operatorPolicy} from '../operations/definitions/kinds/index.js'
-import {PartitionGuard} from '../operations/state/partitions.js'
 
-export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperatorPolicy> {
-  static override isExtension = true
+export default class UpdateOperatorPolicy extends MultiStepCommand<typeof UpdateOperatorPolicy> {
   static override summary = 'Update individual keys of an operator policy'
   static override description =
     'Update individual keys of an operator policy. Its other keys, pattern, priority and apply-to are preserved unless specified. As with apply, a change that would make a queue lose messages needs --allow-data-loss'
@@ -21,7 +19,6 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
   static override args = policyUpdateArgs
   static override flags = policyUpdateFlags
   static override exits = planExits
-  static override effect = 'write' as const
 
   readonly #planRunner: PlanRunner = new PlanRunner(this, {
     compare: (options) => planUpdate(this.client, operatorPolicy, this.args, this.flags, options),
@@ -30,10 +27,6 @@ export default class UpdateOperatorPolicy extends ApiCommand<typeof UpdateOperat
 
   protected override get requirements() {
     return {purpose: 'update operator policies', features: ['operatorPolicies'], tag: 'administrator'} as const
-  }
-
-  protected override createPartitionGuards() {
-    return [new PartitionGuard(this)]
   }
 
   protected override validate() {

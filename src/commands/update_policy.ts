@@ -1,11 +1,9 @@
-import {ApiCommand} from '../cli/base/api.js'
+import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.js'
 import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
 import {policy} from '../operations/definitions/kinds/index.js'
-import {PartitionGuard} from '../operations/state/partitions.js'
 
-export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
-  static override isExtension = true
+export default class UpdatePolicy extends MultiStepCommand<typeof UpdatePolicy> {
   static override summary = 'Update individual keys of a policy'
   static override description =
     'Update individual keys of a policy. Its other keys, pattern, priority and apply-to are preserved unless specified. As with apply, a change that would make a queue lose messages needs --allow-data-loss'
@@ -21,16 +19,11 @@ export default class UpdatePolicy extends ApiCommand<typeof UpdatePolicy> {
   static override args = policyUpdateArgs
   static override flags = policyUpdateFlags
   static override exits = planExits
-  static override effect = 'write' as const
 
   readonly #planRunner: PlanRunner = new PlanRunner(this, {
     compare: (options) => planUpdate(this.client, policy, this.args, this.flags, options),
     getFlags: () => this.flags,
   })
-
-  protected override createPartitionGuards() {
-    return [new PartitionGuard(this)]
-  }
 
   protected override validate() {
     validatePolicyUpdate(this.args, this.flags)

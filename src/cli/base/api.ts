@@ -5,11 +5,7 @@ import {DryRunEnd} from '../../client/http/guards.js'
 import {type ConnectionLimits, isLoopback} from '../../client/http/options.js'
 import {resolveSettings, type Settings, type TargetNode} from '../../config/resolve.js'
 import {ignoreError, ToolError, UsageError} from '../../lib/errors.js'
-import {prefetch} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
-import type {Requirements} from '../../operations/preflight.js'
-import {preflight} from '../../operations/preflight.js'
-import {type PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.js'
 import {CommandNode} from '../connection/command_node.js'
 import {Connection} from '../connection/connection.js'
 import type {ErrorTexts} from '../errors/error_texts.js'
@@ -17,7 +13,6 @@ import {explainError} from '../errors/explain_error.js'
 import {parseJsonArgument} from '../flags/json_argument.js'
 import {connectionFlags, findOwnFlag} from '../parser/flags.js'
 import {JsonSource} from '../parser/json_source.js'
-import {isNagiosMode} from '../parser/nagios_mode.js'
 import {confirmAbsence} from '../removal/if_exists.js'
 import {BaseCommand, type CommandFlags} from './base.js'
 
@@ -55,7 +50,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   readonly node: CommandNode = new CommandNode(this, () => this.flags.node)
   /** The value of --vhost on the command line. Unlike `flags.vhost`, it does not fall back to RMQCTL_VHOST or the profile. */
   protected explicitVhost: string | undefined
-  #partitionGuards: PartitionGuard[] = []
 
   protected override get statics() {
     return this.ctor as typeof ApiCommand
@@ -81,35 +75,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * The name of a flag on the command line, such as `match`, that the node's CLI tool would reject or ignore. If there is
-   * one, the command uses the HTTP API or, with --via-always, fails with a usage error.
-   */
-  get #ownFlag(): string | undefined {
-    if (this.explicitVhost !== undefined && this.extendsVhostFlag) return 'vhost'
-    return findOwnFlag(this.ctor, this.invocation.options.keys())
-  }
-
-  /**
-   * Whether the command must use the API even with --via-always: it exists only in rmqctl, or is run with
-   * `--formatter nagios`.
-   */
-  get #isApiOnly(): boolean {
-    return this.invocation.command.entry.isExtension || isNagiosMode(this.invocation.tokens)
-  }
-
-  /**
    * Whether the command must not fall back to the node's CLI tool, for example because the tool would read a file on the
    * wrong machine.
    */
   protected get avoidsVia(): boolean {
-    return false
-  }
-
-  /**
-   * Whether the command waits for the API to come up, as `await_startup` does. Normally, `prepare` tests the API and
-   * falls back to the node's CLI tool (--via) if it is unreachable. A command that waits skips this test.
-   */
-  protected get waitsForApi(): boolean {
     return false
   }
 
@@ -168,19 +137,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
    */
   protected async route(): Promise<'http' | 'via' | 'local'> {
     this.connection ??= new Connection(await this.resolveSettings())
-    const {settings, isShared} = this.connection
-    if (this.#isApiOnly) return 'http'
-    if (this.#ownFlag !== undefined) {
-      if (!settings.isViaAlways) return 'http'
-      throw new UsageError(
-        `the node's CLI tool does not support --${this.#ownFlag} here: to use the API, add --no-via-always`,
-      )
-    }
-    if (settings.isViaAlways) return 'via'
-    // The tool writes to the process's stdout, so it cannot take part in a batch or in the merged output of several profiles.
-    const ownsOutput = !isShared && !this.io.stdout.isBuffered
-    if ((settings.via || settings.kubernetes) && ownsOutput && !this.avoidsVia) this.via.fallbackFor = this.connection
-    return 'http'
+    const narrowsVhost = this.explicitVhost !== undefined && this.extendsVhostFlag
+    const ownFlag = narrowsVhost ? 'vhost' : findOwnFlag(this.ctor, this.invocation.options.keys())
+    return this.via.chooseRoute(this.connection, ownFlag, this.avoidsVia)
   }
 
   protected override async prepare(): Promise<void> {
@@ -189,11 +148,10 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun}
     this.connection.open(this.io, timeout, this.limits)
     if (!this.connection.isShared) this.reportInterruption()
-    this.assertTimeLeft()
     // A dry run of RabbitMQ's CLI tools does not contact the node.
     const isOffline = this.isDryRun && this.invocation.tool.isCompatibilityMode
     const checksNode = node && !node.isVerified && !isOffline
-    if ((checksNode || !this.isDryRun) && !this.waitsForApi) await this.via.assertApiResponds()
+    await this.assertCanStart(checksNode || !this.isDryRun)
     // A node of another cluster is rejected before anything is read or changed.
     if (checksNode) await this.verifyNode(node)
     if (this.statics.actsOnNode) this.flags.node = await this.node.getName()
@@ -211,35 +169,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     await this.connection.preferNode(name)
     await this.assertNode(name)
     this.connection.confirmNode(name, node.source)
-  }
-
-  /**
-   * What a command with several steps needs from the broker. `preflight` checks it before `work` or a dry run, so that the
-   * command does not fail halfway.
-   */
-  protected get requirements(): Requirements | undefined {
-    return undefined
-  }
-
-  /**
-   * Creates a guard against network partitions for each cluster that a command with several steps changes. The guards run
-   * before and after `work`.
-   */
-  protected createPartitionGuards(): PartitionGuard[] {
-    return []
-  }
-
-  /**
-   * Runs the command's partition guards and checks its `requirements`, if any, before the first change. A network partition
-   * is reported first, because it makes running nodes appear to be down.
-   *
-   * @throws NothingChanged during a network partition, or if the broker does not meet `requirements`
-   */
-  protected override async preflight(): Promise<void> {
-    this.#partitionGuards = this.createPartitionGuards()
-    const requirementsCheck = this.requirements && prefetch(preflight(this.client, this.requirements))
-    for (const guard of this.#partitionGuards) await guard.checkBefore()
-    await requirementsCheck
   }
 
   /**
@@ -265,9 +194,13 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.connection.reportChangesOnShutdown(this.context, this.statics.verifyWith)
   }
 
-  /** Fails with the timeout error for `--timeout 0`, which leaves no time for any request. */
-  protected assertTimeLeft(): void {
+  /**
+   * Fails for `--timeout 0`, which leaves no time for any request. If the command `contactsApi`, tests the API, so that
+   * the node's CLI tool (--via) can take over if it is unreachable.
+   */
+  protected async assertCanStart(contactsApi: boolean): Promise<void> {
     if (this.flags.timeout === 0) throw this.timeoutError()
+    if (contactsApi) await this.via.assertApiResponds()
   }
 
   /** Checks that the node of -n is running. @throws NodeNotRunning */
@@ -291,22 +224,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     else super.announce(text)
   }
 
-  protected override async workOrWatch(): Promise<void> {
-    const {watch: seconds} = this.flags as {watch?: number}
-    if (seconds === undefined) return withFinalPartitionCheck(this.#partitionGuards, () => this.work())
-    const {connection, client, context} = this
-    if (connection.isShared) throw new UsageError('--watch is not supported here, because it never exits')
-    const {watch} = await import('../../output/screen/watch.js')
-    await watch(context, seconds, this.printer.formatterName === 'json', (child) => {
-      this.context = child
-      connection.client = connection.withNewDeadline(child.io)
-      return this.work()
-    }).finally(() => {
-      this.context = context
-      connection.client = client
-    })
-  }
-
   protected override progress(): string {
     const {completedCount, expectedCount} = this.client.changes
     return expectedCount === undefined ? '' : `${completedCount} of ${pluralize(expectedCount, 'change')} done`
@@ -321,7 +238,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The remedies to suggest if an API response exceeds rmqctl's size limit, such as `request fewer columns`. */
   protected get sizeAdvice(): string[] {
-    return this.#isApiOnly || this.#ownFlag ? [] : ["use the node's CLI tool with --via and --via-always"]
+    return this.via.acceptsCommandLine ? ["use the node's CLI tool with --via and --via-always"] : []
   }
 
   override async finally(): Promise<void> {

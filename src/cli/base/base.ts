@@ -179,7 +179,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     }
     // A batch may have deferred a signal while this command was preparing.
     this.context.shutdown.reraise()
-    await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
+    await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.runWork())
   }
 
   /** Checks what oclif's settings, such as `required`, `options` and `exclusive`, cannot express. @throws UsageError */
@@ -216,8 +216,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   protected abstract work(): Promise<void>
 
-  /** Calls `work` once. `ApiCommand` overrides this method to repeat it for --watch. */
-  protected workOrWatch(): Promise<void> {
+  /** Calls `work` once. A base class overrides this method to repeat it, or to check its result. */
+  protected runWork(): Promise<void> {
     return this.work()
   }
 

@@ -17,6 +17,7 @@ import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import type {Effect} from '../parser/command_class.js'
 import {listFlags, timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
+import {workOrWatch} from './watch.js'
 
 /** The -V flag, which prints all columns in the list commands of RabbitMQ's plugins, such as `list_mqtt_connections`. */
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
@@ -187,6 +188,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     }
     const {columns, defaultColumns = Object.keys(columns), interactiveColumns = defaultColumns} = this.statics
     return requested ?? (this.printer.formatterName === 'aligned' ? interactiveColumns : defaultColumns)
+  }
+
+  protected override runWork(): Promise<void> {
+    return workOrWatch(this, this.flags.watch, () => this.work())
   }
 
   protected override async work(): Promise<void> {

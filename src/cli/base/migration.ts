@@ -19,7 +19,7 @@ import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {assertShovelsVisible, type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchStoredLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
-import {PartitionGuard} from '../../operations/state/partitions.js'
+import {PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.js'
 import {vhost} from '../parser/flags.js'
 import {type PlanFlags, PlanRunner, planExits} from '../plans/plan_runner.js'
 import {ApiCommand, type ApiFlags} from './api.js'
@@ -63,6 +63,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     compare: (options) => this.compare(options),
     getFlags: () => this.planFlags,
   })
+  #guards: PartitionGuard[] = []
 
   protected get clients() {
     return {old: this.old.client, new: this.client}
@@ -97,7 +98,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     return this.explicitVhost
   }
 
-  protected override createPartitionGuards() {
+  protected createPartitionGuards() {
     const mustProceed = this.step.isRollback
     return [
       new PartitionGuard(this.old, {name: this.old.name, mustProceed}),
@@ -106,7 +107,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   protected override async preflight() {
-    await super.preflight()
+    this.#guards = this.createPartitionGuards()
+    for (const guard of this.#guards) await guard.checkBefore()
     await preflightMigration(this.old, this.client, this.step)
     const {explicitVhost} = this
     // The later steps must work after the old virtual host has been deleted.
@@ -117,6 +119,10 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     this.stored = await fetchStoredLinks(this.old, this.client, this.selectedVhost)
     for (const {vhost, name} of this.stored.ignored)
       this.warn(`shovel '${name}' in vhost '${vhost}' is not part of the migration from ${this.old.name}.`)
+  }
+
+  protected override runWork() {
+    return withFinalPartitionCheck(this.#guards, () => this.work())
   }
 
   protected override reportInterruption() {}

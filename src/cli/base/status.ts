@@ -2,6 +2,7 @@ import type {Command} from '@oclif/core/command'
 import type {FlagInput} from '@oclif/core/interfaces'
 import {timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
+import {workOrWatch} from './watch.js'
 
 /** A command that reports on one node: that of -n, or else the one that serves its requests. */
 export abstract class StatusCommand<T extends typeof Command> extends ApiCommand<T> {
@@ -11,5 +12,9 @@ export abstract class StatusCommand<T extends typeof Command> extends ApiCommand
   static override actsOnNode = true
 
   /** The parsed flags. After `prepare`, `node` is set even without -n. */
-  declare protected flags: ApiFlags<T> & {node: string}
+  declare protected flags: ApiFlags<T> & {node: string; watch?: number}
+
+  protected override runWork(): Promise<void> {
+    return workOrWatch(this, this.flags.watch, () => this.work())
+  }
 }

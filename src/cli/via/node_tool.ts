@@ -1,8 +1,9 @@
 import * as overview from '../../client/api/overview.js'
 import {findDenial} from '../../client/api/session/denials.js'
-import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
+import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError, UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import type {Connection} from '../connection/connection.js'
+import {isNagiosMode} from '../parser/nagios_mode.js'
 import {reportDryRun} from '../parser/variables.js'
 import type {ViaCallOptions} from './call.js'
 import type {ViaCall} from './run.js'
@@ -25,6 +26,8 @@ export class NodeTool {
    * serve the command.
    */
   fallbackFor: Connection | undefined
+  /** Whether the tool has the command and all its flags. `chooseRoute` sets it. */
+  acceptsCommandLine = false
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
   /**
@@ -59,6 +62,31 @@ export class NodeTool {
     return (
       this.fallbackFor?.settings.via?.belongsToUrl === true && this.#commandLine.invocation.tool.isCompatibilityMode
     )
+  }
+
+  /**
+   * Chooses between the API and the node's CLI tool, and enables the fallback to the tool where it is possible. Commands
+   * that exist only in rmqctl, and `--formatter nagios`, use the API even with --via-always.
+   *
+   * @param ownFlag a flag on the command line, such as `match`, that the tool would reject or ignore
+   * @throws UsageError for such a flag with --via-always
+   */
+  chooseRoute(connection: Connection, ownFlag: string | undefined, avoidsFallback: boolean): 'http' | 'via' {
+    const {command, tokens} = this.#commandLine.invocation
+    const {settings, isShared} = connection
+    if (command.entry.isExtension || isNagiosMode(tokens)) return 'http'
+    if (ownFlag !== undefined) {
+      if (!settings.isViaAlways) return 'http'
+      throw new UsageError(
+        `the node's CLI tool does not support --${ownFlag} here: to use the API, add --no-via-always`,
+      )
+    }
+    this.acceptsCommandLine = true
+    if (settings.isViaAlways) return 'via'
+    // The tool writes to the process's stdout, so it cannot take part in a batch or in the merged output of several profiles.
+    const ownsOutput = !isShared && !this.#command.context.io.stdout.isBuffered
+    if ((settings.via || settings.kubernetes) && ownsOutput && !avoidsFallback) this.fallbackFor = connection
+    return 'http'
   }
 
   /**

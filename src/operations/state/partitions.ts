@@ -57,7 +57,7 @@ export async function assertNoPartition(client: HttpClient): Promise<void> {
   if (split?.isCertain) throw new NothingChanged(formatRefusal(split), 'unavailable')
 }
 
-interface GuardOptions {
+export interface GuardOptions {
   /** Names the cluster in messages, if the command involves two. */
   name?: string
   /** Whether a refusal would do more harm than the partition, as for a rollback that applications are waiting for. */

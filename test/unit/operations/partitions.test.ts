@@ -1,6 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {readCommands} from '../../../scripts/manifest.js'
-import {ApiCommand} from '../../../src/cli/base/api.js'
+import {MigrationCommand} from '../../../src/cli/base/migration.js'
+import {MultiStepCommand} from '../../../src/cli/base/multi_step.js'
 import {RemovalCommand} from '../../../src/cli/base/removal.js'
 import {useFakeClock} from '../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
@@ -253,8 +254,7 @@ it('guards every command that can succeed in part, except those that need no gua
     if (Class.effect !== 'write' || !Class.exits?.partial) continue
     // Each removal is a request of its own, like a call of rabbitmqctl.
     if (Class.prototype instanceof RemovalCommand) continue
-    const guardFactory = Reflect.get(Class.prototype, 'createPartitionGuards')
-    if (guardFactory === Reflect.get(ApiCommand.prototype, 'createPartitionGuards')) unguarded.push(id)
+    if (![MultiStepCommand, MigrationCommand].some((Base) => Class.prototype instanceof Base)) unguarded.push(id)
   }
   expect(unguarded.sort()).toEqual([
     // Each line has its own guards.

@@ -100,6 +100,12 @@ describe('the rabbitmqctl clone', () => {
       findImports(({from, to}) => clone.has(from) && !belongsToExtensions(from) && belongsToExtensions(to)),
     ).toEqual([])
   })
+
+  it('gives a command of one request none of the checks of multi-step commands', () => {
+    const reachable = [...listReachable(['commands/add_user.ts'])]
+    expect(reachable).toContain('cli/base/api.ts')
+    expect(reachable.filter((file) => /^operations\/(state\/|preflight\.ts)/.test(file))).toEqual([])
+  })
 })
 
 describe('src', () => {

@@ -4,9 +4,7 @@ import {Capture} from '../../../output/capture.js'
 import {readStdinText, readTextFileSync} from '../../../output/input.js'
 import type {Io} from '../../../output/io.js'
 import {toSignalExitCode} from '../../../output/termination.js'
-import {ActionCommand} from '../../base/action.js'
 import {ApiCommand} from '../../base/api.js'
-import {RemovalCommand} from '../../base/removal.js'
 import type {Connection} from '../../connection/connection.js'
 import {printHelp} from '../../help/index.js'
 import {createCommand, type Scope} from '../../oclif/scope.js'
@@ -39,7 +37,7 @@ export class BatchJob {
     readonly line: number,
     public access: LineAccess,
     /**
-     * Whether the command is an `ActionCommand` or `RemovalCommand` that writes. Its stdout only confirms the change.
+     * Whether the command writes with a `perform` method, as an `ActionCommand` does. Its stdout only confirms the change.
      */
     readonly isChange: boolean,
     scope: Scope,
@@ -120,8 +118,7 @@ async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promi
   // The check sees the same kind of streams as the run.
   await createCommand({...scope, context: new Capture(context).context}).checkCommandLine()
   // The command is created again when it starts, so that thousands of waiting jobs use little memory.
-  const isChange =
-    Class.effect === 'write' && [ActionCommand, RemovalCommand].some((Base) => Class.prototype instanceof Base)
+  const isChange = Class.effect === 'write' && 'perform' in Class.prototype
   return new BatchJob(number, access, isChange, scope)
 }
 

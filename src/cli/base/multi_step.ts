@@ -1,0 +1,39 @@
+import type {Command} from '@oclif/core/command'
+import {prefetch} from '../../lib/parallel.js'
+import {preflight, type Requirements} from '../../operations/preflight.js'
+import {type GuardOptions, PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.js'
+import {ApiCommand} from './api.js'
+
+/**
+ * A command that changes one cluster in several steps, and so can succeed in part. It checks its `requirements` before
+ * the first step, and checks for a network partition before the first and after the last.
+ */
+export abstract class MultiStepCommand<T extends typeof Command> extends ApiCommand<T> {
+  static override isExtension = true
+  static override effect = 'write' as const
+
+  #guards: PartitionGuard[] = []
+
+  /** What the command needs from the broker, so that it does not fail halfway. A dry run checks it too. */
+  protected get requirements(): Requirements | undefined {
+    return undefined
+  }
+
+  /** The options of the guard against network partitions; `undefined` if this command line needs no guard. */
+  protected get partitionGuard(): GuardOptions | undefined {
+    return {}
+  }
+
+  /** @throws NothingChanged during a network partition, or if the broker does not meet `requirements` */
+  protected override async preflight(): Promise<void> {
+    if (this.partitionGuard) this.#guards = [new PartitionGuard(this, this.partitionGuard)]
+    const requirementsCheck = this.requirements && prefetch(preflight(this.client, this.requirements))
+    // A network partition is reported first, because it makes running nodes appear to be down.
+    for (const guard of this.#guards) await guard.checkBefore()
+    await requirementsCheck
+  }
+
+  protected override runWork(): Promise<void> {
+    return withFinalPartitionCheck(this.#guards, () => this.work())
+  }
+}
