@@ -105,7 +105,7 @@ export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (
  */
 export function suggestComponentPlugin(reason: string): string | undefined {
   const [, name] = /component (shovel|federation)[\w-]* not found/.exec(reason) ?? []
-  return name && `To use this component, run rabbitmq-plugins enable rabbitmq_${name} on every node.`
+  return name && `This component needs a plugin. On every node, run: rabbitmq-plugins enable rabbitmq_${name}`
 }
 
 export const FeatureFlagUnsupported = defineError(

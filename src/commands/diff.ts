@@ -5,7 +5,7 @@ import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster, resolveDestination} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {formatList} from '../lib/text.js'
+import {endSentence, formatList} from '../lib/text.js'
 import {groupByCategory, toExport} from '../operations/definitions/apply/undo.js'
 import {kinds} from '../operations/definitions/kinds/index.js'
 import {loadDesiredState, toDesiredState} from '../operations/definitions/load/reader.js'
@@ -106,7 +106,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const {flags, client} = this
     const comparison = await this.#compare()
     const {plan} = comparison
-    for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
+    for (const note of comparison.notes) this.io.warn(`Note: ${endSentence(note)}`)
     const isForApply = flags.from === undefined
     const missingFlags = isForApply && hasWrites(plan) ? listRequiredFlags(plan) : []
     const failure = isForApply ? await predictFailure(client, plan, this.io.redactor) : undefined

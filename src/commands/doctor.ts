@@ -141,8 +141,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       const parts = await mapSnapshots(client, vhost, async (snapshot, scope) => {
         if (vhost !== undefined && snapshot.hidden.includes('queues'))
           throw new ToolError(
-            `virtual host '${vhost}' cannot be checked, because the user has no permissions in it. ${await session.describeGrant(client, vhost)}`,
+            `virtual host '${vhost}' cannot be checked, because the user has no permissions in it.`,
             'noPermission',
+            {notes: [await session.describeGrant(client, vhost)]},
           )
         const linked = withLinks(snapshot, await links, scope)
         const [{queues, channels}, withLimits] = await Promise.all([

@@ -4,7 +4,7 @@ import {isLoopback} from '../client/http/options.js'
 import {type Explanation, formatExplanation, ToolError} from '../lib/errors.js'
 import {findOwnershipProblem} from '../lib/file_owners.js'
 import {shellJoin} from '../lib/shell_quote.js'
-import {capitalize} from '../lib/text.js'
+import {capitalize, endSentence} from '../lib/text.js'
 import type {Context} from '../output/context.js'
 import {assertConsistentProfile, listContradictingKeys} from './contradictions.js'
 import {CredentialResolver} from './credentials.js'
@@ -135,7 +135,7 @@ function findImplicitTargetWarning(layer: SettingsLayer, profile: string): strin
   if (values.kube_context === undefined) return "Without a kube_context, the profile follows kubectl's current context."
   if (values.kube_cluster !== undefined) return undefined
   const command = shellJoin(['rmqctl', 'config', 'edit', profile, `kube_context=${values.kube_context}`])
-  return `Without a kube_cluster, the profile follows KUBECONFIG. Where kubectl has that context, pin its cluster with: ${command}`
+  return `Without a kube_cluster, the profile follows KUBECONFIG. To pin its cluster where kubectl has that context, run: ${command}`
 }
 
 /**
@@ -260,7 +260,7 @@ export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'ta
   if (trustProblem) {
     const hasCommands = usedKeys.some((key) => commandKeys.has(key))
     const summary = `${capitalize(trustProblem.reason)}${hasCommands ? ', so its commands are not run' : ''}`
-    return [{status: hasCommands ? 'failed' : 'warning', summary, detail: `${trustProblem.remedy}.`}]
+    return [{status: hasCommands ? 'failed' : 'warning', summary, detail: endSentence(trustProblem.remedy)}]
   }
   const {mode} = (process.platform !== 'win32' && (await stat(file).catch(() => undefined))) || {mode: 0}
   if ((mode & 0o044) === 0 || !profileTables.some(hasSecret)) return []

@@ -64,7 +64,7 @@ export function amqpUriError(uri: string, source: string, createError: SettingsL
   const args = Object.entries(settings).flatMap(([key, value]) => (value ? `${key}=${unescapeUri(value)}` : []))
   const note = isTls ? ' (on a self-managed broker, add the port 15671)' : ''
   return createError(
-    `${source} is an AMQP URI, but rmqctl uses the management API. Save its URL${note} with: rmqctl config add NAME ${shellJoin(args)} --prompt password`,
+    `${source} is an AMQP URI, but rmqctl uses the management API. To save its URL${note}, run: rmqctl config add NAME ${shellJoin(args)} --prompt password`,
   )
 }
 

@@ -143,7 +143,7 @@ export class NothingChanged extends ToolError {
   constructor(
     readonly reason: string,
     exit: ExitName = 'differs',
-    options?: ErrorOptions,
+    options?: ToolErrorOptions,
   ) {
     super(`nothing was changed: ${reason}`, exit, options)
   }

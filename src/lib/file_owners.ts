@@ -3,6 +3,7 @@ import {access, constants, lstat, readFile, readlink} from 'node:fs/promises'
 import {join, resolve} from 'node:path'
 import {ConfigError} from './errors.js'
 import {shellJoin} from './shell_quote.js'
+import {endSentence} from './text.js'
 
 /** Why other users could have modified a file, and how to prevent that, each as a clause. */
 export interface OwnershipProblem {
@@ -68,7 +69,7 @@ async function* walkPath(file: string): AsyncGenerator<{path: string; stats: Sta
  */
 export async function assertTrusted(file: string, messagePrefix: string): Promise<void> {
   const problem = await findOwnershipProblem(file)
-  if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${problem.remedy}.`)
+  if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${endSentence(problem.remedy)}`)
 }
 
 /**
@@ -76,7 +77,7 @@ export async function assertTrusted(file: string, messagePrefix: string): Promis
  * file.
  */
 const suggestProtection = (path: string, stats: Stats, uid: number) =>
-  stats.uid === uid ? `run chmod go-w ${shellJoin([path])}` : 'use a file in a directory that you own'
+  stats.uid === uid ? `to protect it, run: chmod go-w ${shellJoin([path])}` : 'use a file in a directory that you own'
 
 const splitPath = (path: string) => path.split('/').filter((name) => name !== '')
 

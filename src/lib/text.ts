@@ -26,3 +26,9 @@ export const capitalize = (text: string): string => text.charAt(0).toUpperCase()
 
 /** Escapes a name for a regular expression of the broker. */
 export const escapePattern = (name: string): string => name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')
+
+/** Precedes a suggested command, which extends to the end of its line. */
+export const commandMarker = ', run: '
+
+/** Adds a missing full stop, except after a suggested command, with which it would be copied. */
+export const endSentence = (text: string) => (text.endsWith('.') || text.includes(commandMarker) ? text : `${text}.`)

@@ -12,7 +12,7 @@ import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {getOrCompute} from '../lib/collections.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
-import {pluralize} from '../lib/text.js'
+import {endSentence, pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
 import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities.js'
 
@@ -67,14 +67,8 @@ export interface Requirements {
   blockedUsers?: readonly string[]
 }
 
-/**
- * Tests one of the `Requirements`. Returns why it is not met, as a clause, or `undefined` if it is met. For a missing
- * permission, `grantAdvice` is a sentence that ends in the command that grants it.
- */
-type Check = (
-  client: HttpClient,
-  requirements: Requirements,
-) => Promise<string | {reason: string; grantAdvice: string} | undefined>
+/** Tests one of the `Requirements`. Returns why it is not met, starting in lower case, or `undefined` if it is met. */
+type Check = (client: HttpClient, requirements: Requirements) => Promise<string | undefined>
 
 /**
  * Checks the requirements of an operation, and changes nothing. Call it before the first change, and in a dry run.
@@ -104,9 +98,7 @@ async function findUnmet(client: HttpClient, requirements: Requirements, selecte
   await Promise.allSettled(results.map(({result}) => result))
   for (const {result, exit} of results) {
     const unmet = await result
-    // A full stop would be copied with the suggested command, and change its last pattern.
-    if (typeof unmet === 'object') return {text: `${unmet.reason}. ${unmet.grantAdvice}`, exit}
-    if (unmet) return {text: `${unmet}.`, exit}
+    if (unmet) return {text: endSentence(unmet), exit}
   }
   return undefined
 }
@@ -178,10 +170,8 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
   if (!denied) return undefined
   if (isPermitted(denied) === undefined)
     return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
-  return {
-    reason: `to ${purpose}, even an administrator needs permissions in the virtual host`,
-    grantAdvice: await session.describeGrant(client, denied.vhost),
-  }
+  const advice = await session.describeGrant(client, denied.vhost)
+  return `to ${purpose}, even an administrator needs permissions in the virtual host. ${advice}`
 }
 
 const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGrants = []}) => {
@@ -195,7 +185,7 @@ const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGr
 const checkPlugins: Check = async (client, {purpose, plugins: names = []}) => {
   for (const name of names)
     if ((await plugins.isRunning(client, name)) === false)
-      return `rmqctl needs a plugin to ${purpose}: run rabbitmq-plugins enable ${name} on every node. For a container, see 'rmqctl help docker'`
+      return `rmqctl needs a plugin to ${purpose} (for a container, see 'rmqctl help docker'). On every node, run: rabbitmq-plugins enable ${name}`
   return undefined
 }
 

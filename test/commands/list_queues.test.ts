@@ -383,7 +383,7 @@ describe('list_queues', () => {
     [
       ['orders'],
       77,
-      `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice('an administrator can run')}`,
+      `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice(' as an administrator')}`,
     ],
     [['invoices'], 0, "Virtual host 'orders' does not exist\n"],
   ] as const) {

@@ -16,7 +16,10 @@ import {runAs} from '../helpers/run.js'
 
 const {env, run, logIn, listFiles, writeProfile, makeTokenDue} = useSingleSignOn()
 const expectUsersWith = (token: string) => acceptToken(token).get('/api/users').query(true).reply(200, [])
-const notLoggedIn = {exitCode: 77, stderr: expect.stringContaining('not logged in to this broker: run rmqctl')}
+const notLoggedIn = {
+  exitCode: 77,
+  stderr: expect.stringContaining('not logged in to this broker: to log in, run: rmqctl'),
+}
 
 describe('login', () => {
   it('runs the device flow, and stores the tokens for other commands', async () => {
@@ -126,7 +129,7 @@ describe('login', () => {
     async (credentials) => {
       writeProfile({oauth_issuer: undefined, ...credentials})
       management().get('/api/auth').reply(200, {oauth_enabled: true, oauth_provider_url: 'https://idp.example'})
-      const [, suggestion = ''] = (await run('login')).stderr.trim().split(' run rmqctl ')
+      const [, suggestion = ''] = (await run('login')).stderr.trim().split(', run: rmqctl ')
       expect(await run(...suggestion.split(' '))).toMatchObject({exitCode: 0, stderr: ''})
       expect(await run('config', 'check')).toMatchObject({exitCode: 0})
     },
@@ -161,7 +164,7 @@ describe('a stored login', () => {
     mockRefresh('first').reply(400, {error: 'invalid_grant'})
     expect(await run('list_users')).toMatchObject({
       exitCode: 77,
-      stderr: expect.stringMatching(/grant\): run rmqctl .* login/),
+      stderr: expect.stringMatching(/grant\): to log in, run: rmqctl .* login/),
     })
   })
 

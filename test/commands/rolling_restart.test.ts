@@ -484,8 +484,8 @@ Notes:
     it('to revive is reported, and the drained node does not block the next run', async () => {
       const repair = cluster.failAt('restart mq1')
       cluster.failAt('revive mq1')
-      expect((await restartAll(...via())).stderr).toContain(
-        'is still drained: run rabbitmq-upgrade revive --node rabbit@mq1.',
+      expect((await restartAll(...via())).stderr).toMatch(
+        /is still drained\..*, run: rabbitmq-upgrade revive --node rabbit@mq1\n/,
       )
       repair()
       expect(await restartAll()).toMatchObject({exitCode: 0})

@@ -148,8 +148,8 @@ export function mockMissingQueue(vhost: string, name: string, vhostStatus = 200)
 }
 
 /** The last line of a refusal for a missing permission in the virtual host `orders`. */
-export const grantAdvice = (action = 'run') =>
-  `To grant all permissions in the virtual host, ${action}: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\n`
+export const grantAdvice = (role = '') =>
+  `To grant all permissions in the virtual host${role}, run: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\n`
 
 /** The error for a user without the monitoring tag who has no permissions in the virtual host `orders`. */
-export const hiddenVhostError = `Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n${grantAdvice('an administrator can run')}`
+export const hiddenVhostError = `Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n${grantAdvice(' as an administrator')}`

@@ -49,6 +49,11 @@ describe('on a narrow terminal', () => {
     expect(lines).toContainEqual(expect.stringContaining("--via 'ssh {host} {command}'"))
   })
 
+  it('a suggested command has a line of its own', async () => {
+    const lines = await show(60, '--url http://127.0.0.1:1 list_users')
+    expect(lines.at(-1)).toBe('  rmqctl --url http://127.0.0.1:1 doctor')
+  })
+
   it('bindings have one line each in 80 columns', async () => {
     const lines = await show(80, `list_bindings -p ${vhost}`)
     expect(lines.filter((line) => / queue /.test(line))).toHaveLength(names.length)

@@ -64,7 +64,7 @@ function makeTokenDue() {
 
 const notLoggedIn = {
   exitCode: 77,
-  stderr: 'Error: You are not logged in to this broker: run rmqctl --profile default login.\n',
+  stderr: 'Error: You are not logged in to this broker: to log in, run: rmqctl --profile default login\n',
 }
 
 describe('login with the device flow', () => {
@@ -112,7 +112,7 @@ describe('login with the device flow', () => {
     makeTokenDue()
     expect(await user.run(['list_users'])).toMatchObject({
       exitCode: 77,
-      stderr: `Error: the issuer ${provider.issuer} refused to renew the login (400 invalid_grant): run rmqctl --profile default login.\n`,
+      stderr: `Error: the issuer ${provider.issuer} refused to renew the login (400 invalid_grant): to log in, run: rmqctl --profile default login\n`,
     })
   })
 
@@ -149,7 +149,7 @@ describe('login with the device flow', () => {
     await logIn()
     await expect
       .poll(async () => (await user.run(['list_users'])).stderr, polling)
-      .toMatch(/refused the token, which expired at .*: run rmqctl --profile default login\./)
+      .toMatch(/refused the token, which expired at .*: to log in, run: rmqctl --profile default login$/m)
   })
 
   it('does not start an operation that a token without renewal would cut off', async () => {

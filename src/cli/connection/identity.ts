@@ -53,10 +53,10 @@ export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise
         : ['edit', owner.profile, ...listCredentialRemovals(owner)]
     if (flags.config !== undefined) start.push('--config', flags.config)
     const command = shellJoin(['rmqctl', 'config', ...start, `oauth_issuer=${issuer ?? 'URL'}`, 'oauth_client_id=ID'])
-    const advice = issuer ? 'if you trust the one that the broker advertises, run' : 'set one with'
+    const advice = issuer ? 'if you trust the one that the broker advertises' : 'to set one'
     return new ConfigError({
       summary: 'a password needs no login, and single sign-on needs an OAuth 2 issuer in the profile',
-      detail: `${advice} ${command}`,
+      detail: `${advice}, run: ${command}`,
     })
   })
 

@@ -143,13 +143,12 @@ export async function findConnectionAdvice(
 ): Promise<string[]> {
   const profiles = isUnreachable(error) ? await describeProfiles(context, options) : undefined
   if (!(error instanceof ConnectionRefused)) return profiles ? [profiles] : []
-  const doctor = `'rmqctl ${shellJoin([...toConnectionArgs(options), 'doctor'])}' diagnoses connection problems.`
+  const doctor = `To diagnose connection problems, run: rmqctl ${shellJoin([...toConnectionArgs(options), 'doctor'])}`
   if (profiles) return [profiles, doctor]
   const isUnset = error.url === 'http://localhost:15672' && !context.env.RMQCTL_URL
   if (!isUnset) return [doctor]
   return [
-    'To connect to another broker, use --url or set environment variables:',
-    '  export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password',
+    'To connect to another broker, use --url. To set environment variables instead, run: export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password',
     doctor,
   ]
 }

@@ -6,7 +6,7 @@ import {tokenAdvice} from '../../client/http/login.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {formatList, pluralize, selectPlural} from '../../lib/text.js'
+import {endSentence, formatList, pluralize, selectPlural} from '../../lib/text.js'
 import {type Risk, riskRemedies} from '../../model/risks/risk.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {assertExpectedPlan, parseReviewedPlan} from '../../operations/definitions/apply/expected_plan.js'
@@ -178,7 +178,7 @@ export class PlanRunner {
       .filter((name) => !plan.risks.some((risk) => hasName(risk, name)))
       .map((name) => `--allow-data-loss-for '${name}' matches no name under "Risk of message loss"`)
     for (const note of [...notes, ...unmatchedNotes]) {
-      if (!this.#printedNotes.has(note)) this.#command.io.warn(`Note: ${note}.`)
+      if (!this.#printedNotes.has(note)) this.#command.io.warn(`Note: ${endSentence(note)}`)
       this.#printedNotes.add(note)
     }
     return this.#comparison
@@ -377,9 +377,11 @@ export class PlanRunner {
     const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
     const blocker = comparison.plan.changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker === undefined && missingFlags.length === 0) return undefined
-    const reason = blocker ?? `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
     const outage = formatOutageAdvice(comparison)
     const advice = outage ? `The ${outage}` : formatRiskAdvice(this.#listRefusedRisks(comparison.plan))
+    if (blocker !== undefined)
+      return new NothingChanged(endSentence(blocker), 'differs', {notes: advice ? [advice] : []})
+    const reason = `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
     return new NothingChanged(`${reason}.${advice ? ` ${advice}` : ''}`)
   }
 

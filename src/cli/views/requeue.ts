@@ -50,7 +50,7 @@ export function createRemainderError(
   const subject = pluralize(unmatched, 'message has', 'messages have')
   if (unconfirmed.length === 0) {
     const command = client.formatCommand(['move_messages', '-p', vhost, name, 'QUEUE'])
-    const message = `${subject} no header that names a usable queue of origin in this vhost. Choose a destination with: rmqctl ${command}`
+    const message = `${subject} no header that names a usable queue of origin in this vhost. To choose a destination, run: rmqctl ${command}`
     return new ToolError(message, 'partial')
   }
   const notes = [

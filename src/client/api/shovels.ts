@@ -241,7 +241,7 @@ export async function importAll(client: HttpClient, shovels: readonly JsonObject
 
 function explainRejection(reason: string): string {
   if (reason.includes('component shovel not found'))
-    return 'this requires the shovel plugin: enable it with rabbitmq-plugins enable rabbitmq_shovel.'
+    return 'this requires the shovel plugin: to enable it, run: rabbitmq-plugins enable rabbitmq_shovel'
   if (reason.startsWith('{noproc,'))
     return `the broker failed to start a shovel (noproc), because ${crashedSupervisorAdvice}`
   return `the broker rejected the shovel: ${reason.trim()}`

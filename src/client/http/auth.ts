@@ -4,7 +4,7 @@ import {formatDateTime} from '../../lib/numbers.js'
 /**
  * A username and password, or an OAuth 2 token. `source` says where the password or token came from, such as a flag or
  * a Kubernetes Secret, for error messages. It is absent for a password entered at a prompt and for the default
- * password. `renewal` is a clause that says how to get a new token.
+ * password. `renewal` says how to get a new token, with its final punctuation.
  */
 export type Credentials =
   {username: string; password: string; source?: string} | {token: string; source: string; renewal?: string}
@@ -63,14 +63,14 @@ export interface CredentialsDescription {
 /** Describes credentials for error messages, with a hint about which setting to check. */
 export function describeCredentials(credentials: Credentials): CredentialsDescription {
   if ('token' in credentials) {
-    const {source, renewal = `replace it in ${source}`} = credentials
+    const {source, renewal = `replace it in ${source}.`} = credentials
     const identity = {name: 'the user of the token', isToken: true} as const
     const expiry = readExpiry(credentials)
     if (expiry <= Date.now())
       return {
         ...identity,
         secret: `the token, which expired at ${formatDateTime(new Date(expiry))}`,
-        advice: `${renewal}.`,
+        advice: renewal,
       }
     const expiryAdvice = Number.isFinite(expiry) ? '' : 'that it has not expired, '
     const advice = `check ${expiryAdvice}that the broker accepts its issuer and audience, and that ${source} has the right token.`

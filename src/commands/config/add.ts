@@ -54,7 +54,7 @@ export default class Add extends ConfigCommand<typeof Add> {
    */
   async #test(profile: string) {
     if (this.#changes.has('oauth_issuer') && !this.#changes.has('oauth_client_secret'))
-      return this.io.log(`To use it, run ${shellJoin(['rmqctl', '--profile', profile, 'login'])}.`)
+      return this.io.log(`To use it, run: ${shellJoin(['rmqctl', '--profile', profile, 'login'])}`)
     try {
       const identity = await describeLogin({config: this.file, profile: [profile]}, omitClusterVariables(this.context))
       this.io.log(`Connected to ${identity}.`)

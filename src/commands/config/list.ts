@@ -39,7 +39,7 @@ export default class List extends ConfigCommand<typeof List> {
       }
     })
     if (rows.length === 0)
-      this.io.warn('There are no profiles yet. Add one: rmqctl config add prod url=https://mq.example:15671')
+      this.io.warn('There are no profiles yet. To add one, run: rmqctl config add prod url=https://mq.example:15671')
     await this.printTable(rows.sort((a, b) => compareBytes(a.profile, b.profile)))
   }
 }

@@ -49,6 +49,6 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     const {name, policy: age} = this.args
     if (policy) return `set "max-age" to ${JSON.stringify(age)} in the policy '${policy}', which applies to it.`
     const args = [this.flags.vhost, `${name}-retention`, toExactPattern(name), JSON.stringify({'max-age': age})]
-    return `set_policy --apply-to queues -p ${args.map(shellQuote).join(' ')}`
+    return `to create one, run: rmqctl set_policy --apply-to queues -p ${args.map(shellQuote).join(' ')}`
   }
 }

@@ -21,7 +21,7 @@ export class SingleSignOn {
   readonly #context: Context
   readonly #layers: readonly SettingsLayer[]
   readonly #binding: string
-  /** The advice in errors about a missing or expired token, such as `run rmqctl --profile prod login`. */
+  /** The advice in errors about a missing or expired token. It ends in a command. */
   readonly #advice: string
   #issuer: Issuer | undefined
 
@@ -32,7 +32,7 @@ export class SingleSignOn {
     const {file, profile} = findUrls(layers)[0]?.layer ?? {}
     this.file = new TokenFile(context, profile === undefined ? address : [file, profile])
     this.#binding = JSON.stringify([address, this.settings?.issuer, this.settings?.clientId])
-    this.#advice = `run ${shellJoin(['rmqctl', ...(profile === undefined ? [] : ['--profile', profile]), 'login'])}`
+    this.#advice = `to log in, run: ${shellJoin(['rmqctl', ...(profile === undefined ? [] : ['--profile', profile]), 'login'])}`
   }
 
   /**
@@ -114,9 +114,7 @@ export class SingleSignOn {
       if (isFresh(login)) return login
       if (login.refreshToken === undefined) return this.#toStoredLogin(await issuer.authorizeClient())
       const response = await issuer.refresh(login.refreshToken).catch((error) => {
-        throw error instanceof LoginRefused
-          ? new LoginRefused({summary: error.summary, detail: `${this.#advice}.`})
-          : error
+        throw error instanceof LoginRefused ? new LoginRefused({summary: error.summary, detail: this.#advice}) : error
       })
       return this.#toStoredLogin({refresh_token: login.refreshToken, ...response})
     })
@@ -132,7 +130,7 @@ export class SingleSignOn {
 
   #require(stored: StoredLogin | undefined): StoredLogin {
     if (stored) return stored
-    throw new LoginRefused({summary: 'You are not logged in to this broker', detail: `${this.#advice}.`})
+    throw new LoginRefused({summary: 'You are not logged in to this broker', detail: this.#advice})
   }
 
   #toStoredLogin({access_token, refresh_token, expires_in: seconds = 3600}: TokenResponse): StoredLogin {

@@ -152,7 +152,7 @@ export class KubernetesCluster {
     if (pin)
       throw new ConfigError({
         summary: `kubectl's context ${this.contextName} now leads to the cluster ${identity}, but ${pin.source} is ${pin.value}`,
-        detail: `check KUBECONFIG, or pin the new cluster with: ${suggestPin(this.#context, pin.layer, identity)}`,
+        detail: `check KUBECONFIG. To pin the new cluster, run: ${suggestPin(this.#context, pin.layer, identity)}`,
       })
   }
 

@@ -128,7 +128,7 @@ function describeDifference({path, from, to}: Difference): string {
 function explainRejection({plugin}: LinkKind, link: Link, error: ToolError): ToolError {
   // The preflight does not see the plugins of the broker with every user tag.
   if (error instanceof UnknownComponent)
-    return new ToolError(`a plugin is missing: run rabbitmq-plugins enable ${plugin} on every node.`, 'unavailable')
+    return new ToolError(`a plugin is missing: on every node, run: rabbitmq-plugins enable ${plugin}`, 'unavailable')
   const redactor = new Redactor()
   for (const {text} of findSecrets({parameters: [{...link}]})) {
     redactor.add(text)

@@ -114,10 +114,10 @@ export async function assertShovelsVisible(
   const advice = changes.some(
     ({kind, action, item}) => kind === vhostKind && action === 'create' && item.name === hidden,
   )
-    ? 'To keep the permissions that the user gets by creating the virtual host, set RMQCTL_KEEP_CREATOR_PERMISSIONS=true'
-    : `Run this on the new cluster: ${session.formatGrantCommand(client, hidden, username)}`
+    ? 'To keep the permissions that the user gets by creating the virtual host, set RMQCTL_KEEP_CREATOR_PERMISSIONS=true.'
+    : `To grant them, run: rmqctl ${session.formatGrantCommand(client, hidden, username)}`
   throw new NothingChanged(
-    `user '${username}' needs permissions in vhost '${hidden}' of the new cluster to see whether its shovels run. ${advice}.`,
+    `user '${username}' needs permissions in vhost '${hidden}' of the new cluster to see whether its shovels run. ${advice}`,
     'noPermission',
   )
 }

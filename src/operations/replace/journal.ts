@@ -162,7 +162,7 @@ export function describeJournal({vhost, items}: Journal): string {
 
 /** Explains why the journal of a replacement or a restart is refused, and what to do, without a final period. */
 export const describeUnknownFormat = (name: string): string =>
-  `the journal '${name}' has an unknown format: finish its run with the version of rmqctl that wrote it or, if it is forged, run clear_global_parameter ${name}`
+  `the journal '${name}' has an unknown format: finish its run with the version of rmqctl that wrote it or, if it is forged, delete it with clear_global_parameter`
 
 /**
  * The warning that shovels may be missing, because a queue replacement deleted them and may not have recreated them.

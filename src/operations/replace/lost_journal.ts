@@ -33,7 +33,7 @@ export const describeOrphans = (
 ): string[] =>
   selectOrphans(allQueues, journals).map(
     ({vhost, name}) =>
-      `the temporary queue '${name}' has no journal, and may hold the messages and bindings of a replaced queue: once that queue exists, run ${client.formatCommand(['apply', '--abort', '-p', vhost])}`,
+      `the temporary queue '${name}' has no journal, and may hold the messages and bindings of a replaced queue: once that queue exists, run: rmqctl ${client.formatCommand(['apply', '--abort', '-p', vhost])}`,
   )
 
 /**

@@ -112,7 +112,7 @@ export async function inspectRun(
 function findDistrustReason(stored: StoredJournal, isVerified: boolean, {includes}: RunSelection) {
   if (stored.isReconstructed) return 'its journal is missing, so check list_user_limits for users that it has blocked'
   if (!isVerified)
-    return `its journal cannot be verified: any policymaker may have written it (if it is forged, run clear_global_parameter ${stored.name})`
+    return `its journal cannot be verified: any policymaker may have written it (if it is forged, delete ${quoteName(stored.name)} with clear_global_parameter)`
   const unselected = stored.journal.items.find((item) => !includes(item))
   return (
     unselected &&

@@ -56,11 +56,11 @@ export const mustStop = (shovel: ShovelParameter, item: ItemRef): boolean =>
 
 /**
  * Explains that the queue `item` cannot be replaced because a shovel that is not in the definitions files uses it. The
- * text says how to delete and restore the shovel by hand, and has no final full stop.
+ * text says how to delete and restore the shovel by hand, and ends in a command.
  */
 export function describeUnmanagedShovel(client: HttpClient, {vhost, name}: ResourceRef, item: ItemRef): string {
-  const format = (command: string, ...args: string[]) => client.formatCommand([command, '-p', vhost, ...args])
-  return `the shovel ${quoteName(name)} uses the queue ${quoteName(item.name)}, and no definitions file of this command could restore it: save its value from ${format('list_parameters')}, delete it with ${format('clear_parameter', 'shovel', name)}, and restore it afterwards with ${format('set_parameter', 'shovel', name, 'VALUE')}`
+  const command = client.formatCommand(['clear_parameter', '-p', vhost, 'shovel', name])
+  return `the shovel ${quoteName(name)} uses the queue ${quoteName(item.name)}, and no definitions file of this command could restore it: save its value from list_parameters, delete it, and restore it afterwards with set_parameter. To delete it once it is saved, run: rmqctl ${command}`
 }
 
 /**
@@ -81,7 +81,7 @@ export async function listShovelsToStop(
     const item = items.find((each) => mustStop(shovel, each))
     if (!item) continue
     if (!planned.some(isSameShovel(shovel)))
-      throw new ToolError(`${describeUnmanagedShovel(client, shovel, item)}.`, 'differs')
+      throw new ToolError(describeUnmanagedShovel(client, shovel, item), 'differs')
     result.push(shovel)
   }
   return result

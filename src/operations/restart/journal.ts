@@ -123,7 +123,7 @@ export async function listUnverified(
     const checksum = checksumOf(name, value)
     if (![...trustedChecksums, ...(await createUserStore(client, name).read())].includes(checksum))
       refusals.push(
-        `the journal of an interrupted restart cannot be verified, because any policymaker may have written it: add --trust-journal ${checksum} to resume as shown, or run clear_global_parameter ${name} to start again`,
+        `the journal of an interrupted restart cannot be verified, because any policymaker may have written it: add --trust-journal ${checksum} to resume as shown, or delete '${name}' with clear_global_parameter to start again`,
       )
   }
   return refusals

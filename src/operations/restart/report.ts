@@ -133,19 +133,26 @@ export function formatFailure({nodes}: RestartPlan, {failure, abandoned}: Restar
     done.length > 0 && `Done: ${formatList(done)}.`,
     untouched.length > 0 && `Not restarted: ${formatList(untouched)}.`,
     'Fix the cause, then run the same command again to resume.',
+    abandoned && suggestRevive(abandoned),
   ]
     .filter(Boolean)
     .join(' ')
 }
 
-function describeAbandoned({node: {name, commands}, state}: NonNullable<RestartResult['abandoned']>): string {
-  const revive = `rabbitmq-upgrade revive --node ${name}`
+type AbandonedNode = NonNullable<RestartResult['abandoned']>
+
+function suggestRevive({node: {name, commands}, state}: AbandonedNode): string | undefined {
+  const mayBeDrained = state === 'drained' || (state === 'unknown' && commands.drain)
+  return mayBeDrained ? `If ${name} is running, run: rabbitmq-upgrade revive --node ${name}` : undefined
+}
+
+function describeAbandoned({node: {name}, state}: AbandonedNode): string {
   return {
     running: `Node ${name} is running.`,
     revived: `Node ${name} was revived.`,
-    drained: `Node ${name} is still drained: run ${revive}.`,
+    drained: `Node ${name} is still drained.`,
     down: `Node ${name} is down: read its log.`,
-    unknown: `The state of ${name} is unknown: read its log${commands.drain ? `, and if it is running, run ${revive}` : ''}. While it is down, use the URL of another node.`,
+    unknown: `The state of ${name} is unknown: read its log. While it is down, use the URL of another node.`,
   }[state]
 }
 

@@ -96,7 +96,7 @@ token_command = ["sh", "-c", "false"]`
     ['url = "https://x"\npassword = "s3cret"', '', 0o644, /Other users can read .*config\.toml/],
     ['url = "https://alice:s3cret@x"', '', 0o644, /Other users can read/],
     ['url = "https://x"\nproxy = "https://alice:s3cret@gateway"', '', 0o644, /Other users can read/],
-    ['url = "https://x"', '', 0o622, /Others can write to .*config\.toml: run chmod go-w/],
+    ['url = "https://x"', '', 0o622, /Others can write to .*config\.toml: to protect it, run: chmod go-w/],
   ]
   it.each(warnings)('warns of %s', async (text, setting, mode, message) => {
     const {exitCode, rows} = await check(`[a]\n${text}\n`, mode)

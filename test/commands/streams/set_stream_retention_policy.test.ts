@@ -57,7 +57,7 @@ describe('set_stream_retention_policy', () => {
       expect(await run(...argv)).toEqual({
         exitCode: 69,
         stdout: `${banner}\n`,
-        stderr: `${reason}set_policy --apply-to queues -p '/' 's-retention' '^s$' '{"max-age":"7D"}'\n`,
+        stderr: `${reason}to create one, run: rmqctl set_policy --apply-to queues -p '/' 's-retention' '^s$' '{"max-age":"7D"}'\n`,
       })
     })
   }

@@ -51,7 +51,7 @@ describe('an exchange whose deletion was interrupted', () => {
     const declare = () => rmqctl('--username', 'marked', '--password', 's3cret', 'declare_exchange', 'events')
     const {exitCode, stderr} = await declare()
     expect(exitCode).toBe(77)
-    await rmqctl(...String(/ to run (.*)/.exec(stderr)?.[1]).split(' '))
+    await rmqctl(...String(/, run: rmqctl (.*)/.exec(stderr)?.[1]).split(' '))
     expect(await declare()).toMatchObject({exitCode: 0})
     expect(await exists()).toBe(true)
   })

@@ -134,7 +134,7 @@ describe('the preflight check', () => {
 
     for (const name of ['a', 'b']) await sendRequest(target, 'PUT', `/queues/%2F/${name}`, {durable: true})
     const move = () => runRmqctl(target, ['move_messages', 'a', 'b'], asRmqctl)
-    expect(await move()).toMatchObject({exitCode: 69, stderr: expect.stringContaining('enable rabbitmq_shovel on')})
+    expect(await move()).toMatchObject({exitCode: 69, stderr: expect.stringContaining('enable rabbitmq_shovel\n')})
     await plugins('enable', 'rabbitmq_shovel')
     expect(await move()).toMatchObject({exitCode: 0})
   })

@@ -234,7 +234,7 @@ describe('a shovel', () => {
     ])
       expect(await rmqctl(...args)).toMatchObject({
         exitCode: 2,
-        stderr: expect.stringMatching(/list_parameters.*clear_parameter -p exported shovel export.*set_parameter/),
+        stderr: expect.stringMatching(/list_parameters.*set_parameter.*clear_parameter -p exported shovel export$/m),
       })
 
     await runUntil(broker, [...apply, file({queues, parameters})], whileQueueIsMissing, (kill) => kill())

@@ -60,7 +60,7 @@ describe('a start of list_queues', () => {
 it('prints no warnings of Node.js', async () => {
   const env = {NODE_TLS_REJECT_UNAUTHORIZED: '0', RMQCTL_RETRIES: '0'}
   const {stderr} = await runVia(['--url', 'https://127.0.0.1:9', '-q', 'list_users'], env)
-  expect(stderr).toMatch(/^Error: .* refused the connection: .*\n'rmqctl .* doctor' diagnoses .*\n$/)
+  expect(stderr).toMatch(/^Error: .* refused the connection: .*\nTo diagnose .*, run: rmqctl .* doctor\n$/)
 })
 
 describe('bin/run.cjs', () => {

@@ -102,7 +102,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
       await expect(resolve(`password_command = "${shows}"`, {}, mode)).rejects.toMatchObject({
         exit: 'config',
         message: expect.stringMatching(
-          /is not run, because others can write to .*config\.toml: run chmod go-w .*config\.toml\.$/,
+          /is not run, because others can write to .*config\.toml: to protect it, run: chmod go-w .*config\.toml$/,
         ),
       })
     }

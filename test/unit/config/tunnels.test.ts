@@ -350,7 +350,7 @@ describe.skipIf(process.platform === 'win32')('a profile whose context leads to 
 
   it('keeps its pin in other edits, and works after the suggested one', async () => {
     await rmqctl('config edit default kubernetes=c/d kube_context=current', production)
-    const [, suggestion = ''] = (await rmqctl('list_users', production)).stderr.trim().split('with: rmqctl ')
+    const [, suggestion = ''] = (await rmqctl('list_users', production)).stderr.trim().split('run: rmqctl ')
     expect(await rmqctl(suggestion.replaceAll("'", ''))).toMatchObject({exitCode: 0})
     expect(await rmqctl('list_users', production)).toMatchObject({exitCode: 0})
   })

@@ -236,7 +236,7 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
       check: 'config',
       status: 'warning',
       detail: `Others can write to ${file}, so its commands are not run`,
-      advice: `run chmod go-w ${file}.`,
+      advice: `to protect it, run: chmod go-w ${file}`,
     })
   })
 

@@ -28,7 +28,7 @@ const linked = {'/api/parameters': [createMigrationShovel('a', 'new')]}
 
 describe('a migration by an administrator without permissions in the virtual host', () => {
   it.each([
-    ['start', 'Run this on the new cluster: set_permissions --url http://green:15672 -p / guest', denied, denied],
+    ['start', 'To grant them, run: rmqctl set_permissions --url http://green:15672 -p / guest', denied, denied],
     ['switch --all --rollback', 'to see whether its shovels run', permitted, {...denied, ...linked}],
     ['finish', 'on the old cluster, to delete', denied, {...permitted, ...linked}],
     ['finish', 'set_permissions --url http://blue:15672 -p / guest', denied, {...permitted, ...linked}],

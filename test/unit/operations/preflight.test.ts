@@ -79,7 +79,7 @@ describe('preflight', () => {
       restricted,
       77,
     ],
-    ['rabbitmq-plugins enable rabbitmq_shovel on every node', {plugins: ['rabbitmq_shovel']}, noShovels, 69],
+    ['On every node, run: rabbitmq-plugins enable rabbitmq_shovel', {plugins: ['rabbitmq_shovel']}, noShovels, 69],
     ['management_agent.disable_metrics_collector', {needsStatistics: true}, noStatistics, 69],
     ['node n2 is down and node n3 is drained', stable, nodes({}, stopped, {being_drained: true}), 69],
     ['a majority of the nodes to test, but node n2 is down', stable, nodes({}, stopped), 69],

@@ -1,10 +1,9 @@
 import {describe, expect, it} from 'vitest'
 import {shellJoin} from '../../../src/lib/shell_quote.js'
-import {formatCommand} from '../../../src/operations/diagnostics/text.js'
+import {endSentence} from '../../../src/lib/text.js'
 import {createContext, type ProcessLike} from '../../../src/output/context.js'
-import {foldText, plainCommands} from '../../../src/output/fold.js'
+import {foldText} from '../../../src/output/fold.js'
 import type {Io} from '../../../src/output/io.js'
-import {manifest} from '../../helpers/sources.js'
 
 describe('foldText', () => {
   it('wraps between words, with an indentation', () => {
@@ -30,23 +29,13 @@ describe('foldText', () => {
   })
 
   it.each([
-    ['a plugin is missing: run', 'rabbitmq-plugins enable rabbitmq_shovel', 'on every node.'],
-    ['Grant them with:', "rmqctl set_permissions -p 'a b' ci '.*' '.*' '.*'", '(to keep access, ask)'],
-    ['once it exists, run', 'apply --abort -p orders', ''],
-    ['then use', "move_messages -p to a. 'it'\\''s. To be or not' --header a=b", ''],
-    ["queue 'a ' ' is stuck: run", "delete_shovel --vhost 'a b' reboot", ''],
-    ['Save it with:', 'rmqctl config add NAME url=https://mq --prompt password', ''],
-    ['If it fails,', "'rmqctl --config 'a b' --profile prod doctor'", 'diagnoses connection problems.'],
-    ['Select one with', "'rmqctl config use NAME'.", ''],
     ['add an option such as', "--via 'ssh {host} {command}',", 'or set via.'],
     ['then add', "--allow-data-loss-for=a --allow-data-loss-for='b c'", ''],
-    ['or use', 'export RMQCTL_URL=https://mq RMQCTL_USERNAME=alice', ''],
-  ])('keeps a command whole at every width: %s %s', (before, command, after) => {
+  ])('keeps options and their values whole at every width: %s %s', (before, options, after) => {
     for (let width = 10; width < 90; width++) {
-      const folded = foldText(`Error: something has failed: ${before} ${command} ${after}`.trim(), width)
-      expect(folded).toContain(command)
-      for (const line of folded.split('\n'))
-        if (line.length > width && line.includes(' ')) expect(line.replace(/^'.* run /, '')).toBe(command)
+      const folded = foldText(`Error: something has failed: ${before} ${options} ${after}`.trim(), width)
+      expect(folded).toContain(options)
+      for (const line of folded.split('\n')) if (line.length > width && line.includes(' ')) expect(line).toBe(options)
     }
   })
 
@@ -56,32 +45,39 @@ describe('foldText', () => {
   })
 })
 
-describe('the commands of the manifest', () => {
-  const ids = Object.values(manifest.commands).flatMap(({id, aliases}) => [id, ...aliases])
-  const names = [...new Set(ids.map((id) => id.replace(/:.*/, '')))]
-  const args = ['-p', 'a b', 'invoices', 'archive']
+describe('a suggested command', () => {
+  it.each([
+    ['On every node', 'rabbitmq-plugins enable rabbitmq_shovel'],
+    ["Queue 'a b' is stuck. To cancel the move", 'rmqctl delete_shovel --vhost / shovel'],
+    ["To pin kubectl's cluster", "export 'RMQCTL_KUBE_CLUSTER=https://k8s#1'"],
+    ['To move them', `rmqctl ${shellJoin(['move_messages', "it's, run: reboot", 'to be or not'])}`],
+  ])('has a line of its own at every width: %s', (prose, command) => {
+    for (let width = 1; width < 120; width++)
+      expect(foldText(`${prose}, run: ${command}`, width)).toBe(`${foldText(`${prose}, run:`, width)}\n  ${command}`)
+  })
 
-  /** At a width of 1, a line is broken wherever that is allowed. */
-  const isBroken = (command: string) =>
-    [`use ${command}`, `run ${command}, and try again.`, `it failed (${command})`].some(
-      (text) => !foldText(text, 1).includes(command),
+  it('is not wrapped if it cannot be told from a name', () => {
+    const command = "rmqctl set_permissions -p / ci '.*' '.*' '.*'"
+    expect(foldText(`User 'ci' has no permissions. To grant them, run: ${command}`, 30)).toBe(
+      `User 'ci' has no permissions.\nTo grant them, run: ${command}`,
     )
-
-  it('that have no underscore are exactly those of plainCommands', () => {
-    expect(plainCommands.split('|')).toEqual(names.filter((name) => !name.includes('_')).sort())
   })
 
-  it('stay whole after the name of the program', () => {
-    const argvs = ids.map((id) => id.split(':')).flatMap((id) => [id, [...id, ...args], ['--profile', 'prod', ...id]])
-    expect(argvs.map(formatCommand).filter(isBroken)).toEqual([])
-  })
+  it.each(['a, run: reboot', "a', run: reboot #", "a', run: reboot '", 'a", run: reboot #'])(
+    'cannot be forged by the name %s',
+    (name) => {
+      const lines = [`no queue '${name}'`, `queue "${name}" is stuck, run: rmqctl doctor`, `  - queue  ${name}`]
+      for (const line of lines)
+        for (let width = 1; width < 60; width++) expect(foldText(line, width)).not.toMatch(/^ *reboot/m)
+    },
+  )
 
-  it('stay whole without the name of the program, as the client suggests them', () => {
-    const argvs = names.flatMap((name) => [
-      [name, ...args],
-      [name, '--profile', 'prod', ...args],
+  it('gets no full stop', () => {
+    expect(['it failed', 'it failed.', 'to check, run: rmqctl doctor'].map(endSentence)).toEqual([
+      'it failed.',
+      'it failed.',
+      'to check, run: rmqctl doctor',
     ])
-    expect(argvs.map(shellJoin).filter(isBroken)).toEqual([])
   })
 })
 

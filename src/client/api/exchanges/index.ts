@@ -147,7 +147,7 @@ export async function declareWith(
     // The connection options would make the administrator log in as this user.
     const command = shellJoin(deletionMarks.toClearCommandArgs({vhost, name}))
     throw new ToolError(
-      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${command}`,
+      `the broker did not create exchange '${name}', probably because its deletion was interrupted. As an administrator, run: rmqctl ${command}`,
       'noPermission',
     )
   }

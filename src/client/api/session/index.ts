@@ -81,8 +81,8 @@ export async function describeGrant(client: HttpClient, vhost: string): Promise<
   const user = await whoami(client)
   if (await isExternal(client))
     return `Give user '${user.name}' permissions in vhost '${vhost}' in its authorisation backend, such as OAuth 2 scopes or LDAP.`
-  const action = isAdministrator(user) ? 'run' : 'an administrator can run'
-  return `To grant all permissions in the virtual host, ${action}: rmqctl ${formatGrantCommand(client, vhost, user.name)}`
+  const role = isAdministrator(user) ? '' : ' as an administrator'
+  return `To grant all permissions in the virtual host${role}, run: rmqctl ${formatGrantCommand(client, vhost, user.name)}`
 }
 
 /** Formats the command that gives a user all permissions in a virtual host, without the leading `rmqctl`. */

@@ -6,6 +6,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {countBy} from '../../../lib/collections.js'
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {endSentence} from '../../../lib/text.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {preflight, type Requirements, type ResourceAccess} from '../../preflight.js'
 import {temporaryObjectName} from '../../replace/item.js'
@@ -29,7 +30,8 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
       await preflight(client, requirements)
   } catch (error) {
     if (!(error instanceof NothingChanged) || plan.recoveries.length === 0) throw error
-    throw new NothingChanged(`${error.reason} To roll the interrupted run back instead, add --abort.`, error.exit)
+    const notes = ['To roll the interrupted run back instead, add --abort.']
+    throw new NothingChanged(error.reason, error.exit, {notes})
   }
   const userChanges = plan.changes
     .filter(({kind}) => kind === user)
@@ -52,7 +54,7 @@ export async function predictFailure(
     await assertNoPartition(client)
     if (hasWrites(plan)) await preflightPlan(client, plan)
     const blocker = plan.changes.find((change) => change.blocker !== undefined)?.blocker
-    if (blocker !== undefined) throw new NothingChanged(`${blocker}.`)
+    if (blocker !== undefined) throw new NothingChanged(endSentence(blocker))
     return undefined
   } catch (error) {
     if (!(error instanceof ToolError)) throw error

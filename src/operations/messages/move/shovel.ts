@@ -198,7 +198,7 @@ class ShovelMonitor {
     if (clock.now() < this.#expectedUntil && !this.chunk.signal?.aborted) return undefined
     const {vhost, name} = this.shovel
     const command = this.client.formatCommand(['delete_shovel', '--vhost', vhost, name])
-    this.client.warn(`a request to create a shovel has timed out. If the shovel appears later, run ${command}`)
+    this.client.warn(`a request to create a shovel has timed out. If the shovel appears later, run: rmqctl ${command}`)
     return this.#outcome
   }
 
@@ -360,7 +360,7 @@ function moveInProgressError(client: HttpClient, cause: ToolError, {vhost, name}
       ? 'The shovel continues on the broker. To cancel it'
       : 'The move resumes when the broker recovers. To cancel it then'
   return new MoveInProgressError(
-    `${cause.message} ${outlook}, run ${client.formatCommand(['delete_shovel', '--vhost', vhost, name])}`,
+    `${cause.message} ${outlook}, run: rmqctl ${client.formatCommand(['delete_shovel', '--vhost', vhost, name])}`,
     'partial',
     {cause},
   )

@@ -223,7 +223,7 @@ export async function selectExisting(client: HttpClient, staging: Staging): Prom
 export function createStagingError(client: HttpClient, {source, name}: Staging, cause: ToolError): StagedMessagesError {
   const command = client.formatCommand(['doctor', '-p', source.vhost])
   return new StagedMessagesError(
-    `messages of '${source.name}' may remain in the queues '${toStagingPrefix(name)}-*': ${cause.message} The next move or requeue out of '${source.name}' tries to return them. You can also list these queues with ${command}, and empty them with move_messages.`,
+    `messages of '${source.name}' may remain in the queues '${toStagingPrefix(name)}-*': ${cause.message} The next move or requeue out of '${source.name}' tries to return them. You can also empty these queues with move_messages. To list them, run: rmqctl ${command}`,
     'partial',
     {cause},
   )

@@ -150,7 +150,7 @@ function createLeftoverError(
 ) {
   const command = client.formatCommand(['move_messages', '--vhost', item.vhost, tempQueue.name, item.name])
   return new LeftoverMessagesError(
-    `${reason}: ${pluralize(remainingCount, 'is', 'are')} still in '${tempQueue.name}'. Move them later with ${command}`,
+    `${reason}: ${pluralize(remainingCount, 'is', 'are')} still in '${tempQueue.name}'. To move them later, run: rmqctl ${command}`,
     'partial',
   )
 }

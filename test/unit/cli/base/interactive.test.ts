@@ -115,7 +115,7 @@ it('names the command that checks a connection, with its options', async () => {
     management().get('/api/users').query(true).replyWithError(error)
     return (await runAs(tool, {RMQCTL_CONFIG: config.file}, '--profile', 'prod', 'list_users')).stderr
   }
-  const advice = "\n'rmqctl --profile prod doctor' diagnoses connection problems.\n"
+  const advice = '\nTo diagnose connection problems, run: rmqctl --profile prod doctor\n'
   expect(await refusedAs('rmqctl')).toContain(advice)
   expect(await refusedAs('rabbitmqctl')).not.toContain('doctor')
 })
@@ -124,8 +124,8 @@ it('prints the advice for a refused connection as lines after it has read a defi
   const error = Object.assign(new Error('refused'), {code: 'ECONNREFUSED'})
   management().persist().get(/api/).replyWithError(error)
   const {stderr} = await runAs('rmqctl', {}, 'diff', '-p', '/', toFile({queues: [{name: 'q'}]}))
-  expect(stderr).toContain("\n'rmqctl doctor' diagnoses")
-  expect(stderr).toContain('variables:\n  export RMQCTL_URL')
+  expect(stderr).toContain('\nTo diagnose connection problems, run: rmqctl doctor\n')
+  expect(stderr).toContain('variables instead, run: export RMQCTL_URL')
 })
 
 describe('a failed connection', () => {

@@ -67,7 +67,7 @@ describe.each([
 ])('%s with --vhost', (command, path) => {
   const refusal = {
     exitCode: 77,
-    stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice('an administrator can run')}`,
+    stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice(' as an administrator')}`,
   }
 
   it.each([
