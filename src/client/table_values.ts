@@ -75,7 +75,7 @@ export function assertWritable(table: Json | undefined, noun?: string): void {
 }
 
 /** Returns a copy of a value with `to` in place of every `from`. */
-export function replaceValue(value: Json, from: Json, to: Json): Json {
+function replaceValue(value: Json, from: Json, to: Json): Json {
   if (Array.isArray(value)) return value.map((item) => replaceValue(item, from, to))
   if (!isObject(value)) return value === from ? to : value
   return mapValues(value, (item) => replaceValue(item, from, to))
@@ -86,27 +86,27 @@ export function replaceValue(value: Json, from: Json, to: Json): Json {
  * Runtime parameters are skipped, because their values are plain JSON. Tables nested deeper than `maxDepth` are left
  * unchanged.
  */
-export function mapTables(value: Json, replace: (table: Json, owner: JsonObject) => Json): Json {
+function mapTables(value: Json, replace: (table: Json) => Json): Json {
   if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))
   if (!isObject(value) || 'value' in value) return value
   const mapField = (field: Json, name: string) => {
     if (!tableFields.includes(name)) return mapTables(field, replace)
-    return isTableTooDeep(field) ? field : replace(field, value)
+    return isTableTooDeep(field) ? field : replace(field)
   }
   return mapValues(value, mapField)
 }
 
 /**
- * Whether an AMQP table in a response, such as `arguments`, has the string `undefined`, which is also how the API shows
- * null.
+ * Returns a copy of a response with null for each string `undefined` in its AMQP tables, and warns of each. This is the
+ * safe guess: rmqctl refuses to write nulls, so it cannot write a wrongly guessed value back to a broker.
  */
-export const hasAmbiguousTable = (body: Json): boolean =>
-  isObject(body)
-    ? !('value' in body) &&
-      Object.entries(body).some(([name, field]) =>
-        tableFields.includes(name) ? findAmbiguousEntry(field) !== undefined : hasAmbiguousTable(field),
-      )
-    : listChildren(body).some(hasAmbiguousTable)
+export const assumeNulls = (body: Json, warn: (warning: string) => void): Json =>
+  mapTables(body, (table) => {
+    const name = findAmbiguousEntry(table)
+    if (name === undefined) return table
+    warn(`the broker did not report whether '${name}' is null or the text undefined: null is assumed.`)
+    return replaceValue(table, 'undefined', null)
+  })
 
 /**
  * Copies an object, and replaces each null in its AMQP tables with the string `undefined`, as RabbitMQ's exports do.

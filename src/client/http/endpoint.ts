@@ -335,7 +335,7 @@ export class Endpoint {
         ...this.target.headers,
         ...headers,
         authorization: authorizationHeader(credentials),
-        accept: headers?.accept ?? '*/*',
+        accept: '*/*',
         // On loopback, compression costs more time than it saves.
         ...(method === 'GET' && (tunnel || !isLoopback(url.hostname)) && {'accept-encoding': 'gzip'}),
         ...(body !== undefined && {'content-type': 'application/json'}),
@@ -348,8 +348,8 @@ export class Endpoint {
     const contentType = header('content-type')
     const decompressed = await this.#decompress(bytes, header('content-encoding'))
     limitHeapGrowth(decompressed.length)
-    // RabbitMQ prints Erlang terms in Latin-1 without declaring a charset. It also preserves the bytes of binary terms.
-    const text = decompressed.toString(/^(text\/plain|application\/bert)$/i.test(contentType) ? 'latin1' : 'utf8')
+    // RabbitMQ prints Erlang terms in Latin-1 without declaring a charset.
+    const text = decompressed.toString(/^text\/plain$/i.test(contentType) ? 'latin1' : 'utf8')
     return {
       url: this.url,
       label: this.#label,

@@ -1,7 +1,6 @@
-import {ignoreStatus, TooLarge, UnexpectedResponse} from '../../lib/errors.js'
+import {TooLarge, UnexpectedResponse} from '../../lib/errors.js'
 import {type Json, parse, smallJsonLength} from '../../lib/json.js'
-import {hasAmbiguousTable} from '../table_values.js'
-import {restoreNulls} from './null_values.js'
+import {assumeNulls} from '../table_values.js'
 import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
 import {isTooExpensiveToParse} from './response_size.js'
 
@@ -10,15 +9,6 @@ export interface ParsedBody {
   value: unknown
   /** Identifies the response in error messages, as in `http://mq:15672 responded to GET /api/overview`. */
   source: string
-}
-
-interface ParseOptions {
-  /**
-   * Repeats the request to get the response as Erlang terms, which unlike the API's JSON distinguish null from the text
-   * `undefined`.
-   */
-  fetchTerms: () => Promise<HttpResponse>
-  warn: (warning: string) => void
 }
 
 /** Returns the start of an error message about a response, such as `http://mq:15672 responded to GET /api/overview`. */
@@ -34,7 +24,7 @@ export const describeSource = ({method, path}: RequestLine, {label}: HttpRespons
 export async function parseResponse(
   request: RequestLine,
   response: HttpResponse,
-  {fetchTerms, warn}: ParseOptions,
+  warn: (warning: string) => void,
 ): Promise<Json> {
   const {text} = response
   const source = describeSource(request, response)
@@ -42,9 +32,7 @@ export async function parseResponse(
     throw new TooLarge({summary: `${source} with more data than rmqctl can read`})
   try {
     const body = (await parse(text)) as Json
-    if (!text.includes('"undefined"') || !hasAmbiguousTable(body)) return body
-    const terms = await fetchTerms().catch(ignoreStatus(406))
-    return restoreNulls(body, Buffer.from(terms?.text ?? '', 'latin1'), warn)
+    return text.includes('"undefined"') ? assumeNulls(body, warn) : body
   } catch (error) {
     // Excessively nested JSON causes a RangeError.
     if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error

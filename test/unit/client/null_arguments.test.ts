@@ -1,7 +1,4 @@
-import {beforeEach, describe, expect, it} from 'vitest'
-import {avoidFixedRoutes} from '../../../src/client/http/fixed_routes.js'
-import {encodeTerm} from '../../../src/lib/erlang/external_term.js'
-import {atom, atomPairs, type Term, termMap} from '../../../src/lib/erlang/term.js'
+import {describe, expect, it} from 'vitest'
 import {matchBinding} from '../../../src/model/binding_match.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {FakeBroker} from '../../helpers/fake_broker.js'
@@ -12,28 +9,25 @@ import {run} from '../../helpers/run.js'
 mockNetwork()
 
 describe('an argument that JSON reports as undefined', () => {
-  const get = () => management().get('/api/exchanges/%2F').query(true)
-  const list = () => run('list_exchanges', '--silent', 'name', 'arguments')
-  beforeEach(() => {
-    get().reply(
-      200,
-      ['a', 'b'].map((name) => ({name, arguments: {n: 'undefined'}})),
-    )
-  })
+  const list = (args: object) => {
+    management()
+      .get('/api/exchanges/%2F')
+      .query(true)
+      .reply(200, [{name: 'a', arguments: args}])
+    return run('list_exchanges', '--silent', 'name', 'arguments')
+  }
 
-  it('is read again as an Erlang term, in any order', async () => {
-    const toExchange = (name: string, n: Term) => atomPairs(Object.entries({name, arguments: termMap({n})}))
-    const body = encodeTerm([toExchange('b', atom('undefined')), toExchange('a', 'undefined')])
-    get().matchHeader('accept', 'application/bert').reply(200, body, {'content-type': 'application/bert'})
-    expect(await list()).toEqual({exitCode: 0, stdout: 'a\t[{"n","undefined"}]\nb\t[{"n",undefined}]\n', stderr: ''})
-  })
-
-  it.each([200, 406])('counts as null, with a warning, if a response with status %i is not a term', async (status) => {
-    get().reply(status, [])
-    expect(await list()).toMatchObject({
-      stdout: 'a\t[{"n",undefined}]\nb\t[{"n",undefined}]\n',
-      stderr: expect.stringContaining('assumed'),
+  it('counts as null, with a warning', async () => {
+    expect(await list({n: 'undefined'})).toEqual({
+      exitCode: 0,
+      stdout: 'a\t[{"n",undefined}]\n',
+      stderr: expect.stringContaining('null is assumed'),
     })
+  })
+
+  it('stays text if it is the queue type', async () => {
+    const stdout = 'a\t[{"x-queue-type","undefined"}]\n'
+    expect(await list({'x-queue-type': 'undefined'})).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 })
 
@@ -68,13 +62,4 @@ it('reads a list in which a table is nested thousands of levels deep', async () 
     .query(true)
     .reply(200, `[{"name":"e","arguments":${table}}]`, {'content-type': 'application/json'})
   expect(await run('list_exchanges', '--silent', 'name')).toEqual({exitCode: 0, stdout: 'e\n', stderr: ''})
-})
-
-it('requests Erlang terms in the virtual host named detailed too', () => {
-  const {headers} = avoidFixedRoutes({
-    method: 'GET',
-    path: '/api/queues/detailed',
-    headers: {accept: 'application/bert'},
-  })
-  expect(headers).toEqual({accept: 'application/bert', 'x-vhost': 'detailed'})
 })

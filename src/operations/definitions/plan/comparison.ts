@@ -245,8 +245,8 @@ async function fetchPlan(
 }
 
 /**
- * Restores null arguments in desired objects from a RabbitMQ export, which writes null as the text `undefined`. Where the
- * broker's object has null in place of that text, the desired object gets null too, so that the plan shows no difference.
+ * Gives a desired object null in place of the text `undefined` where the broker's object has null. The API and exports show
+ * both alike, so a plan would otherwise delete or replace an object that matches its definition.
  */
 function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
   const present = new Map(desired.present)
@@ -254,8 +254,8 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
     if (findNullEntry(item.arguments) === undefined) continue
     const exported = withNullsAsText(item)
     const entry = desired.present.get(itemKeyOf(kind, exported))
-    if (!entry?.isAmbiguous || !isSameJson(entry.item.arguments, exported.arguments)) continue
-    if (!live.find(kind, exported)) present.delete(itemKeyOf(kind, exported))
+    if (!entry || !isSameJson(entry.item.arguments, exported.arguments)) continue
+    present.delete(itemKeyOf(kind, exported))
     present.set(itemKeyOf(kind, item), {...entry, item: {...entry.item, arguments: item.arguments ?? {}}})
   }
   return {...desired, present}

@@ -156,12 +156,13 @@ it('--prune-vhosts keeps the default virtual host', async () => {
   expect(await listDeleted({vhosts: []}, {pruneVhosts: true})).toEqual(['old'])
 })
 
-it('--prune keeps a binding whose null argument an export has as text', async () => {
-  const args = {tenant: 'undefined'}
-  broker.addQueue('q')
-  broker.addExchange('x', 'headers')
-  broker.bind('x', 'q', '', {arguments: args})
-  expect(
-    await listDeleted({rabbit_version: '4.2.5', bindings: [{source: 'x', destination: 'q', arguments: args}]}),
-  ).toEqual([])
-})
+it.each([{rabbit_version: '4.2.5'}, {}])(
+  '--prune keeps a binding with the text undefined, given %j',
+  async (header) => {
+    const args = {tenant: 'undefined'}
+    broker.addQueue('q')
+    broker.addExchange('x', 'headers')
+    broker.bind('x', 'q', '', {arguments: args})
+    expect(await listDeleted({...header, bindings: [{source: 'x', destination: 'q', arguments: args}]})).toEqual([])
+  },
+)
