@@ -312,12 +312,13 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client whose `get` and `list` throw NoResponse if the response does not begin within `timeoutMs` of sending
-   * the request. If `timeoutMs` is a promise, the timer also waits for it to resolve before starting. The new client shares
-   * this client's connections and deadline.
+   * Returns a client whose `get` and `list` throw NoResponse if the response does not begin within `ms` of sending the
+   * request. It shares this client's connections and deadline.
+   *
+   * @param fetchExtraMs is called once `ms` have passed, and returns how much longer to wait
    */
-  withResponseTimeout(timeoutMs: number | Promise<number>): HttpClient {
-    return new HttpClient(this.#failover, {...this.#overrides, responseTimeoutMs: timeoutMs})
+  withResponseTimeout(ms: number, fetchExtraMs?: () => Promise<number>): HttpClient {
+    return new HttpClient(this.#failover, {...this.#overrides, responseTimeout: {ms, fetchExtraMs}})
   }
 
   /**

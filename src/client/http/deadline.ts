@@ -13,6 +13,13 @@ export interface TimeBudget {
   totalMs: number
 }
 
+/** How long to wait for a response to begin. */
+export interface ResponseTimeout {
+  ms: number
+  /** Called once `ms` have passed. Returns how much longer to wait. */
+  fetchExtraMs?: (() => Promise<number>) | undefined
+}
+
 /**
  * Reduces the time available to a request by the time elapsed since `startMs`, a value of `clock.now()`. Returns `undefined`
  * if `budget` is, which means that there is no timeout.
@@ -59,12 +66,12 @@ export class Deadline {
 
   /**
    * Limits the wait for the response to begin, in addition to the request's overall time budget. The deadline expires unless
-   * `endResponseLimit` is called within `timeoutMs`. If `timeoutMs` is a promise, the timer starts when it resolves.
+   * `endResponseLimit` is called in time.
    */
-  async limitResponse(timeoutMs: number | Promise<number>): Promise<void> {
-    const ms = await timeoutMs
+  limitResponse({ms, fetchExtraMs}: ResponseTimeout): void {
     if (this.#hasResponse) return
-    this.#cancelResponseLimit = clock.setTimer(() => {
+    this.#cancelResponseLimit = clock.setTimer(async () => {
+      if (fetchExtraMs) return this.limitResponse({ms: await fetchExtraMs().catch(() => 0)})
       this.isResponseOverdue = !this.isExpired
       this.#expire()
     }, ms)

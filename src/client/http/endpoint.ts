@@ -6,7 +6,7 @@ import {NoResponse, ResponseOverdue, TimedOut} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
-import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
+import {Deadline, type ResponseTimeout, subtractElapsed, type TimeBudget} from './deadline.js'
 import type {RetryDelays} from './delays.js'
 import {findProbes, runProbe} from './encoded_slashes.js'
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
@@ -49,7 +49,7 @@ export interface HttpRequest {
    */
   onRawBody?: (bytes: Buffer) => void
   /** How long to wait for the response to begin. See `HttpClient.withResponseTimeout`. */
-  responseTimeoutMs?: number | Promise<number> | undefined
+  responseTimeout?: ResponseTimeout | undefined
   /** The number of retries after a 429. `Failover.send` sets it to the client's `retries`. */
   retries?: number | undefined
   /**
@@ -90,11 +90,11 @@ class AttemptProgress {
   }
 
   recordSend(): void {
-    const {method, responseTimeoutMs} = this.request
+    const {method, responseTimeout} = this.request
     this.sentAtMs = clock.now()
     // A change that has been sent never fails over, so this endpoint may use all the remaining time.
     if (method !== 'GET') this.deadline.extend()
-    if (responseTimeoutMs) void this.deadline.limitResponse(responseTimeoutMs)
+    if (responseTimeout) this.deadline.limitResponse(responseTimeout)
   }
 
   recordHeaders(): void {
@@ -171,7 +171,7 @@ export class Endpoint {
    * wrong object, so it fails: a write is not sent, and the response to a GET is discarded.
    *
    * @param budget `undefined` for no deadline
-   * @throws NoResponse (75) if `request.responseTimeoutMs` expires, and any error of `request.intercept`
+   * @throws NoResponse (75) if `request.responseTimeout` expires, and any error of `request.intercept`
    */
   async send(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
     const startMs = clock.now()
@@ -277,7 +277,7 @@ export class Endpoint {
   /**
    * Explains why an attempt has got no complete response.
    *
-   * @throws NoResponse (75) if the `responseTimeoutMs` of the request has expired
+   * @throws NoResponse (75) if the `responseTimeout` of the request has expired
    */
   async #toFailedAttempt(thrown: unknown, progress: AttemptProgress): Promise<RequestAttempt> {
     const {request, deadline, hasRespondedBefore} = progress

@@ -26,7 +26,7 @@ export interface ReaderOptions {
    * command waits once.
    */
   statisticsWait?: StatisticsWait | undefined
-  responseTimeoutMs?: HttpRequest['responseTimeoutMs']
+  responseTimeout?: HttpRequest['responseTimeout']
 }
 
 /** The part of HttpClient that a Reader uses. Importing HttpClient would create a cycle. */
@@ -60,8 +60,8 @@ export class Reader {
    */
   async getJson(path: string, query?: Record<string, string>): Promise<ParsedBody> {
     const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
-    const {statisticsWait, responseTimeoutMs} = this.#options
-    const request = {method: 'GET', path: `/api${path}${search}`, responseTimeoutMs} as const
+    const {statisticsWait, responseTimeout} = this.#options
+    const request = {method: 'GET', path: `/api${path}${search}`, responseTimeout} as const
     if (statisticsWait && readsStatistics(path, query)) await this.#client.awaitStatistics()
 
     // The overview is exempt, because the wait itself may need it.

@@ -1,4 +1,3 @@
-import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
 import {InvalidName, ignoreError, NoResponse, ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
@@ -95,24 +94,13 @@ export async function listWithAndWithoutTotals(
   const recordFields = mayOmitRecords ? [...mirrorFields, 'node'] : mirrorFields
   const reportedFields = fields.filter((field) => !recordFields.includes(field))
   const listRecords = () => request([...fields, ...availabilityFields, ...lifetimeFields], noStatistics)
-  const timeoutMs = getListingTimeoutMs(client)
-  let startTimeout = (_ms: number) => {}
-  const sender = client.withResponseTimeout(
-    new Promise((resolve) => {
-      startTimeout = resolve
-    }),
-  )
+  let records: Promise<Queue[]> | undefined
+  const getRecords = () => (records ??= listRecords())
+  // The broker takes up to a millisecond for each healthy queue.
+  const sender = client.withResponseTimeout(getListingTimeoutMs(client), async () => (await getRecords()).length)
   const response = request(reportedFields, queueTotalsOnly, sender).catch(ignoreError(NoResponse))
-  const findRecords = async () => {
-    const startMs = clock.now()
-    const complete = mayOmitRecords && (await findCompleteReports(client, response, timeoutMs))
-    if (complete) return complete
-    const waitedMs = Math.min(clock.now() - startMs, timeoutMs)
-    const records = await listRecords()
-    startTimeout(timeoutMs - waitedMs + records.length)
-    return records
-  }
-  const [reports, declared] = await Promise.all([response, findRecords().finally(() => startTimeout(timeoutMs))])
+  const findRecords = async () => (mayOmitRecords && (await findCompleteReports(client, response))) || getRecords()
+  const [reports, declared] = await Promise.all([response, findRecords()])
   if (reports) return [reports, declared]
   const split = async () => {
     // Queues lack `vhost` only in the listing of one virtual host. The split requests need that field.
@@ -135,18 +123,14 @@ export async function listWithAndWithoutTotals(
 
 /**
  * Returns the queues of `response`, a listing with message counts, if it counts as complete; otherwise `undefined`.
- * Such a listing can omit queues that are down. It counts as complete if it arrives within `timeoutMs`, is not empty
- * and has only running queues, and the broker is a single node that is not in maintenance mode (`GET /api/nodes`).
+ * Such a listing can omit queues that are down. It counts as complete if it is not empty and has only running
+ * queues, and the broker is a single node that is not in maintenance mode (`GET /api/nodes`).
  */
-async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>, timeoutMs: number) {
+async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>) {
   // A reverse proxy may block this request. Any other failure recurs in the listings.
   const nodes = await listStates(client).catch(ignoreError(ToolError))
   if (nodes?.length !== 1 || nodes[0]?.being_drained) return undefined
-  let cancelTimer = () => {}
-  const timeout = new Promise<undefined>((resolve) => {
-    cancelTimer = clock.setTimer(() => resolve(undefined), timeoutMs)
-  })
-  const reports = await Promise.race([response, timeout]).finally(cancelTimer)
+  const reports = await response
   // A virtual host that is down may report no queues.
   return reports?.length && reports.every(isAvailable) ? reports : undefined
 }

@@ -48,7 +48,8 @@ async function fetchReports(client: HttpClient, queues: readonly Queue[], timeou
   if (vhost === undefined)
     return (await mapConcurrently(groups, (group) => fetchReports(client, group, timeoutMs))).flat()
   const reports =
-    (await queryEach(client, queues, timeoutMs)) ?? (await listReports(client, vhost, timeoutMs + queues.length))
+    (await fetchSingleReports(client, queues, timeoutMs)) ??
+    (await listReports(client, vhost, timeoutMs + queues.length))
   if (reports) return reports
   throw new MissingFromApi(
     `a queue in vhost '${vhost}' is unresponsive, but the management API of this version cannot tell which`,
@@ -76,7 +77,7 @@ function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: n
  * @returns `undefined` if a name is not a valid path segment, or if the broker answers without asking the queue, as it
  *   does before 3.13.1. A running classic queue then has no message count.
  */
-async function queryEach(
+async function fetchSingleReports(
   client: HttpClient,
   queues: readonly Queue[],
   timeoutMs: number,
