@@ -29,20 +29,14 @@ const contains = (value: Json, isMatch: (value: Json) => boolean): boolean =>
 const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): string | undefined =>
   isTableTooDeep(table)
     ? undefined
-    : Object.entries(table ?? {}).find(
-        ([name, value]) => !isUndefinedType(name, value) && contains(value, isMatch),
-      )?.[0]
+    : Object.entries(table ?? {}).find(([name, value]) => !isKnownText(name, value) && contains(value, isMatch))?.[0]
 
-/**
- * Whether an entry of an AMQP table is `x-queue-type: "undefined"`. The API also shows null as `"undefined"`, but this
- * entry really is that string, because a queue type is never null.
- */
-const isUndefinedType = (name: string, value: Json) => name === 'x-queue-type' && value === 'undefined'
+/** The broker rejects null for these arguments, so `undefined` is really that text. */
+const textArguments = ['x-queue-type', 'x-dead-letter-exchange', 'x-dead-letter-routing-key']
 
-/**
- * Returns the key of the first entry of an AMQP table whose value is or contains the string `undefined`. The management
- * API also shows null that way, so the real value is unknown. `x-queue-type` is ignored.
- */
+const isKnownText = (name: string, value: Json) => value === 'undefined' && textArguments.includes(name)
+
+/** Returns the name of an entry that contains the string `undefined`, which may stand for null. */
 export const findAmbiguousEntry = (table: Json | undefined) => findEntry(table, (value) => value === 'undefined')
 
 /** Returns the name of an AMQP table's entry that is or contains null. */
@@ -105,7 +99,8 @@ export const assumeNulls = (body: Json, warn: (warning: string) => void): Json =
     const name = findAmbiguousEntry(table)
     if (name === undefined) return table
     warn(`the broker did not report whether '${name}' is null or the text undefined: null is assumed.`)
-    return replaceValue(table, 'undefined', null)
+    if (!isObject(table)) return replaceValue(table, 'undefined', null)
+    return mapValues(table, (value, key) => (isKnownText(key, value) ? value : replaceValue(value, 'undefined', null)))
   })
 
 /**

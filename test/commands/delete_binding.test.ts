@@ -49,14 +49,14 @@ describe('delete_binding', () => {
   })
 })
 
-it('delete_binding tells two bindings apart by their arguments', async () => {
+it.each(['us', 'undefined'])('delete_binding tells two bindings apart by the argument %s', async (value) => {
   const broker = new FakeDirectory()
   broker.addExchange('events', 'headers')
   broker.addQueue('orders')
   broker.responses.set(
     '/bindings/e/events/q/orders',
-    ['eu', 'us'].map((region) => ({routing_key: '', arguments: {region}, properties_key: region})),
+    ['eu', value].map((region) => ({routing_key: '', arguments: {region}, properties_key: region})),
   )
-  await run('delete_binding', 'events', 'orders', '--argument', 'region=us')
-  expect(broker.writes).toEqual(['DELETE /bindings/e/events/q/orders/us'])
+  await run('delete_binding', 'events', 'orders', '--argument', `region=${value}`)
+  expect(broker.writes).toEqual([`DELETE /bindings/e/events/q/orders/${value}`])
 })

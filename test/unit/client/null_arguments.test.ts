@@ -29,6 +29,11 @@ describe('an argument that JSON reports as undefined', () => {
     const stdout = 'a\t[{"x-queue-type","undefined"}]\n'
     expect(await list({'x-queue-type': 'undefined'})).toEqual({exitCode: 0, stdout, stderr: ''})
   })
+
+  it('stays text if it is a dead-letter routing key, also beside a null', async () => {
+    const {stdout} = await list({n: 'undefined', 'x-dead-letter-routing-key': 'undefined'})
+    expect(stdout).toBe('a\t[{"n",undefined},{"x-dead-letter-routing-key","undefined"}]\n')
+  })
 })
 
 describe('a null argument of a binding', () => {

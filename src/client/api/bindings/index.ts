@@ -8,7 +8,7 @@ import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import type {ResponseShape} from '../../http/validate.js'
-import {assertWritable} from '../../table_values.js'
+import {assertWritable, withNullsAsText} from '../../table_values.js'
 import * as exchanges from '../exchanges/index.js'
 import * as queues from '../queues/index.js'
 import * as session from '../session/index.js'
@@ -188,8 +188,9 @@ export async function remove(client: HttpClient, binding: BindingIdentity): Prom
 
 type BindingProperties = Pick<Binding, 'routing_key' | 'arguments'>
 
-/** Whether two bindings have equal arguments, regardless of key order. */
-export const hasSameArguments = (a: BindingProperties, b: BindingProperties) => isSameJson(a.arguments, b.arguments)
+/** Whether two bindings have equal arguments, regardless of key order. The text `undefined` equals null. */
+export const hasSameArguments = (a: BindingProperties, b: BindingProperties) =>
+  isSameJson(withNullsAsText({arguments: a.arguments}), withNullsAsText({arguments: b.arguments}))
 
 /** Whether two bindings with the same source and destination are identical. */
 export const isSame = (a: BindingProperties, b: BindingProperties) =>
