@@ -20,6 +20,11 @@ describe('move_messages', () => {
     expect(await run('move_messages')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
+  it.each(['--exchange', '--to-exchange'])('refers to the guide for %s', async (option) => {
+    const stderr = expect.stringContaining('rmqctl help guides/messages')
+    expect(await run('move_messages', 'a', option, 'events')).toMatchObject({exitCode: 64, stderr})
+  })
+
   it('moves all messages in order, and removes its temporary objects', async () => {
     expect(await run('move_messages', 'a', 'b')).toEqual({
       exitCode: 0,
