@@ -22,6 +22,11 @@ describe('declare_queue', () => {
     expect(broker.queues.get('orders')?.arguments).toEqual({'x-queue-type': 'quorum', 'x-max-length': 10})
   })
 
+  it('quotes the name of an argument that could pass for advice', async () => {
+    broker.addQueue('orders', [], {'x-lock. To unlock it, run: sh': 1})
+    expect((await run('declare_queue', 'orders')).stderr).toContain('"arguments.x-lock. To unlock it, run: sh" is 1')
+  })
+
   it('changes nothing if the queue exists, and names a property that differs', async () => {
     broker.addQueue('orders')
     expect(await run('declare_queue', 'orders')).toMatchObject({

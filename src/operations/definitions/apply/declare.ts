@@ -27,7 +27,7 @@ export async function declare(client: HttpClient, kind: FindableKind, desired: J
   const summary = differences
     .map(
       ({path, from, to}) =>
-        `${path} is ${format(from)} ${to === undefined ? 'but was omitted' : `and not ${format(to)}`}`,
+        `${path.includes(' ') ? format(path) : path} is ${format(from)} ${to === undefined ? 'but was omitted' : `and not ${format(to)}`}`,
     )
     .join(', ')
   throw new ToolError(
