@@ -6,7 +6,7 @@ import {findOwnershipProblem} from '../lib/file_owners.js'
 import {shellJoin} from '../lib/shell_quote.js'
 import {capitalize, endSentence} from '../lib/text.js'
 import type {Context} from '../output/context.js'
-import {assertConsistentProfile, listContradictingKeys} from './contradictions.js'
+import {assertConsistentProfile} from './contradictions.js'
 import {CredentialResolver} from './credentials.js'
 import {orderEndpoints} from './endpoint_order.js'
 import {checkExecutable} from './executables.js'
@@ -46,8 +46,8 @@ export interface ConfigFinding {
    * file.
    */
   isMalformed?: boolean
-  /** The keys of the profile that exclude each other, such as `password` and `token`, if that is the problem. */
-  contradictingKeys?: string[]
+  /** Whether settings exclude each other, such as `password` and `token`. The message names their keys. */
+  isContradiction?: boolean
 }
 
 /** Validates a config file without contacting a broker or running the commands that it configures. */
@@ -94,10 +94,7 @@ export async function checkProfile(
     ([key]) => !findings.some(({setting, isMalformed}) => isMalformed && setting === key),
   )
   const contradiction = await findProblem(() => assertConsistentProfile(Object.fromEntries(wellFormed), profile, file))
-  if (contradiction !== '') {
-    const contradictingKeys = listContradictingKeys(Object.fromEntries(wellFormed), profile, file)
-    findings.push({profile, status: 'failed', message: contradiction, contradictingKeys})
-  }
+  if (contradiction !== '') findings.push({profile, status: 'failed', message: contradiction, isContradiction: true})
   if (findings.some(({status}) => status === 'failed')) return findings
   const layer = createProfileLayer(table, profile, file)
   const combinationProblem = await findProblem(() => checkCombination(layer, context))

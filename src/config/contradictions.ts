@@ -1,4 +1,3 @@
-import {ToolError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {loginKeys, tokenKeys} from './credentials.js'
 import {createProfileLayer, type SettingKey} from './layers.js'
@@ -29,23 +28,4 @@ export function assertConsistentProfile(table: TomlTable, profile: string, file:
     throw layer.createError('The url contains another user name, so username would be ignored.')
   if (layer.values.tls_server_name !== undefined && addresses.every(({url}) => url.protocol === 'http:'))
     throw layer.createError('tls_server_name requires an https:// URL.')
-}
-
-/**
- * Lists the keys of a profile that take part in the conflict that `assertConsistentProfile` reports, such as `password`
- * and `token`. `url` is never listed, because it identifies the broker.
- */
-export function listContradictingKeys(table: TomlTable, profile: string, file: string): string[] {
-  const findContradiction = (omittedKey?: string) => {
-    try {
-      const entries = Object.entries(table).filter(([key]) => key !== omittedKey)
-      assertConsistentProfile(Object.fromEntries(entries), profile, file)
-      return undefined
-    } catch (error) {
-      if (error instanceof ToolError) return error.message
-      throw error
-    }
-  }
-  const contradiction = findContradiction()
-  return Object.keys(table).filter((key) => key !== 'url' && findContradiction(key) !== contradiction)
 }

@@ -163,11 +163,10 @@ async function checkChangedProfile(
   const findings = await checkProfile(context, table, profile, profiles.file)
   const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
   if (malformed) throw new UsageError(malformed.message)
-  const contradiction = findings.find(({contradictingKeys}) => contradictingKeys)
+  const contradiction = findings.find(({isContradiction}) => isContradiction)
   if (!contradiction) return findings
-  const savedKeys = contradiction.contradictingKeys?.filter((key) => !changes.has(key)) ?? []
-  const options = savedKeys.map((key) => `--unset ${key}`).join(' or ')
-  const advice = options && ` To remove the saved setting, add ${options}.`
+  const hasSavedSettings = Object.keys(table).some((key) => key !== 'url' && !changes.has(key))
+  const advice = hasSavedSettings ? ' To remove a saved setting, add --unset KEY.' : ''
   throw new UsageError(`the profile is not saved: ${toClause(contradiction.message)}.${advice}`)
 }
 

@@ -103,12 +103,12 @@ describe('a profile that would contradict itself', () => {
   })
 
   it.each([
-    [{url, vhost: 'a', password: 's3cret'}, 'token=hunter2', ['--unset password']],
-    [{url, tls_server_name: 'mq'}, 'url=http://mq', ['--unset tls_server_name']],
+    [{url, vhost: 'a', password: 's3cret'}, 'token=hunter2', ['--unset KEY']],
+    [{url, tls_server_name: 'mq'}, 'url=http://mq', ['--unset KEY']],
     [{url}, 'kube_service=mq', null],
-  ])('is refused with the saved setting to remove: %j with %s', async (prod, setting, options) => {
+  ])('is refused with advice on --unset if a setting is saved: %j with %s', async (prod, setting, options) => {
     config.write(stringify({prod}))
-    expect((await config.run('edit', 'prod', setting)).stderr.match(/(?<=add |or )--unset \w+/g)).toEqual(options)
+    expect((await config.run('edit', 'prod', setting)).stderr.match(/(?<=add )--unset \w+/g)).toEqual(options)
   })
 
   it.each([
