@@ -27,7 +27,7 @@ import {currentProfileKey, type Profiles} from './profiles.js'
 import {findProxy} from './proxies.js'
 import {resolveProgram, type SecretCommandKey, splitCommand} from './secret_commands.js'
 import {findTlsFiles} from './sources.js'
-import {findKubernetesTarget, findUrls, hasAddress, isAddressKey, restrictToTarget, type UrlSource} from './target.js'
+import {findKubernetesTarget, findUrls, hasAddress, restrictToTarget, type UrlSource} from './target.js'
 import {loadTls} from './tls.js'
 import {isTable, type TomlTable} from './toml.js'
 import {parseDestination} from './tunnels/ssh.js'
@@ -67,7 +67,7 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
         message: `${file} must contain only tables, one for each profile.`,
       })
   }
-  return [...findings, ...checkInheritedUrl(profiles), ...checkCurrentProfile(profiles)]
+  return [...findings, ...checkCurrentProfile(profiles)]
 }
 
 /** Checks that the profile selected with `config use` still exists. */
@@ -133,23 +133,6 @@ function findImplicitTargetWarning(layer: SettingsLayer, profile: string): strin
   if (values.kube_cluster !== undefined) return undefined
   const command = shellJoin(['rmqctl', 'config', 'edit', profile, `kube_context=${values.kube_context}`])
   return `Without a kube_cluster, the profile follows KUBECONFIG. To pin its cluster where kubectl has that context, run: ${command}`
-}
-
-/**
- * Warns about profiles that set `via` or `node` but no address, if the profile `default` has an address. Such a profile
- * does not inherit that address, and so cannot reach the management API. Profiles with `via_always` are exempt.
- */
-function checkInheritedUrl({tables}: Profiles): ConfigFinding[] {
-  const defaults = tables.get('default')
-  if (!isTable(defaults) || !Object.keys(defaults).some(isAddressKey)) return []
-  const message =
-    'The profile sets via or node, so it does not inherit the url of the default profile: add a url to it.'
-  return [...tables]
-    .filter(
-      ([, table]) =>
-        isTable(table) && !Object.keys(table).some(isAddressKey) && !table.via_always && (table.via || table.node),
-    )
-    .map(([profile]) => ({profile, status: 'warning', message}))
 }
 
 const credentialKeys: readonly SettingKey[] = [

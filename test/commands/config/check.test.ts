@@ -24,13 +24,6 @@ async function check(text: string, mode = 0o600, ...argv: string[]) {
 }
 
 describe('config check', () => {
-  it('warns about a profile that does not inherit the default URL', async () => {
-    const {rows} = await check('[default]\nurl = "https://x"\n[a]\nvia = "sh"\n[b]\nvhost = "b"')
-    expect(rows.filter(([, , status]) => status !== 'ok')).toEqual([
-      ['a', '', 'warning', expect.stringContaining('add a url')],
-    ])
-  })
-
   it('accepts valid settings', async () => {
     writeFileSync(join(config.directory, 'password'), 's3cret\n')
     const text = `[a]
