@@ -1,11 +1,11 @@
-import {InvalidName, ignoreStatus, NoSuchObject} from '../../../lib/errors.js'
+import {ignoreStatus, NoSuchObject} from '../../../lib/errors.js'
 import {isSameJson} from '../../../lib/json.js'
 import {listBindingFeatures} from '../../../model/required_features.js'
 import {bindingFields} from '../../../model/routing.js'
 import type {Binding} from '../../../model/topology.js'
 import {ignoreNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
+import {isAddressable, path} from '../../http/path.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import type {ResponseShape} from '../../http/validate.js'
 import {assertWritable, withNullsAsText} from '../../table_values.js'
@@ -62,22 +62,10 @@ export async function listDeclaredFrom<T extends Binding>(
   listAll: () => Promise<T[]>,
 ): Promise<T[]> {
   const sources = exchanges.filter(({name}) => name !== '')
-  const paths = sources.length > maxPerExchangeRequests ? undefined : toSourcePaths(sources)
-  if (!paths) return (await listAll()).filter(({source}) => source !== '')
+  if (sources.length > maxPerExchangeRequests || !sources.every(({vhost, name}) => [vhost, name].every(isAddressable)))
+    return (await listAll()).filter(({source}) => source !== '')
+  const paths = sources.map(({vhost, name}) => path`/exchanges/${vhost}/${name}/bindings/source`)
   return (await Promise.all(paths.map((requestPath) => fetchSourceBindings<T>(client, requestPath, fields)))).flat()
-}
-
-/**
- * Returns the path `/exchanges/{vhost}/{name}/bindings/source` for each exchange. Returns `undefined` if any name, such as
- * `..`, is not a valid path segment.
- */
-function toSourcePaths(sources: readonly {vhost: string; name: string}[]): string[] | undefined {
-  try {
-    return sources.map(({vhost, name}) => path`/exchanges/${vhost}/${name}/bindings/source`)
-  } catch (error) {
-    if (error instanceof InvalidName) return undefined
-    throw error
-  }
 }
 
 /** Fetches the bindings of one source exchange. Returns an empty array if the exchange has been deleted. */
