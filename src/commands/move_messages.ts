@@ -107,7 +107,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost) throw new UsageError('the source and the destination are the same queue')
     const source = await fetchMoveSource(this.client, {vhost, name}, this.flags['allow-data-loss'])
-    return runAfterEarlierMoves(this.client, source, toVhost, async (earlierFailure) => {
+    return runAfterEarlierMoves(this.client, source, async (earlierFailure) => {
       const summary = await this.#move(source, {vhost: toVhost, name: to})
       if (earlierFailure) throw new ToolError(`${summary}, but ${earlierFailure.message}`, 'partial')
       return summary

@@ -76,7 +76,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   protected override async work() {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
     const source = await fetchMoveSource(this.client, {vhost, name: this.args.queue}, isLossAllowed)
-    await runAfterEarlierMoves(this.client, source, vhost, async (earlierFailure) => {
+    await runAfterEarlierMoves(this.client, source, async (earlierFailure) => {
       const remainderError = await this.#requeue(source)
       if (earlierFailure ?? remainderError) throw earlierFailure ?? remainderError
     })

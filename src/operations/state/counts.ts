@@ -245,26 +245,26 @@ export async function fetchMovableCount(client: HttpClient, queue: ResourceRef):
 /** The message counts of the source and the destination before a move. */
 export interface InitialDepths {
   source: QueueDepth
-  /** The counts of the destination queue; `undefined` if the destination is an exchange. */
+  /** The counts of the destination queue; `undefined` if it cannot reject messages. */
   destination?: QueueDepth | undefined
 }
 
 /**
  * Counts the messages that did not reach the destination and were requeued in the source. Clients may change the count
  * of either queue during the move, so the result is the smaller of two estimates: how many more messages than expected
- * the source has, and how many fewer the destination has. If the destination is an exchange, only the first estimate is
- * used.
+ * the source has, and how many fewer the destination has.
  *
  * @param size the number of messages that the shovels counted as moved
  */
 export async function fetchRejectedCount(
   client: HttpClient,
-  {source, destination, size}: {source: ResourceRef; destination?: ResourceRef | undefined; size: number},
+  {source, destination, size}: {source: ResourceRef; destination: ResourceRef; size: number},
   initial: InitialDepths,
 ): Promise<number> {
+  if (!initial.destination) return 0
   const surplus = ({messages}: QueueDepth) => messages - (initial.source.messages - size)
   const sourceSurplus = surplus(await fetchFreshDepth(client, source, (depth) => surplus(depth) <= 0))
-  if (sourceSurplus <= 0 || !destination || !initial.destination) return Math.min(size, Math.max(0, sourceSurplus))
+  if (sourceSurplus <= 0) return 0
   const {messages: initialCount} = initial.destination
   const shortfall = ({messages}: QueueDepth) => initialCount + size - messages
   const destinationShortfall = shortfall(await fetchFreshDepth(client, destination, (depth) => shortfall(depth) <= 0))

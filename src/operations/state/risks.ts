@@ -268,10 +268,6 @@ export async function fetchMinCapacity(
   return Math.min(...(await Promise.all(capacities)))
 }
 
-/** Selects the queues whose overflow behaviour may be to reject publishes. */
-export const selectRejecting = (state: VhostState, names: readonly string[]): string[] =>
-  names.filter((name) => state.possibleRetentions(name).some((each) => !each.dropsOldest))
-
 /**
  * Checks that the dead-letter queues of a queue are available. The broker drops dead letters routed to a queue that is
  * down.

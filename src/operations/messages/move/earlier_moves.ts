@@ -40,15 +40,12 @@ const maxBackoffMs = 500
  * `move` throws CompetingMoveError. `move` must count the messages on each call, since the competing move may have
  * taken some.
  *
- * @param vhost the destination's virtual host, which is searched for the temporary objects of other moves, as is the
- *   source's
  * @param move performs the move. Its argument is set if an earlier move's messages could not be returned to `source`.
  * @throws CompetingMoveError (75) if other moves keep starting
  */
 export async function runAfterEarlierMoves<T>(
   client: HttpClient,
   source: Source,
-  vhost: string,
   move: (earlierFailure: ToolError | undefined) => Promise<T>,
 ): Promise<T> {
   const skipInDryRun = (error: unknown) => {
@@ -60,7 +57,7 @@ export async function runAfterEarlierMoves<T>(
   }
   for (let attempt = 1; ; attempt++) {
     try {
-      return await move(await finishEarlierMoves(client, source, vhost).catch(skipInDryRun))
+      return await move(await finishEarlierMoves(client, source).catch(skipInDryRun))
     } catch (error) {
       if (!(error instanceof CompetingMoveError) || attempt === maxAttempts) throw error
       await clock.sleep(randomInt(maxBackoffMs))
@@ -90,15 +87,12 @@ export async function assertNoOtherMove(client: HttpClient, source: ResourceRef)
  *   which may make room for them in `source`.
  * @throws ToolError as `waitForEarlierShovel` does
  */
-async function finishEarlierMoves(client: HttpClient, source: Source, vhost: string): Promise<ToolError | undefined> {
-  const vhosts = [...new Set([vhost, source.vhost])]
-  const moveNames = await waitForMoves(client, source, vhosts)
+async function finishEarlierMoves(client: HttpClient, source: Source): Promise<ToolError | undefined> {
+  const moveNames = await waitForMoves(client, source)
+  // Without its first exchange, a move starts no shovel, and nothing is routed into the rest.
+  for (const name of moveNames) await ignoreNotFound(exchanges.remove(client, source.vhost, name))
   let failure: ToolError | undefined
-  for (const each of vhosts) {
-    // Without its first exchange, a move starts no shovel, and nothing is routed into the rest.
-    for (const name of moveNames) await ignoreNotFound(exchanges.remove(client, each, name))
-    for (const name of moveNames) failure = (await removeLeftovers(client, source, each, name)) ?? failure
-  }
+  for (const name of moveNames) failure = (await removeLeftovers(client, source, name)) ?? failure
   return failure
 }
 
@@ -115,25 +109,21 @@ async function listLeftovers(client: HttpClient, vhost: string, isSelected: (nam
   }
 }
 
-async function listMoveShovels(client: HttpClient, source: ResourceRef): Promise<parameters.Parameter[]> {
-  const pattern = toMoveNamePattern(source)
-  return (await parameters.listInVhost(client, source.vhost, 'shovel')).filter(({name}) => pattern.test(name))
-}
-
 /**
  * Finds the running or interrupted message moves out of `source`, by their temporary objects on the broker. Returns the
  * names of the moves, their shovels, and whether one is returning staged messages to `source` (`isRollingBack`).
  */
-async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readonly string[]) {
+async function findMoves(client: HttpClient, source: ResourceRef) {
   const pattern = toMoveNamePattern(source)
-  const [found, shovels] = await Promise.all([
-    mapConcurrently(vhosts, (each) => listLeftovers(client, each, (name) => pattern.test(name))),
-    listMoveShovels(client, source),
+  const [found, allShovels] = await Promise.all([
+    listLeftovers(client, source.vhost, (name) => pattern.test(name)),
+    parameters.listInVhost(client, source.vhost, 'shovel'),
   ])
-  const objects = [...found.flatMap((each) => [...each.exchanges, ...each.queues, ...each.policies]), ...shovels]
+  const shovels = allShovels.filter(({name}) => pattern.test(name))
+  const objects = [...found.exchanges, ...found.queues, ...found.policies, ...shovels]
   const toMoveName = ({name}: {name: string}) => pattern.exec(name)?.[0] ?? name
   // The exchanges of a move are deleted before its staged messages return.
-  const openMoves = new Set(found.flatMap((each) => each.exchanges).map(toMoveName))
+  const openMoves = new Set(found.exchanges.map(toMoveName))
   const isRollingBack = objects.some((each) => isStagingQueue(each.name) && !openMoves.has(toMoveName(each)))
   return {names: [...new Set(objects.map(toMoveName))], shovels, isRollingBack}
 }
@@ -143,11 +133,11 @@ async function findMoves(client: HttpClient, source: ResourceRef, vhosts: readon
  *
  * @returns the names of the moves that have left objects behind
  */
-async function waitForMoves(client: HttpClient, source: Source, vhosts: readonly string[]): Promise<string[]> {
+async function waitForMoves(client: HttpClient, source: Source): Promise<string[]> {
   const seen = new Set<string>()
   let activeAt = clock.now()
   const observe = async () => {
-    const {names, shovels, isRollingBack} = await findMoves(client, source, vhosts)
+    const {names, shovels, isRollingBack} = await findMoves(client, source)
     for (const shovel of shovels) await waitForMoveShovel(client, source, shovel)
     if (shovels.length > 0 || names.some((name) => !seen.has(name))) activeAt = clock.now()
     for (const name of names) seen.add(name)
@@ -182,7 +172,8 @@ async function waitForMoveShovel(client: HttpClient, source: ResourceRef, {name,
  *
  * @returns an error if its staging queues could not be emptied or deleted, for example because the source is full
  */
-async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: string, moveName: string) {
+async function removeLeftovers(client: HttpClient, source: ResourceRef, moveName: string) {
+  const {vhost} = source
   const leftovers = await listLeftovers(client, vhost, (name) => name.startsWith(moveName))
   const stagingQueues = leftovers.queues.filter(({name}) => isStagingQueue(name))
   const stagingPolicy = leftovers.policies.find(
@@ -193,7 +184,7 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, vhost: s
   for (const {name} of leftovers.exchanges) await ignoreNotFound(exchanges.remove(client, vhost, name))
   for (const {name} of leftovers.queues.filter((queue) => !isStagingQueue(queue.name)))
     await ignoreNotFound(queues.remove(client, vhost, name, []))
-  if (stagingQueues.length === 0 || vhost !== source.vhost) return undefined
+  if (stagingQueues.length === 0) return undefined
 
   // The exchange of this route routes nothing. It keeps other moves from returning the same messages.
   const claim = new TemporaryRoute(client, source, vhost)

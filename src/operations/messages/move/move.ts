@@ -267,10 +267,9 @@ class Move {
     const {result, options} = this
     const {source, queue, signal} = options
     const isFull = (this.#capacity === 0 || result.isBlocked) && result.moved < result.total && !signal.aborted
-    const rejectedCount = queue?.mayReject
+    const requeued = queue
       ? await fetchRejectedCount(this.client, {source, destination: queue, size: result.moved}, this.initial)
       : 0
-    const requeued = Math.min(result.moved, rejectedCount)
     result.moved -= requeued
     result.rejected = isFull ? result.total - result.moved : requeued
   }

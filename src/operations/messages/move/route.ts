@@ -102,29 +102,17 @@ export class TemporaryRoute {
   ): Promise<TemporaryRoute> {
     const route = new TemporaryRoute(client, source, queue.vhost, name)
     await route.open(async () => {
-      await route.#announce()
-      if (isTemporary(queue.name)) await route.#enterInFrontOf({name: queue.name, type: 'queue'})
-      else await route.#enterAtLastingExchange(queue)
+      // This unbound exchange tells other moves out of the source queue that this one is running.
+      if (route.#hasGeneratedName) await route.addExchange('fanout')
+      if (isTemporary(queue.name)) {
+        route.exchange = await route.addExchange('fanout', route.#hasGeneratedName ? {suffix: 'entry'} : {})
+        await route.bind(route.exchange, {name: queue.name, type: 'queue'})
+      } else {
+        route.exchange = await declareLastingExchange(client, queue)
+        route.#queue = queue.name
+      }
     })
     return route
-  }
-
-  /**
-   * Declares an unbound exchange named `this.name`, whose existence tells other moves out of the source queue that this
-   * one is running. Does nothing if the constructor was given a `name`.
-   */
-  async #announce(): Promise<void> {
-    if (this.#hasGeneratedName) await this.addExchange('fanout')
-  }
-
-  async #enterInFrontOf(destination: BindingDestination): Promise<void> {
-    this.exchange = await this.addExchange('fanout', this.#hasGeneratedName ? {suffix: 'entry'} : {})
-    await this.bind(this.exchange, destination)
-  }
-
-  async #enterAtLastingExchange(queue: ResourceRef): Promise<void> {
-    this.exchange = await declareLastingExchange(this.#client, queue)
-    this.#queue = queue.name
   }
 
   /** Calls `declare` to create the temporary exchanges, queues and bindings, and deletes them again if it throws. */

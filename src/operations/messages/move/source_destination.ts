@@ -11,7 +11,7 @@ import {describeRisk, type Risk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
-import {fetchMinCapacity, measureArrivalRisks, selectRejecting} from '../../state/risks.js'
+import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {warnOfDeniedConsumers} from '../lasting_exchange.js'
 import type {Backlog} from './backlog.js'
 import {warnOfUnroutableDeadLetters} from './dead_letter_keys.js'
@@ -128,7 +128,7 @@ export async function fetchMoveDestination(
   }
   return {
     ...queueRef,
-    mayReject: selectRejecting(state, [name]).length > 0,
+    mayReject: state.possibleRetentions(name).some((each) => !each.dropsOldest),
     fetchCapacity: (since) => fetchMinCapacity(client, state, [name], {since}),
     async findLoss(messages) {
       if (isLossAllowed) return undefined

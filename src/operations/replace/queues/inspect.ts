@@ -1,5 +1,4 @@
 import * as exchanges from '../../../client/api/exchanges/index.js'
-import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import {clock} from '../../../lib/clock.js'
@@ -39,7 +38,7 @@ export async function inspectQueues(group: QueueGroup): Promise<void> {
   }
   if (!group.members.some(({item, hasTempQueue}) => item.pending || hasTempQueue)) return
   await recoverPendingRequests(group, queuesByName)
-  await deleteRoutes(group, [...queuesByName.keys()])
+  await deleteRoutes(group)
 }
 
 /**
@@ -72,18 +71,14 @@ function toLastRequest(member: QueueReplacement): PendingRequest {
 }
 
 /**
- * Deletes the helper policies, exchanges and queues that interrupted message moves have left for the queues of `group`.
+ * Deletes the exchanges that interrupted message moves have left for the queues of `group`.
  * Their names start with the name of the respective temporary queue and a hyphen.
  */
-async function deleteRoutes(group: QueueGroup, queueNames: readonly string[]): Promise<void> {
+async function deleteRoutes(group: QueueGroup): Promise<void> {
   const {client, vhost} = group
   const exchangeNames = (await exchanges.list(client, vhost, ['name'])).map(({name}) => name)
-  const policyNames = (await policies.listInVhost(client, 'policies', vhost)).map(({name}) => name)
   await group.forEach(group.members, async ({tempQueue}) => {
     const isInRoute = (name: string) => name.startsWith(`${tempQueue.name}-`)
-    for (const name of policyNames.filter(isInRoute))
-      await ignoreNotFound(policies.clear(client, 'policies', vhost, name))
     for (const name of exchangeNames.filter(isInRoute)) await ignoreNotFound(exchanges.remove(client, vhost, name))
-    for (const name of queueNames.filter(isInRoute)) await ignoreNotFound(queues.remove(client, vhost, name, []))
   })
 }
