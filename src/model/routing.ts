@@ -81,7 +81,8 @@ interface Hop {
 
 const bindingKeys = new WeakMap<JsonObject, string>()
 
-const toBindingKey = (binding: JsonObject) =>
+/** Returns a key that identifies a binding within its virtual host. */
+export const toBindingKey = (binding: JsonObject) =>
   getOrCompute(bindingKeys, binding, () => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null)))
 
 /**

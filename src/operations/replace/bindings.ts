@@ -1,6 +1,6 @@
 import * as bindings from '../../client/api/bindings/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {toCanonicalJson} from '../../lib/json.js'
+import {toBindingKey} from '../../model/routing.js'
 import {importTopicBindings} from '../state/topic_bindings.js'
 import {isTemporary} from '../temporary.js'
 import type {ItemRef} from './item.js'
@@ -36,15 +36,9 @@ export async function copyBindings(client: HttpClient, from: ItemRef, to: string
 
 /** Copies those bindings of the queue or exchange `from` that `to` does not have yet. */
 export async function copyMissingBindings(client: HttpClient, from: ItemRef, to: string): Promise<void> {
-  const toKey = ({
-    source,
-    destination,
-    destination_type: type,
-    routing_key: key,
-    arguments: args,
-  }: bindings.BindingIdentity) => toCanonicalJson([source, destination, type, key, args])
-  const existing = new Set((await bindings.listAttached(client, {...from, name: to})).map(toKey))
-  const missing = toCopies(await listBindingCopies(client, from, to)).filter((copy) => !existing.has(toKey(copy)))
+  const existing = new Set((await bindings.listAttached(client, {...from, name: to})).map(toBindingKey))
+  const copies = toCopies(await listBindingCopies(client, from, to))
+  const missing = copies.filter((copy) => !existing.has(toBindingKey(copy)))
   await createBindings(client, missing)
 }
 
