@@ -1,4 +1,3 @@
-import {getOrCompute} from '../../lib/collections.js'
 import {ignoreStatus} from '../../lib/errors.js'
 import {
   type Capability,
@@ -7,6 +6,7 @@ import {
   sortVersions,
   supports,
 } from '../../model/capabilities.js'
+import {cachePerClient} from '../http/cache.js'
 import type {HttpClient} from '../http/client.js'
 import * as overview from './overview.js'
 
@@ -22,8 +22,6 @@ interface ClusterInfo {
   /** The names of the Erlang applications of all running nodes. Empty if they are unknown. */
   applications: Set<string>
 }
-
-const cache = new WeakMap<HttpClient, Promise<ClusterInfo>>()
 
 /**
  * Lists the distinct RabbitMQ versions of the running nodes, the oldest first: `GET /api/overview` and
@@ -45,11 +43,7 @@ export async function mayRunPlugin(client: HttpClient, name: string): Promise<bo
   return applications.size === 0 || applications.has(name)
 }
 
-function getClusterInfo(client: HttpClient): Promise<ClusterInfo> {
-  const info = getOrCompute(cache, client.unguarded, () => fetchClusterInfo(client))
-  info.catch(() => cache.delete(client.unguarded))
-  return info
-}
+const getClusterInfo = cachePerClient(fetchClusterInfo)
 
 async function fetchClusterInfo(client: HttpClient): Promise<ClusterInfo> {
   const query = {columns: 'running,applications.name,applications.version'}

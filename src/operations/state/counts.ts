@@ -5,6 +5,7 @@ import {maxNamedObjects} from '../../client/api/queues/single.js'
 import {hasStatistics} from '../../client/api/statistics.js'
 import {assertSupported, countNodes} from '../../client/api/versions.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
+import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {getOrCompute, groupBy} from '../../lib/collections.js'
@@ -94,21 +95,15 @@ export async function fetchMessageBytes(client: HttpClient, {vhost, name}: Resou
   return countOf(queue ?? {}, 'message_bytes')
 }
 
-const refreshIntervals = new WeakMap<HttpClient, Promise<number>>()
-
 /**
  * Returns the milliseconds within which quorum queues refresh their counts: `GET /api/config/effective` (cached). Only
  * administrators can see that the broker has a longer `quorum_tick_interval` than the default.
  */
-export const fetchQuorumRefreshMs = (client: HttpClient): Promise<number> =>
-  getOrCompute(refreshIntervals, client.unguarded, async () => {
-    const text = await environment.findText(client).catch((error) => {
-      refreshIntervals.delete(client.unguarded)
-      throw error
-    })
-    const [, tickMs = 0] = /\{quorum_tick_interval,\s*(\d+)\}/.exec(text ?? '') ?? []
-    return Math.max(quorumRefreshMs, Number(tickMs) + 500)
-  })
+export const fetchQuorumRefreshMs = cachePerClient(async (client) => {
+  const text = await environment.findText(client)
+  const [, tickMs = 0] = /\{quorum_tick_interval,\s*(\d+)\}/.exec(text ?? '') ?? []
+  return Math.max(quorumRefreshMs, Number(tickMs) + 500)
+})
 
 /**
  * Sleeps until one `quorum_tick_interval` has passed after `since`, a time from `clock.now()`, so that all quorum queues

@@ -3,6 +3,7 @@ import * as bulk from '../../client/api/definitions/bulk.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {usesMnesia} from '../../client/api/features.js'
 import * as session from '../../client/api/session/index.js'
+import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {ChangeOutcome} from '../../client/http/unknown_outcomes.js'
 import {assertWritable} from '../../client/table_values.js'
@@ -11,19 +12,13 @@ import {ignoreError, onStatus, ToolError, UnknownOutcome} from '../../lib/errors
 import {mapConcurrently} from '../../lib/parallel.js'
 import {keyOf} from '../../model/topology.js'
 
-const decisions = new WeakMap<HttpClient, Promise<boolean>>()
-
 /**
  * Whether to create topic bindings by importing definitions: true if the broker uses Mnesia and the user is an
  * administrator. See `selectBindingsToImport` for the reason. Cached per client.
  */
-function shouldImport(client: HttpClient): Promise<boolean> {
-  const decide = async () => session.isAdministrator(await session.whoami(client)) && (await usesMnesia(client))
-  const decision = decisions.get(client.unguarded) ?? decide()
-  decisions.set(client.unguarded, decision)
-  decision.catch(() => decisions.delete(client.unguarded))
-  return decision
-}
+const shouldImport = cachePerClient(
+  async (client) => session.isAdministrator(await session.whoami(client)) && (await usesMnesia(client)),
+)
 
 /**
  * Selects the topic bindings that must be created by importing definitions, because an interrupted `POST /api/bindings`

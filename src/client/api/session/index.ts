@@ -1,5 +1,5 @@
-import {getOrCompute} from '../../../lib/collections.js'
 import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
+import {cachePerClient} from '../../http/cache.js'
 import type {HttpClient} from '../../http/client.js'
 
 export interface CurrentUser {
@@ -10,14 +10,8 @@ export interface CurrentUser {
   is_internal_user?: boolean
 }
 
-const cache = new WeakMap<HttpClient, Promise<CurrentUser>>()
-
 /** Fetches the name and tags of the authenticated user: `GET /api/whoami`. Cached per client. */
-export function whoami(client: HttpClient): Promise<CurrentUser> {
-  const response = getOrCompute(cache, client.unguarded, () => client.get<CurrentUser>('/whoami', {}, {name: 'string'}))
-  response.catch(() => cache.delete(client.unguarded))
-  return response
-}
+export const whoami = cachePerClient((client) => client.get<CurrentUser>('/whoami', {}, {name: 'string'}))
 
 /**
  * Returns the OAuth 2 issuer of the management UI, or `undefined` if it has none: `GET /api/auth`, and for 3.12 and later
