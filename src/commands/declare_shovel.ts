@@ -3,7 +3,7 @@ import {ActionCommand} from '../cli/base/action.js'
 import {declareLinkExits, declareLinkFlags, shovelSettings, toShovelValue, validateShovel} from '../cli/flags/links.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {declareLink} from '../operations/links/declare.js'
-import {shovel, withSupportedKeys} from '../operations/links/shovel.js'
+import {shovel} from '../operations/links/shovel.js'
 
 export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
   static override isExtension = true
@@ -38,7 +38,7 @@ export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
 
   protected override async perform() {
     const {client, flags} = this
-    const value = await withSupportedKeys(client, toShovelValue(this.context.env, flags))
+    const value = toShovelValue(this.context.env, flags)
     return declareLink(client, shovel, {vhost: flags.vhost, name: this.args.name, value}, flags)
   }
 }

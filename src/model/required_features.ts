@@ -92,7 +92,9 @@ function listParameterFeatures(component: string, value: JsonObject): FeatureNam
   if (component === 'federation-upstream' && 'queue-type' in value) return ['federationQueueType']
   if (component !== 'shovel') return []
   if ('src-consumer-args' in value) return ['shovelConsumerArguments']
-  return Object.keys(value).some((key) => /^(src|dest)-(protocol|delete-after|prefetch-count)$/.test(key))
+  return Object.keys(value).some((key) =>
+    /^(src|dest)-(protocol|delete-after|prefetch-count|add-forward-headers)$/.test(key),
+  )
     ? ['shovelProtocols']
     : []
 }

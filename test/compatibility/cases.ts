@@ -245,6 +245,12 @@ const parameters: Record<string, Case | Case[]> = {
   declare_shovel: [
     {
       args: 'carry --src-queue target --dest-queue source --src-prefetch-count 5 --dest-add-forward-headers',
+      since: '3.7',
+      plugin: 'shovel',
+      leaves: [createShovel[1], {value: {'ack-mode': 'on-confirm'}}],
+    },
+    {
+      args: 'carry --src-queue target --dest-queue source',
       plugin: 'shovel',
       leaves: [createShovel[1], {value: {'ack-mode': 'on-confirm'}}],
     },

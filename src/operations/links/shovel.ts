@@ -4,10 +4,8 @@ import * as exchanges from '../../client/api/exchanges/index.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as queues from '../../client/api/queues/index.js'
 import {assertAvailable} from '../../client/api/queues/unavailable.js'
-import {clusterSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
-import type {JsonObject} from '../../lib/json.js'
 import {describeRisk} from '../../model/risks/risk.js'
 import {toMap} from '../definitions/kinds/values.js'
 import {loadVhost} from '../state/load.js'
@@ -44,16 +42,6 @@ export const shovel: LinkKind = {
     const [risk] = [...risks, ...findBufferRisks({...link, value: liveValue ?? null})]
     return risk && describeRisk(risk)
   },
-}
-
-/**
- * Returns a shovel definition with the old key names of RabbitMQ 3.6 if any node runs that version, and otherwise unchanged.
- * Reads the versions with `GET /api/overview` and `GET /api/nodes`.
- */
-export async function withSupportedKeys(client: HttpClient, value: JsonObject): Promise<JsonObject> {
-  if (await clusterSupports(client, 'shovelProtocols')) return value
-  const oldKeys = new Map(Object.entries(renamedKeys).map(([oldKey, key]) => [key, oldKey]))
-  return Object.fromEntries(Object.entries(value).map(([key, setting]) => [oldKeys.get(key) ?? key, setting]))
 }
 
 /**

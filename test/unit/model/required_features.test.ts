@@ -34,6 +34,7 @@ it.each<[string, JsonObject, string[]]>([
   ['parameters', {component: 'vhost-limits'}, ['vhostLimits']],
   ['parameters', {component: 'shovel', value: {'src-uri': 'amqp://'}}, []],
   ['parameters', {component: 'shovel', value: {'src-delete-after': 1}}, ['shovelProtocols']],
+  ['parameters', {component: 'shovel', value: {'dest-add-forward-headers': true}}, ['shovelProtocols']],
   ['parameters', {component: 'shovel', value: {'src-consumer-args': {}}}, ['shovelConsumerArguments']],
 ])('lists the features of %s like %j', (category, item, names) => {
   expect(listItemFeatures(category, item)).toEqual(names)
