@@ -29,3 +29,8 @@ export const clock: Clock = {
     return () => clearTimeout(timer)
   },
 }
+
+/** Waits until `clock.now()` has reached a time. */
+export async function sleepUntil(time: number): Promise<void> {
+  if (time > clock.now()) await clock.sleep(time - clock.now())
+}

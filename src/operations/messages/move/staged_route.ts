@@ -4,7 +4,7 @@ import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
-import {clock} from '../../../lib/clock.js'
+import {clock, sleepUntil} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
@@ -172,7 +172,7 @@ export class StagedRoute extends TemporaryRoute {
       await policies.set(this.#client, 'policies', this.vhost, toStagingPrefix(this.name), toStagingPolicy(this.name))
       if (filter) await this.#addFilter(filter)
       await complete()
-      await this.#waitUntilDurable()
+      await sleepUntil(this.#durableAt)
       this.#hasFailed = false
     })
   }
@@ -222,10 +222,6 @@ export class StagedRoute extends TemporaryRoute {
     const type = String(this.#declaration.arguments['x-queue-type'])
     await this.addDisposableQueue(name, {...this.#declaration, arguments: {'x-queue-type': type}})
     return {vhost: this.vhost, name, type}
-  }
-
-  async #waitUntilDurable(): Promise<void> {
-    if (this.#durableAt > clock.now()) await clock.sleep(this.#durableAt - clock.now())
   }
 
   /**
@@ -327,7 +323,7 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   protected async transfer(transfer: Transfer, options: {guard?: Guard; signal: AbortSignal}): Promise<TransferResult> {
-    await this.#waitUntilDurable()
+    await sleepUntil(this.#durableAt)
     return transferStaged(this.#client, this.#staging, transfer, options)
   }
 

@@ -1,7 +1,7 @@
 import * as consumers from '../../../client/api/consumers.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {writeIf} from '../../../client/http/revalidation.js'
-import {clock} from '../../../lib/clock.js'
+import {clock, sleepUntil} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import {isAvailable, isElecting} from '../../../model/queue_counts.js'
@@ -9,7 +9,7 @@ import {countReady, fetchDepth, fetchQuorumRefreshMs} from '../../state/counts.j
 import {describeDelayed} from '../../state/delayed_messages.js'
 import {listBindingCopies, moveBindings} from '../bindings.js'
 import {hasOldQueue} from './definition.js'
-import {type QueueGroup, type QueueReplacement, sleepUntil} from './group.js'
+import type {QueueGroup, QueueReplacement} from './group.js'
 import {moveMemberMessages} from './moves.js'
 
 /** How long to wait for clients to return their unacknowledged messages. */

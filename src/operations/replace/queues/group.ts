@@ -167,11 +167,6 @@ export class QueueGroup {
   }
 }
 
-/** Waits until `clock.now()` has reached a time. */
-export async function sleepUntil(time: number): Promise<void> {
-  if (time > clock.now()) await clock.sleep(time - clock.now())
-}
-
 /**
  * Declares a queue being replaced, or its temporary queue. Call it within `forEachJournaled`, so that a half-declared queue
  * is found after a crash. Move or bind nothing to the queue before `member.durableAt`, as a new quorum queue may lose
