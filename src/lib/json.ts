@@ -108,10 +108,17 @@ export async function findSyntaxError(text: string): Promise<{position: string; 
     : {position: formatPosition(text, offset), reason: 'invalid JSON'}
 }
 
+/** Describes why `parseUserJson` has rejected a text, such as `12:5: unexpected comma`, without quoting it. */
+export async function describeSyntaxError(text: string): Promise<string> {
+  if (isTooDeep(text)) return 'it is nested too deeply'
+  const {position, reason} = await findSyntaxError(text)
+  return `${position}: ${reason}`
+}
+
 async function findErrorOffset(text: string): Promise<number> {
   const {parse} = await import('lossless-json')
   try {
-    parse(text)
+    parse(text, undefined, {onDuplicateKey: ({newValue}) => newValue})
     return text.length
   } catch (error) {
     const [, offset = text.length] = /position (\d+)$/.exec((error as Error).message) ?? []

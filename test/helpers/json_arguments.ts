@@ -37,8 +37,8 @@ export function testInvalidJson(argv: string[]) {
     })
   }
   for (const [text, reason] of [
-    ['{max-length:5}', "Quoted object key expected but got 'm' at character 2"],
-    ['{"a":1,"a":2', "Quoted object key or end of object '}' expected but reached end of input at character 13"],
+    ['{max-length:5}', '1:2: invalid JSON'],
+    ['{"a":1,"a":2', '1:13: invalid JSON'],
     ['['.repeat(20_000), 'it is nested too deeply'],
   ] as const) {
     it(`${argv.join(' ')} reports where ${text.slice(0, 20)} is invalid, without a request`, async () => {

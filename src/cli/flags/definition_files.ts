@@ -3,7 +3,7 @@ import {dirname} from 'node:path'
 
 import * as Flags from '@oclif/core/flags'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
-import {findSyntaxError, isTooDeep, type JsonObject, parseUserJson} from '../../lib/json.js'
+import {describeSyntaxError, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Context} from '../../output/context.js'
 import {replaceFile} from '../../output/files.js'
 import {NotText, readStdinText, readTextFile} from '../../output/input.js'
@@ -70,16 +70,10 @@ export async function readDefinitionsText(io: Io, path: string | undefined): Pro
 /** Parses JSON definitions. @throws ToolError (65) that does not quote the text, which may contain secrets */
 export async function parseDefinitions(text: string): Promise<JsonObject> {
   const value = await parseUserJson(text).catch(async () => {
-    throw createDataError(`Failed to deserialise input (format: JSON) (error: ${await describeJsonError(text)})`)
+    throw createDataError(`Failed to deserialise input (format: JSON) (error: ${await describeSyntaxError(text)})`)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
   throw createDataError('Failed to deserialise input (format: JSON) (error: it is not a JSON object)')
-}
-
-async function describeJsonError(text: string): Promise<string> {
-  if (isTooDeep(text)) return 'it is nested too deeply'
-  const {position, reason} = await findSyntaxError(text)
-  return `${position}: ${reason}`
 }
 
 function toFileError(error: unknown, path: string, operation: 'write to' | 'read from'): ToolError {

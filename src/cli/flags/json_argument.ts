@@ -5,10 +5,9 @@ import type {HttpClient} from '../../client/http/client.js'
 import {prettyPrintAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
-import {type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
+import {describeSyntaxError, type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
 import {JsonSource} from '../parser/json_source.js'
-import {describeSyntaxError} from './json_syntax.js'
 
 const createArg = Args.custom<JsonSource>({parse: async (text) => new JsonSource(text)})
 

@@ -1,10 +1,9 @@
 import {getOrCompute} from '../../lib/collections.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
-import {parseUserJson} from '../../lib/json.js'
+import {describeSyntaxError, parseUserJson} from '../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
 import {readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
-import {describeSyntaxError} from './json_syntax.js'
 
 /**
  * Caches the text of JSON files, keyed by the top-level `Io` and then by path. A file is read only once, because it may be a

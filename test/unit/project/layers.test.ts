@@ -231,7 +231,6 @@ describe('src', () => {
       file.startsWith('client/'),
     )
     const foreignText = [
-      'cli/flags/json_syntax.ts', // V8
       'cli/runners/fleet/run.ts', // RabbitMQ's CLI tools, with --via
       'config/tunnels/socks.ts', // the socks package
       'model/byte_pattern.ts', // V8
