@@ -1,29 +1,18 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 
-export interface Clock {
-  /**
-   * Returns the monotonic time in milliseconds. It may stand still while the machine is suspended: use `Date.now` where
-   * that matters.
-   */
-  now(): number
-  sleep(ms: number): Promise<void>
-  /**
-   * Calls `onEnd` after a delay.
-   *
-   * @returns a function that cancels the timer
-   */
-  setTimer(onEnd: () => void, ms: number): () => void
-}
-
 /**
  * The system clock, for polling and delays. Tests replace its methods instead of using fake timers, since undici needs
  * the real `setTimeout`.
  */
-export const clock: Clock = {
-  // `performance.now` would load another module of Node.js at startup.
-  now: () => Number(process.hrtime.bigint()) / 1e6,
-  sleep: (ms) => sleep(ms),
-  setTimer(onEnd, ms) {
+export const clock = {
+  /**
+   * Returns the monotonic time in milliseconds. It may stand still while the machine is suspended: use `Date.now` where
+   * that matters. `performance.now` would load another module of Node.js at startup.
+   */
+  now: (): number => Number(process.hrtime.bigint()) / 1e6,
+  sleep: (ms: number): Promise<void> => sleep(ms),
+  /** Calls `onEnd` after a delay, and returns a function that cancels the timer. */
+  setTimer(onEnd: () => void, ms: number): () => void {
     // setTimeout accepts at most 2^31 - 1 ms.
     const timer = setTimeout(onEnd, Math.min(ms, 2 ** 31 - 1))
     return () => clearTimeout(timer)

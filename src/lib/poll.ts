@@ -1,4 +1,4 @@
-import {type Clock, clock as systemClock} from './clock.js'
+import {clock} from './clock.js'
 
 interface PollOptions<T> {
   until: (value: T) => boolean
@@ -9,7 +9,6 @@ interface PollOptions<T> {
   /** The result of the first attempt, if the caller has just made one. */
   initial?: T
   signal?: AbortSignal
-  clock?: Clock
 }
 
 /**
@@ -21,7 +20,7 @@ interface PollOptions<T> {
  */
 export async function poll<T>(
   attempt: (resetTimeout: () => void) => Promise<T>,
-  {until, intervalMs, timeoutMs = Number.POSITIVE_INFINITY, initial, signal, clock = systemClock}: PollOptions<T>,
+  {until, intervalMs, timeoutMs = Number.POSITIVE_INFINITY, initial, signal}: PollOptions<T>,
 ): Promise<T> {
   let startedAt = clock.now()
   const resetTimeout = () => {

@@ -1,58 +1,54 @@
-import {describe, expect, it} from 'vitest'
+import {describe, expect, it, vi} from 'vitest'
 
-import type {Clock} from '../../../src/lib/clock.js'
+import {clock} from '../../../src/lib/clock.js'
 import {isDefined, poll} from '../../../src/lib/poll.js'
+import {useFakeClock} from '../../helpers/clock.js'
 
-/** A clock that advances only by its sleeps, and an attempt that returns the time at which it is made. */
+/** Freezes the clock, and returns an attempt whose result is the time at which it is made. */
 function setUp() {
-  let now = 0
-  const clock: Clock = {
-    now: () => now,
-    sleep: async (ms) => {
-      now += ms
-    },
-    setTimer: () => () => {},
-  }
+  useFakeClock()
+  const start = Date.now()
+  const now = () => Date.now() - start
   const times: number[] = []
   const attempt = async () => {
-    times.push(now)
-    return now
+    times.push(now())
+    return now()
   }
-  return {clock, times, attempt}
+  return {now, times, attempt}
 }
 
 describe('poll', () => {
   it('returns the first result that satisfies the condition, without a pause after it', async () => {
-    const {clock, times, attempt} = setUp()
-    expect(await poll(attempt, {until: (time) => time >= 200, intervalMs: 100, clock})).toBe(200)
-    expect([times, clock.now()]).toEqual([[0, 100, 200], 200])
+    const {now, times, attempt} = setUp()
+    expect(await poll(attempt, {until: (time) => time >= 200, intervalMs: 100})).toBe(200)
+    expect([times, now()]).toEqual([[0, 100, 200], 200])
   })
 
   it('makes a last attempt at the timeout, and returns its result', async () => {
-    const {clock, attempt} = setUp()
-    expect(await poll(attempt, {until: () => false, intervalMs: 100, timeoutMs: 250, clock})).toBe(300)
+    const {attempt} = setUp()
+    expect(await poll(attempt, {until: () => false, intervalMs: 100, timeoutMs: 250})).toBe(300)
   })
 
   it('starts the timeout again when an attempt sees progress', async () => {
-    const {clock, attempt} = setUp()
+    const {now, attempt} = setUp()
     const progressing = (resetTimeout: () => void) => {
-      if (clock.now() === 200) resetTimeout()
+      if (now() === 200) resetTimeout()
       return attempt()
     }
-    expect(await poll(progressing, {until: () => false, intervalMs: 100, timeoutMs: 300, clock})).toBe(500)
+    expect(await poll(progressing, {until: () => false, intervalMs: 100, timeoutMs: 300})).toBe(500)
   })
 
   it('pauses first if it is given the first result, and may back off', async () => {
-    const {clock, times, attempt} = setUp()
-    await poll(attempt, {initial: 0, until: (time) => time > 50, intervalMs: (count) => 10 * 2 ** count, clock})
+    const {times, attempt} = setUp()
+    await poll(attempt, {initial: 0, until: (time) => time > 50, intervalMs: (count) => 10 * 2 ** count})
     expect(times).toEqual([10, 30, 70])
   })
 
   it('makes no attempt after the signal was aborted during a pause', async () => {
-    const {clock, times, attempt} = setUp()
+    const {times, attempt} = setUp()
     const controller = new AbortController()
-    clock.sleep = async () => controller.abort()
-    await poll(attempt, {until: () => false, intervalMs: 100, signal: controller.signal, clock})
+    vi.mocked(clock.sleep).mockImplementation(async () => controller.abort())
+    await poll(attempt, {until: () => false, intervalMs: 100, signal: controller.signal})
     expect(times).toEqual([0])
   })
 
