@@ -65,3 +65,10 @@ async function copyOwnerAndMode(handle: FileHandle, {uid, gid, mode}: Stats): Pr
   )
   await handle.chmod(mode & (isGroupPreserved ? 0o777 : 0o707))
 }
+
+/** Syncs a directory to disk, so that a new name in it survives a power failure, if the file system supports that. */
+export async function syncDirectory(directory: string): Promise<void> {
+  const handle = await open(directory, 'r').catch(() => undefined)
+  await handle?.sync().catch(() => {})
+  await handle?.close()
+}

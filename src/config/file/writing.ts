@@ -7,6 +7,7 @@ import {ConfigError, ToolError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
 import {poll} from '../../lib/poll.js'
 import {isRunning} from '../../lib/processes.js'
+import {syncDirectory} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
 import type {Shutdown} from '../../output/signals.js'
 
@@ -137,10 +138,3 @@ const falseOnErrorCodes =
     if (codes.includes((error as NodeJS.ErrnoException).code ?? '')) return false
     throw error
   }
-
-/** Syncs a directory to disk, so that a rename in it survives a power failure. Not every file system supports this. */
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r').catch(() => undefined)
-  await handle?.sync().catch(() => {})
-  await handle?.close()
-}

@@ -4,6 +4,7 @@ import {dirname} from 'node:path'
 import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {ToolError} from '../../../lib/errors.js'
 import {stringify} from '../../../lib/json.js'
+import {syncDirectory} from '../../../output/files.js'
 
 /** Thrown if a backup file cannot be created or written (exit code 74). */
 export class BackupFileError extends ToolError {
@@ -46,7 +47,6 @@ export class BackupFile {
     } catch (error) {
       throw new BackupFileError(path, error)
     }
-    syncDirectory(dirname(path))
   }
 
   /**
@@ -55,6 +55,7 @@ export class BackupFile {
    * @throws BackupFileError; the file is then truncated to its size before the call, if possible
    */
   async append(messages: readonly ReceivedMessage[]): Promise<void> {
+    if (this.count === 0) await syncDirectory(dirname(this.path))
     const lines = await Promise.all(messages.map(stringify))
     const bytes = Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))
     try {
@@ -78,15 +79,6 @@ export class BackupFile {
     bestEffort(() => this.close())
     if (this.count === 0) bestEffort(() => rmSync(this.path))
   }
-}
-
-/** Makes the name of a new file survive a power failure. Windows and some network file systems do not support that. */
-function syncDirectory(directory: string): void {
-  bestEffort(() => {
-    const descriptor = openSync(directory, 'r')
-    bestEffort(() => fsyncSync(descriptor))
-    closeSync(descriptor)
-  })
 }
 
 function bestEffort(action: () => void): void {
