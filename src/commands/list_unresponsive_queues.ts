@@ -4,9 +4,10 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
 import {queueTimeoutMs} from '../client/api/queues/single.js'
-import {isReplicated, selectUnresponsive} from '../client/api/queues/unresponsive.js'
+import {selectUnresponsive} from '../client/api/queues/unresponsive.js'
 import {assertSupported} from '../client/api/versions.js'
 import {UsageError} from '../lib/errors.js'
+import {needsQuorum} from '../model/queue.js'
 import {availabilityFields} from '../model/queue_counts.js'
 import {unavailable} from '../output/columns.js'
 
@@ -68,7 +69,7 @@ export default class ListUnresponsiveQueues extends ListCommand<typeof ListUnres
     const node = this.flags.local ? await this.node.getName() : undefined
     const candidates = records.filter((queue) => node === undefined || (queue.leader ?? queue.node) === node)
     const unresponsive = await selectUnresponsive(this.client, candidates, this.#queueTimeoutMs)
-    if (candidates.some(isReplicated))
+    if (candidates.some(needsQuorum))
       this.io.warnOnce(`Note: the management API ${replicaLimitation}. To test that, use --via.`)
     return unresponsive
   }

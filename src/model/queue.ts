@@ -62,3 +62,6 @@ export interface Queue {
 
 /** The fields with the leader, members or mirrors of a queue. */
 export const replicaFields = ['type', 'node', 'leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes']
+
+/** Whether a queue is a quorum queue or a stream, which works only while a majority of its replicas is online. */
+export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'

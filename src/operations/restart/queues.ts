@@ -3,6 +3,7 @@ import {listWithAndWithoutTotals} from '../../client/api/queues/totals.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import type {Queue} from '../../model/queue.js'
+import {needsQuorum} from '../../model/queue.js'
 import {availabilityFields, isAvailable} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 
@@ -59,9 +60,6 @@ export async function fetchObservedQueues(client: HttpClient): Promise<ObservedQ
       }
     })
 }
-
-/** Whether a queue needs a majority of its members: a quorum queue or a stream. */
-export const needsQuorum = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'
 
 /**
  * Returns how many mirrors the policy of a classic queue asks for, or `undefined` if the queue's statistics do not include

@@ -6,10 +6,11 @@ import {getOrCompute} from '../../lib/collections.js'
 import {concurrency, consumeConcurrently} from '../../lib/parallel.js'
 import {formatList, pluralize} from '../../lib/text.js'
 import {supports} from '../../model/capabilities.js'
+import {needsQuorum} from '../../model/queue.js'
 import {countSpareMembers, describeOutage, describeState, isAvailable} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 import {listVersions, type NodeState} from './nodes.js'
-import {countRequiredMirrors, formatQueueName, hasSingleCopy, needsQuorum, type ObservedQueue} from './queues.js'
+import {countRequiredMirrors, formatQueueName, hasSingleCopy, type ObservedQueue} from './queues.js'
 
 const isReported = (members: string[] | undefined): members is string[] => members !== undefined && members.length > 0
 

@@ -2,6 +2,7 @@ import {groupValues} from '../../../lib/collections.js'
 import {InvalidName, ignoreError, MissingFromApi, NoResponse, onStatus} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
+import {needsQuorum} from '../../../model/queue.js'
 import {availabilityFields, countOf, isAvailable} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
@@ -9,12 +10,6 @@ import {queueTotalsOnly} from '../statistics.js'
 import {toListPath} from '../vhosts/contents.js'
 import {createRequest, indexByKey} from './request.js'
 import {queryQueue, recheckTimeoutMs} from './single.js'
-
-/**
- * Whether a queue is a quorum queue or a stream. The API takes their state from a cache or from their replicas, so it cannot
- * show that such a queue is unresponsive (seen on 4.2.5).
- */
-export const isReplicated = ({type}: Queue): boolean => type === 'quorum' || type === 'stream'
 
 /**
  * Selects the classic queues that do not respond in time, and the quorum queues and streams that are unavailable:
@@ -34,7 +29,7 @@ export async function selectUnresponsive(
   return queues.filter((queue) => {
     const failure = failures.get(keyOf(queue))
     // Like rabbitmqctl, omits a classic queue that has crashed or whose node is down.
-    return isReplicated(queue) ? !isAvailable(queue) || failure !== undefined : failure?.state === 'unresponsive'
+    return needsQuorum(queue) ? !isAvailable(queue) || failure !== undefined : failure?.state === 'unresponsive'
   })
 }
 
