@@ -1,6 +1,4 @@
-/**
- * Compares strings by UTF-8 bytes, which is code point order. JavaScript's operators compare UTF-16 code units instead.
- */
+/** Compares strings by UTF-8 bytes, which is code point order. JavaScript's operators use UTF-16 code units. */
 export function compareBytes(a: string, b: string): number {
   const commonLength = Math.min(a.length, b.length)
   for (let index = 0; index < commonLength; index++) {
@@ -17,10 +15,7 @@ export function compareBytes(a: string, b: string): number {
 export const sortEntries = <T>(object: Readonly<Record<string, T>>): [string, T][] =>
   Object.entries(object).sort(([a], [b]) => compareBytes(a, b))
 
-/**
- * Returns a comparator that sorts `texts` by UTF-8 bytes: `compareBytes` if any has a surrogate pair, and otherwise the
- * faster `compareCodeUnits`, which then gives the same order.
- */
+/** Returns a comparator that sorts `texts` by UTF-8 bytes, and is faster if none has a surrogate pair. */
 export const selectByteComparator = (texts: readonly string[]) =>
   texts.some((text) => surrogatePattern.test(text)) ? compareBytes : compareCodeUnits
 

@@ -1,9 +1,6 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 
-/**
- * The system clock, for polling and delays. Tests replace its methods instead of using fake timers, since undici needs
- * the real `setTimeout`.
- */
+/** The system clock. Tests replace its methods, not the timers, since undici needs the real `setTimeout`. */
 export const clock = {
   /**
    * Returns the monotonic time in milliseconds. It may stand still while the machine is suspended: use `Date.now` where

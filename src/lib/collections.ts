@@ -10,16 +10,13 @@ export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
   return groups
 }
 
-/** Groups items by key, and returns the groups without their keys. */
 export const groupValues = <T>(items: Iterable<T>, keyOf: (item: T) => unknown): [T, ...T[]][] => [
   ...groupBy(items, keyOf).values(),
 ]
 
-/** Counts items by key. */
 export const countBy = <T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, number> =>
   new Map([...groupBy(items, keyOf)].map(([key, group]) => [key, group.length]))
 
-/** Converts each value of a record, and keeps its keys. */
 export const mapValues = <T, U>(record: Record<string, T>, map: (value: T, key: string) => U): Record<string, U> =>
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value, key)]))
 

@@ -44,9 +44,7 @@ interface ToolErrorOptions extends ErrorOptions {
   layout?: ErrorLayout
   /** Overrides the exit code, which is otherwise looked up in `exitCodes` by the constructor's `exit` argument. */
   exitCode?: number
-  /**
-   * The lines that follow the message, such as advice. Pass each separately: a newline within a line may be escaped.
-   */
+  /** The lines after the message, such as advice. Pass each separately, because a newline may be escaped. */
   notes?: readonly string[]
 }
 
@@ -67,14 +65,12 @@ export class ToolError extends Error implements Explanation {
   readonly exit: ExitName
   readonly exitCode: number
   readonly layout: ErrorLayout
-  /** The lines that `message` consists of. */
   readonly lines: readonly string[]
   readonly summary: string
   readonly detail: string | undefined
   /**
-   * What the broker has refused, if this is an access error: the login or a permission. Defaults to the `denial` of the
-   * error's `cause`. It is unset if the broker reports a missing tag, or if the refusal came from elsewhere, such as
-   * ssh or an OAuth issuer.
+   * What the broker has refused, by default as in `cause`. It is unset if the broker reports a missing tag, or if the
+   * refusal came from elsewhere, such as ssh or an OAuth issuer.
    */
   denial: Denial | undefined
 
@@ -174,9 +170,7 @@ export class UnknownColumns extends UsageError {
   }
 }
 
-/**
- * Thrown for ECONNREFUSED on a direct connection to a URL that has not responded before, and so may be wrong (exit code 69).
- */
+/** ECONNREFUSED on a direct connection to a URL that has not responded before, and may be wrong (exit code 69). */
 export class ConnectionRefused extends ToolError {
   constructor(
     readonly url: string,
@@ -208,14 +202,11 @@ export class AlreadyReported extends ToolError {
   }
 }
 
-/**
- * Thrown for an operation that the management API does not support (exit code 69). The user can run it with --via, which
- * delegates to RabbitMQ's CLI tools.
- */
+/** Thrown for an operation that the management API does not support, but --via does (exit code 69). */
 export class MissingFromApi extends ToolError {
   /**
    * @param limitation a clause that says what the API cannot do
-   * @param advice a workaround other than running RabbitMQ's CLI tools through --via
+   * @param advice a workaround other than --via
    */
   constructor(
     readonly limitation: string,
@@ -233,10 +224,7 @@ export class UnsupportedFeature extends ToolError {
   }
 }
 
-/**
- * Why the API has no statistics, as a clause. It names both broker settings that disable them, since the API does not tell
- * which is set.
- */
+/** Why the API has no statistics, as a clause. It names both settings, since the API does not tell which is set. */
 export const statisticsDisabledReason =
   'statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats'
 
@@ -262,10 +250,7 @@ export class NoProfile extends ToolError {
   }
 }
 
-/**
- * Thrown for a missing object, such as a queue. Unlike `QueueNotFound` and similar errors, it takes any message and exit
- * code. --if-exists turns it into success.
- */
+/** Thrown for a missing object, with any message and exit code. --if-exists turns it into success. */
 export class NoSuchObject extends ToolError {}
 
 /** A name that cannot be used as a segment of an API path (exit code 65). Thrown before any request is sent. */
@@ -309,20 +294,14 @@ export class TimedOut extends ToolError {
   }
 }
 
-/**
- * Thrown when a response does not begin within the time set with `HttpClient.withResponseTimeout` (exit code 75). It is
- * neither retried nor failed over.
- */
+/** Thrown when the time of `withResponseTimeout` expires (exit code 75). It is neither retried nor failed over. */
 export class NoResponse extends ToolError {
   constructor(message: string) {
     super(message, 'temporary')
   }
 }
 
-/**
- * Thrown when a request gets no response within the broker's own limit of 60 seconds (exit code 75). The broker may still be
- * working on it.
- */
+/** No response came within the broker's own limit of 60 seconds, though it may still be working (exit code 75). */
 export class ResponseOverdue extends TimedOut {
   constructor(message: Explanation) {
     super('idle', message)
@@ -394,10 +373,7 @@ export function onStatus<T>(statuses: number[], handle: (error: HttpError) => T)
 /** Creates a `catch` callback that returns `undefined` for an HttpError with one of the statuses. */
 export const ignoreStatus = (...statuses: number[]) => onStatus(statuses, () => undefined)
 
-/**
- * Creates a `catch` callback that replaces an HttpError with the error that `errors` creates for its status. Any other error
- * is rethrown unchanged.
- */
+/** Creates a `catch` callback that replaces an HttpError as `errors` says for its status, and rethrows any other. */
 export function translateStatus(errors: Record<number, (error: HttpError) => Error | Promise<Error>>) {
   return async (error: unknown): Promise<never> => {
     throw (error instanceof HttpError && (await errors[error.status]?.(error))) || error
@@ -417,8 +393,8 @@ function statusToExit(status: number): ExitName {
 }
 
 /**
- * The base class of the specific errors, such as UserNotFound, to which `client/api/` converts the broker's responses.
- * Commands can override the message with `errorTexts`, because rabbitmqctl's text differs from command to command.
+ * The base class of errors such as UserNotFound, to which `client/api/` converts the broker's responses. Commands can
+ * override the message with `errorTexts`, because rabbitmqctl's text differs from command to command.
  */
 export abstract class BrokerError extends ToolError {
   /** @param subject the name of the affected resource, such as a user or virtual host */

@@ -37,10 +37,7 @@ export async function findOwnershipProblem(file: string): Promise<OwnershipProbl
   return undefined
 }
 
-/**
- * Yields each directory and symbolic link on the way from the root to a file, and then the file. It ends early at a path
- * that does not exist, or after too many links.
- */
+/** Yields each directory and link from the root to a file, and then the file, as far as they exist. */
 async function* walkPath(file: string): AsyncGenerator<{path: string; stats: Stats; isLast: boolean}> {
   const remainingSegments = ['/', ...splitPath(resolve(file))]
   let directory = '/'
@@ -72,16 +69,11 @@ export async function assertTrusted(file: string, messagePrefix: string): Promis
   if (problem) throw new ConfigError(`${messagePrefix}, because ${problem.reason}: ${endSentence(problem.remedy)}`)
 }
 
-/**
- * Returns advice for a path that other users can write to: `chmod go-w` if the user `uid` owns it, or else to use another
- * file.
- */
 const suggestProtection = (path: string, stats: Stats, uid: number) =>
   stats.uid === uid ? `to protect it, run: chmod go-w ${shellJoin([path])}` : 'use a file in a directory that you own'
 
 const splitPath = (path: string) => path.split('/').filter((name) => name !== '')
 
-/** Whether other users can write to a file, or replace files in a directory. */
 async function isWritableByOthers(path: string, stats: Stats): Promise<boolean> {
   const {mode} = stats
   if ((mode & 0o022) === 0) return false
@@ -92,10 +84,7 @@ async function isWritableByOthers(path: string, stats: Stats): Promise<boolean> 
   return !(await isOnReadOnlyFileSystem(path))
 }
 
-/**
- * Whether the file's group is named after its owner and has no other member. Many systems create such a group for each
- * user.
- */
+/** Many systems create a group for each user, which is named after the user and has no other member. */
 async function isUserPrivateGroup({uid, gid}: Stats): Promise<boolean> {
   const [users, groups] = await Promise.all(['/etc/passwd', '/etc/group'].map(readAccountFile))
   const owner = users?.find(([, , id]) => id === `${uid}`)?.[0]
@@ -109,7 +98,7 @@ async function isUserPrivateGroup({uid, gid}: Stats): Promise<boolean> {
 const readAccountFile = async (file: string) =>
   (await readFile(file, 'utf8').catch(() => '')).split('\n').map((line) => line.split(':'))
 
-/** Whether a path is on a read-only file system, as a Kubernetes ConfigMap is. */
+/** A Kubernetes ConfigMap, for example, is on a read-only file system. */
 const isOnReadOnlyFileSystem = (path: string) =>
   access(path, constants.W_OK).then(
     () => false,

@@ -14,10 +14,7 @@ export interface JsonObjectWith<T> {
   readonly [key: string]: JsonWith<T>
 }
 
-/**
- * Matches numbers that JSON.parse may not preserve: those with 16 or more integer digits, an exponent or an all-zero
- * fraction. A false match inside a string only costs time.
- */
+/** Matches numbers that JSON.parse may not preserve. A false match inside a string only costs time. */
 const lossyNumberPattern = /(?:^|[[:,])\s*-?(?:\d{16,}|\d+(?:\.\d+)?[eE]|\d+\.0+(?!\d))/
 
 /** The length in characters above which a JSON text needs precautions against high memory use, such as `parseLargeText`. */
@@ -42,19 +39,14 @@ export function isTooDeep(text: string): boolean {
   return false
 }
 
-/**
- * Parses JSON supplied by the user.
- *
- * @throws SyntaxError if it is invalid or nested too deeply
- */
+/** @throws SyntaxError if the text is invalid or nested too deeply */
 export async function parseUserJson(text: string): Promise<unknown> {
   if (isTooDeep(text)) throw new SyntaxError('it is nested too deeply')
   return parse(text)
 }
 
 /**
- * Parses JSON and preserves numbers as Erlang does: whole floats (`1.0`, `1.0e5`) become a Float, and integers beyond
- * 2^53 a bigint.
+ * Parses JSON as Erlang does: whole floats (`1.0`, `1.0e5`) become a Float, and integers beyond 2^53 a bigint.
  *
  * @throws SyntaxError whose message may quote the input
  */
@@ -66,9 +58,8 @@ export async function parse(text: string): Promise<unknown> {
 }
 
 /**
- * Parses a large JSON text, and preserves whole floats and large integers. lossless-json would need 30 times the size of
- * the strings in memory. So this turns such numbers into strings with a unique prefix, and converts them back in
- * JSON.parse.
+ * lossless-json would need 30 times the size of the strings in memory. So this turns whole floats and large integers
+ * into strings with a unique prefix, and converts them back in JSON.parse.
  */
 function parseLargeText(text: string): unknown {
   const marker = crypto.randomUUID().slice(-12)
@@ -96,10 +87,7 @@ export function formatPosition(text: string, offset: number): string {
   return `${lines.length}:${(lines.at(-1) ?? '').length + 1}`
 }
 
-/**
- * Locates and describes the first syntax error in a JSON text without quoting the text. JSON.parse reports a position
- * only for some errors.
- */
+/** Locates the first syntax error, without quoting the text. JSON.parse gives a position only for some errors. */
 export async function findSyntaxError(text: string): Promise<{position: string; reason: string}> {
   const offset = await findErrorOffset(text)
   const trailingComma = /,\s*$/.exec(text.slice(0, offset))
@@ -126,10 +114,7 @@ async function findErrorOffset(text: string): Promise<number> {
   }
 }
 
-/**
- * Serialises a value so that `parse` restores it exactly: a Float is written as `1.0`, and a bigint with all its
- * digits.
- */
+/** Serialises a value so that `parse` restores it exactly, including a Float or a bigint. */
 export async function stringify(value: unknown): Promise<string> {
   if (!needsLosslessStringify(value)) return JSON.stringify(value)
   const lossless = await import('lossless-json')
@@ -140,10 +125,7 @@ export async function stringify(value: unknown): Promise<string> {
   return lossless.stringify(value, undefined, undefined, [floatStringifier]) ?? 'null'
 }
 
-/**
- * Whether a value contains a bigint or a Float, which JSON.stringify cannot write as numbers. Checking first is faster
- * than using a replacer function.
- */
+/** Checking first is faster than using a replacer function. */
 function needsLosslessStringify(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value === 'bigint'
   return value instanceof Float || Object.values(value).some(needsLosslessStringify)
@@ -177,10 +159,8 @@ export function toCanonicalJson(value: Json | undefined): string {
 export const isSameJson = (a: Json | undefined, b: Json | undefined): boolean =>
   a === b || toCanonicalJson(a) === toCanonicalJson(b)
 
-/** Returns a copy of an object without its `undefined` fields. */
 export const omitUndefined = (fields: Record<string, Json | undefined>): JsonObject =>
   Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined))
 
-/** Returns a copy of an object without the named fields. */
 export const omitFields = (fields: JsonObject, names: readonly string[]): JsonObject =>
   Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))

@@ -1,10 +1,7 @@
 import type {Float} from './float.js'
 import {pluralize, selectPlural} from './text.js'
 
-/**
- * Formats a number with thousands separators. V8 creates the formatter on first use, which takes 15 ms, and then reuses
- * it.
- */
+/** V8 creates the formatter on first use, which takes 15 ms, and then reuses it. */
 const formatWithSeparators = (value: number | bigint): string => value.toLocaleString('en-US')
 
 /** Formats a count such as `12,408`. Returns '' for `undefined`. */
@@ -61,9 +58,6 @@ export function formatApproximateDuration(ms: number): string {
   return formatDuration(Math.max(1, Math.floor(ms / unitMs)) * unitMs)
 }
 
-/**
- * Returns the largest value, or -Infinity for an empty array. Spreading into `Math.max` overflows the stack at about
- * 120,000 values.
- */
+/** Returns the largest value, or -Infinity. Spreading into `Math.max` overflows the stack at about 120,000 values. */
 export const maxOf = (values: readonly number[]): number =>
   values.reduce((max, value) => Math.max(max, value), Number.NEGATIVE_INFINITY)

@@ -25,11 +25,7 @@ export async function consumeConcurrently<T>(
   await awaitAll(Array.from({length: limit}, runWorker))
 }
 
-/**
- * Converts items with limited concurrency, and keeps their order.
- *
- * @throws the first error, as `consumeConcurrently` does
- */
+/** Converts items with limited concurrency, and keeps their order. It throws as `consumeConcurrently` does. */
 export async function mapConcurrently<T, U>(items: Iterable<T>, map: (item: T) => Promise<U>): Promise<U[]> {
   const results: U[] = []
   await consumeConcurrently([...[...items].entries()], async ([index, item]) => {
@@ -60,10 +56,7 @@ export async function awaitAll(writes: readonly Promise<unknown>[]): Promise<voi
   if (errors.length > 0) throw errors[0]
 }
 
-/**
- * Marks a promise as handled, so that a request can be started early and awaited later. Its error is thrown where the
- * promise is awaited, and is ignored if it never is.
- */
+/** Marks a promise as handled, so that it can be awaited later. Its error is ignored if it never is. */
 export function prefetch<T>(request: Promise<T>): Promise<T> {
   request.catch(() => {})
   return request
@@ -73,11 +66,7 @@ export function prefetch<T>(request: Promise<T>): Promise<T> {
 export class Mutex {
   #lastRelease: Promise<void> = Promise.resolve()
 
-  /**
-   * Takes the lock, once all earlier callers have released it.
-   *
-   * @returns a function that releases the lock; it may be called more than once
-   */
+  /** Waits for the lock, and returns a function that releases it and may be called more than once. */
   acquire(): Promise<() => void> {
     const previous = this.#lastRelease
     return new Promise((onAcquired) => {
@@ -85,7 +74,6 @@ export class Mutex {
     })
   }
 
-  /** Runs a task while holding the lock. */
   async run<T>(task: () => Promise<T>): Promise<T> {
     const release = await this.acquire()
     try {

@@ -4,10 +4,7 @@ import {createContext, Script} from 'node:vm'
 import {getOrCompute} from './collections.js'
 import {ToolError} from './errors.js'
 
-/**
- * The processor time that a group of untrusted regular expressions may use together: one second, plus a millisecond for
- * each distinct name that they are matched against.
- */
+/** The processor time that a group of patterns may use: one second, plus a millisecond for each distinct name. */
 export class MatchBudget {
   readonly #names = new Set<string>()
   #remainingMs = 1000
@@ -16,10 +13,7 @@ export class MatchBudget {
     return this.#remainingMs <= 0
   }
 
-  /**
-   * Runs `task`, which matches regular expressions against `name`, and deducts its processor time from the budget.
-   * Returns that time in milliseconds.
-   */
+  /** Runs `task`, which matches `name`, and deducts its processor time. Returns that time in milliseconds. */
   charge(name: string, task: () => void): number {
     if (!this.#names.has(name)) this.#remainingMs++
     this.#names.add(name)
@@ -33,21 +27,12 @@ export class MatchBudget {
 }
 
 const matchTimeoutMs = 100
-/**
- * The most estimated backtracking steps for which a regular expression is run without a timeout. Enforcing a timeout
- * starts a thread, which is not worthwhile for a match that takes a fraction of a second at worst.
- */
+/** A timeout starts a thread, which is not worthwhile for a match that takes a fraction of a second at worst. */
 const maxStepsWithoutTimeout = 2e8
-/**
- * `createMatcher` does not charge a match to the MatchBudget if the name is short and the estimated backtracking steps
- * are at most this many. Measuring the processor time would take longer than the match.
- */
+/** Up to this many steps, measuring the processor time would take longer than the match. */
 const maxStepsWithoutBudget = 1e6
 
-/**
- * The results of matching a pattern against a name; `undefined` means that the pattern was invalid or too slow. PatternSet
- * stores each result as its index in this list.
- */
+/** PatternSet stores each result as its index here. `undefined` means that the pattern was invalid or too slow. */
 const outcomes = [undefined, false, true] as const
 
 /** Patterns that are matched against the same names, such as the policies of a virtual host. */
@@ -63,10 +48,7 @@ export class PatternSet {
     this.#patterns = patterns.map((pattern) => (pattern && isSafeToCompile(pattern) ? pattern : undefined))
   }
 
-  /**
-   * Matches all patterns against `name`, and returns a function that gives the result for a pattern's index. The result is
-   * `undefined` if the pattern could not be compiled, or time has run out.
-   */
+  /** Returns the results for `name` by pattern index: `undefined` if a pattern is invalid, or time has run out. */
   match(name: string): (index: number) => boolean | undefined {
     const results = getOrCompute(this.#results, name, () => this.#evaluate(name))
     return (index) => outcomes[results[index] ?? 0]
@@ -116,10 +98,7 @@ export function createMatcher(pattern: RegExp, subject: string, budget?: MatchBu
   }
 }
 
-/**
- * Whether a pattern matches a name, or `undefined` if the pattern is absent or throws. V8 compiles a pattern on first use,
- * and throws then if it is too large.
- */
+/** V8 compiles a pattern on first use, and throws then if it is too large. */
 function tryTest(pattern: RegExp | undefined, name: string): boolean | undefined {
   try {
     return pattern?.test(name)
@@ -128,10 +107,7 @@ function tryTest(pattern: RegExp | undefined, name: string): boolean | undefined
   }
 }
 
-/**
- * The `node:vm` script and context with which `runWithTimeout` interrupts a slow regular expression. They are created on
- * first use, because few commands need them.
- */
+/** These are created on first use, because few commands need them. */
 const sandboxCache: {script?: Script; context?: {task?: () => void}} = {}
 
 function runWithTimeout(task: () => void): void {
@@ -145,28 +121,19 @@ function runWithTimeout(task: () => void): void {
   }
 }
 
-/**
- * Whether V8 can compile a pattern in a short time. No timeout interrupts V8's compiler, which may follow every path of
- * a pattern such as `(|)(|)(|)…`.
- */
+/** No timeout interrupts V8's compiler, which may follow every path of a pattern such as `(|)(|)(|)…`. */
 function isSafeToCompile({source}: RegExp): boolean {
   const paths = countPaths(source, 1)
   return paths <= 1e5 && paths * source.length <= 1e8
 }
 
-/**
- * Estimates the worst-case number of steps to match a name of some length. The estimate is infinite for a counted group,
- * such as `(a?){9}`, which can repeat without consuming the name.
- */
+/** Estimates the worst case. A counted group, such as `(a?){9}`, can repeat without consuming the name. */
 const countSteps = ({source}: RegExp, length: number): number =>
   source.includes('){') ? Number.POSITIVE_INFINITY : (length + 1) * countPaths(source, length + 1) * source.length
 
 const tokenPattern = /\\.|\[(?:\\.|[^\]\\])*\]|\(\??|(?:([*+?])|\{(\d+)(,\d*)?\})\??|./gs
 
-/**
- * Returns an upper bound for the backtracking paths through a valid regular expression, if each quantifier has up to
- * `maxRepeats` optional repetitions.
- */
+/** Returns an upper bound for the backtracking paths, if each quantifier has `maxRepeats` optional repetitions. */
 function countPaths(source: string, maxRepeats: number): number {
   let group = new GroupPaths()
   const parents: GroupPaths[] = []
@@ -206,18 +173,12 @@ function countRounds({symbol, min, range}: Quantifier, maxRepeats: number): Roun
   return {required: Math.min(Number(min), 1000), optional: range ? Math.max(maxRepeats, 3) : 0}
 }
 
-/**
- * Counts the ways in which a regular expression can backtrack through one `(…)` group, as `countPaths` scans the group's
- * source.
- */
+/** Counts the backtracking paths through one `(…)` group, as `countPaths` scans it. */
 class GroupPaths {
   #beforeLastAtom = 1
   #lastAtom = 1
 
-  /**
-   * @param earlierAlternatives the number of backtracking paths through the group's alternatives before the current
-   *   one. While `c` in `(a|b|c)` is scanned, it is 2.
-   */
+  /** @param earlierAlternatives the paths through the alternatives before the current one: 2 at `c` in `(a|b|c)` */
   constructor(readonly earlierAlternatives = 0) {}
 
   get count(): number {
@@ -263,11 +224,6 @@ export function findCatchAllProblem(
   }
 }
 
-/**
- * Compiles a regular expression in JavaScript syntax, as used by definitions files and `--only`, to a function that tests
- * names.
- *
- * @throws SyntaxError if the pattern is invalid
- */
+/** Compiles a regular expression in JavaScript syntax, and throws SyntaxError if it is invalid. */
 export const compileUnicodePattern = (pattern: string): ((name: string) => boolean) =>
   createMatcher(new RegExp(pattern, 'u'), `the pattern ${JSON.stringify(pattern)}`)

@@ -34,7 +34,5 @@ export async function poll<T>(
   return value
 }
 
-/**
- * Whether a value is defined. Pass it to `poll` as `until` if an attempt returns `undefined` while there is no result yet.
- */
+/** An `until` for attempts that return `undefined` while there is no result yet. */
 export const isDefined = (value: unknown): boolean => value !== undefined

@@ -16,10 +16,7 @@ const secretNamePattern =
 const nonSecretSuffixPattern = /[-_](?:file|command|argv)$|kube[-_]secret$/i
 const commonSecretNames = ['password', 'passphrase', 'secret', 'token']
 
-/**
- * Whether the name of a flag, JSON field, environment variable or config key indicates a secret. Tolerates
- * misspellings.
- */
+/** Whether the name of a flag, field, variable or config key indicates a secret. Tolerates misspellings. */
 export const isSecretName = (name: string): boolean =>
   !nonSecretSuffixPattern.test(name) &&
   (secretNamePattern.test(name) ||
@@ -80,7 +77,6 @@ function redactUserinfo(url: string, replacer: SecretReplacer): string {
     : `${url.slice(0, start)}${replacer(userinfoSecretName, url.slice(start, end))}${url.slice(end)}`
 }
 
-/** Redacts everything after the first `name=` whose name indicates a secret. */
 function redactAssignment(text: string, replacer: SecretReplacer): string {
   for (const {0: match, 1: name = '', index} of text.matchAll(/(?<![\w.-])([\w.-]+)=/g)) {
     const start = index + match.length
@@ -89,23 +85,16 @@ function redactAssignment(text: string, replacer: SecretReplacer): string {
   return text
 }
 
-/**
- * Matches one token of possibly malformed JSON: a bracket, or a scalar, even one whose quotes a shell has removed. Group 1
- * captures the colon after a field name.
- */
+/** Matches a bracket, or a scalar even if a shell has removed its quotes. Group 1 is the colon after a name. */
 const jsonTokenPattern = /(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s"'[\]{},:]+(?::\/\/[^\s"'[\]{},]*)?)(\s*:)?|[[\]{}]/gs
 
-/** The field that a JSON value belongs to. */
 interface JsonField {
   name: string
   /** The name, such as `password`, that marks the value as a secret: that of its own field or of an enclosing one. */
   secretName: string | undefined
 }
 
-/**
- * Redacts the secrets in a JSON text, and preserves its whitespace and number formatting. Accepts invalid JSON, because
- * error messages show that too.
- */
+/** Preserves whitespace and number formatting. Accepts invalid JSON, because error messages show that too. */
 function redactJson(json: string, replacer: SecretReplacer): string {
   const tracker = new JsonFieldTracker(/\bkty\b/.test(json))
   const parts: string[] = []
@@ -127,18 +116,10 @@ class JsonFieldTracker {
   #field: JsonField = {name: '', secretName: undefined}
   #followsName = false
 
-  /**
-   * @param isJwk whether the text may contain a JSON Web Key (RFC 7518). The fields of a private key, such as `d`, then
-   *   count as secrets.
-   */
+  /** @param isJwk whether the text may contain a JSON Web Key (RFC 7518), whose fields such as `d` are secrets */
   constructor(readonly isJwk: boolean) {}
 
-  /**
-   * Advances by one JSON token. If the token is a value, returns the field that it belongs to. Returns `undefined` for
-   * a bracket or a field name.
-   *
-   * @param colon the token's trailing colon with any whitespace before it, as in `"name" :`; `undefined` if it has none
-   */
+  /** Returns the field of a value, or `undefined` for a bracket or a name. `colon` includes preceding whitespace. */
   read(token: string, colon: string | undefined): JsonField | undefined {
     const isName = colon !== undefined && !this.#followsName
     this.#followsName = isName

@@ -1,7 +1,7 @@
 import {parse} from 'shell-quote'
 
 /**
- * Splits a command line into arguments as a shell would. On Windows, a backslash separates directories and escapes nothing.
+ * Splits a command line into arguments as a shell would. On Windows, a backslash escapes nothing.
  *
  * @returns `undefined` if it has an unclosed quote or needs a real shell, for example to expand a variable
  */

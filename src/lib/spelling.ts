@@ -1,9 +1,6 @@
 import leven from 'leven'
 
-/**
- * Whether the input is a misspelling of a word: it has the same first letter, and differs by one edit or two swapped
- * letters, or by two edits for a long word. So `get` is no misspelling of `set`, nor `host` of `vhost`.
- */
+/** Whether the input is a misspelling of a word. `get` is no misspelling of `set`, nor `host` of `vhost`. */
 export function isMisspelling(input: string, word: string): boolean {
   const isAnagram = [...input].sort().join('') === [...word].sort().join('')
   return input[0] === word[0] && leven(input, word) <= (word.length >= 8 || isAnagram ? 2 : 1)

@@ -2,11 +2,7 @@
 export const selectPlural = (items: number | readonly unknown[], singular: string, plural = `${singular}s`): string =>
   (typeof items === 'number' ? items : items.length) === 1 ? singular : plural
 
-/**
- * Formats a count with a noun, such as `1 message` or `1200 messages`. For thousands separators, use `formatQuantity`.
- *
- * @param plural the plural of `noun` if appending `s` is wrong, such as `queues are` for `queue is`
- */
+/** Formats a count with a noun, such as `1200 messages`. For thousands separators, use `formatQuantity`. */
 export const pluralize = (count: number, noun: string, plural?: string): string =>
   `${count} ${selectPlural(count, noun, plural)}`
 
@@ -21,7 +17,6 @@ export function formatList(items: readonly string[], maxItems = Number.POSITIVE_
 /** Removes the full stop of a sentence, so that it can become part of another. */
 export const toClause = (sentence: string): string => sentence.replace(/\.$/, '')
 
-/** Converts the first letter to upper case. */
 export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
 /** Escapes a name for a regular expression of the broker. */

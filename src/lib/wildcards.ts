@@ -6,10 +6,7 @@ export function wildcardsToRegExp(pattern: string): RegExp {
   return new RegExp(`^${escaped.replaceAll('*', '.*').replaceAll('?', '.')}$`, 'su')
 }
 
-/**
- * Returns advice to use `--match`, with the equivalent pattern, if a name looks like a wildcard pattern such as `tmp.*` or a
- * regular expression. Otherwise returns `undefined`.
- */
+/** Returns advice to use `--match` if a name looks like a pattern, such as `tmp.*`, or else `undefined`. */
 export function suggestMatch(name: string): string | undefined {
   if (!/[*?]|^\^/.test(name)) return undefined
   const isRegExp = /^\^|^\.\*|\\|\$$/.test(name)

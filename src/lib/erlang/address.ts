@@ -2,17 +2,13 @@ import {isIPv4, isIPv6} from 'node:net'
 
 import {type Term, Tuple} from './term.js'
 
-/**
- * Formats the elements of an Erlang IP address tuple, such as `{127,0,0,1}`. Returns `undefined` for any other tuple.
- */
+/** Formats the elements of an IP address tuple, such as `{127,0,0,1}`. Returns `undefined` for any other tuple. */
 export function formatAddressTuple(elements: readonly Term[]): string | undefined {
   if (elements.length === 4 && areInRange(elements, 255)) return elements.join('.')
   return elements.length === 8 && areInRange(elements, 65_535) ? formatIpv6(elements) : undefined
 }
 
-/**
- * Converts an IP address such as `127.0.0.1` to a tuple such as `{127,0,0,1}`. Any other string is returned unchanged.
- */
+/** Converts an IP address to a tuple such as `{127,0,0,1}`. Any other string is returned unchanged. */
 export function parseAddress(text: string): Term {
   if (isIPv4(text)) return new Tuple(text.split('.').map(Number))
   return isIPv6(text) ? new Tuple(parseGroups(text)) : text
@@ -45,8 +41,5 @@ function compressIpv6(groups: readonly number[]): string {
   return new URL(`http://[${address}]`).hostname.slice(1, -1)
 }
 
-/**
- * Converts an IP address in a response to an Erlang tuple, such as `{127,0,0,1}`. Other strings are unchanged. Returns
- * `null` if the value is not a string.
- */
+/** Converts a value in a response as `parseAddress` does, or returns `null` if it is not a string. */
 export const toAddressTerm = (value: unknown): Term => (typeof value === 'string' ? parseAddress(value) : null)

@@ -2,10 +2,7 @@ import {Atom, atomName, Bytes, binaryTerm, Float, isInteger, isList, type Term, 
 
 /** The first byte of any data in Erlang's external term format. */
 const formatVersion = 131
-/**
- * The byte that identifies the type of an encoded term. Outdated tags, such as `float` (replaced by `newFloat`), are
- * never written, but are needed to read terms from older Erlang versions.
- */
+/** Outdated tags, such as `float`, are never written, but are needed to read terms from older Erlang versions. */
 const tags = {
   newFloat: 70,
   smallInteger: 97,
@@ -54,11 +51,7 @@ function encodeParts(term: Term): Buffer[] {
     : [encodeHeader(tags.atomUtf8, 2, name.length), name]
 }
 
-/**
- * Encodes a tag followed by an unsigned integer, such as a length.
- *
- * @param size the width of the value in bytes
- */
+/** @param size the width of the value in bytes */
 function encodeHeader(tag: number, size: number, value: number): Buffer {
   const bytes = Buffer.alloc(1 + size, tag)
   bytes.writeUIntBE(value, 1, size)
@@ -84,7 +77,7 @@ function encodeFloat(value: number): Buffer {
   return bytes
 }
 
-/** Encodes a list. A list of bytes, such as a string, has a more compact encoding. */
+/** A list of bytes, such as a string, has a more compact encoding. */
 function encodeList(terms: readonly Term[]): Buffer[] {
   const nil = Buffer.from([tags.nil])
   if (terms.length === 0) return [nil]
@@ -158,10 +151,7 @@ class TermReader {
   #readPairs = (count: number) =>
     Array.from({length: this.#validateCount(count)}, (): readonly [Term, Term] => [this.readTerm(), this.readTerm()])
 
-  /**
-   * Returns the number of elements that an encoded term claims to have. Throws RangeError if fewer bytes remain, so that
-   * corrupt input cannot cause a huge allocation.
-   */
+  /** Corrupt input could otherwise cause a huge allocation. */
   #validateCount(count: number): number {
     if (count > this.bytes.length - this.#offset) throw new RangeError('incomplete Erlang term')
     return count

@@ -75,6 +75,6 @@ const inspectString = (quote: string, characters: readonly string[], truncationS
   quote +
   (characters.length > printableLimit ? truncationSuffix : '')
 
-/** Formats a float as Elixir does. Unlike Erlang, Elixir prints whole floats below 10^16 without an exponent. */
+/** Unlike Erlang, Elixir prints whole floats below 10^16 without an exponent. */
 const inspectFloat = (value: number) =>
   Number.isInteger(value) && Math.abs(value) >= 1 && Math.abs(value) < 1e16 ? `${value}.0` : formatFloat(value)

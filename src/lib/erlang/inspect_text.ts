@@ -15,10 +15,7 @@ export function isElixirPrintable(character: string): boolean {
 /** Whether a character may appear in an Elixir charlist. A list with any other integer is printed as numbers. */
 export const isAsciiPrintable = (code: number) => (code >= 32 && code <= 126) || isControl(code)
 
-/**
- * Whether text is an Elixir identifier. The pattern is not a module-level constant, because compiling it would slow
- * down startup.
- */
+/** The pattern is not a module-level constant, because compiling it would slow down startup. */
 const isIdentifier = (text: string) => /^[\p{ID_Start}_][\p{ID_Continue}@]*[?!]?$/u.test(text)
 
 const operators = new Set(

@@ -11,15 +11,11 @@ export type LayoutNode =
   | {kind: 'group'; isTagged: boolean; open: string; items: LayoutNode[]; close: string; width: number}
 
 const lineWidth = 80
-/**
- * A column beyond the end of any line. When a list or tuple element is recorded as ending here, the next element does not
- * fit and starts a new line.
- */
+/** A column beyond any line. After an element that ends here, the next one starts a new line. */
 const endOfLine = Number.POSITIVE_INFINITY
 
 class TooDeep extends Error {}
 
-/** Renders an Erlang term on a single line. */
 export function renderFlat(node: LayoutNode): string {
   switch (node.kind) {
     case 'text':
@@ -56,10 +52,7 @@ const isShort = (node: LayoutNode): boolean =>
 class WrappingRenderer {
   readonly #indentStep: number | undefined
 
-  /**
-   * @param indentStep how far to indent the elements of a tuple that starts with an atom, such as `{error,…}`; by default,
-   *   by the width of that atom
-   */
+  /** @param indentStep how far to indent the elements of a tagged tuple; by default, by the width of its tag */
   constructor(indentStep: number | undefined) {
     this.#indentStep = indentStep
   }
@@ -98,10 +91,6 @@ class WrappingRenderer {
     )
   }
 
-  /**
-   * Renders the elements of an Erlang list or tuple that follow the first. Each stays on the current line if it satisfies
-   * `isShort` and fits; otherwise it starts a new line at `column`.
-   */
   #renderRemainingItems(items: LayoutNode[], column: number, startColumn: number, closerCount: number): string {
     let endColumn = startColumn
     let result = ''

@@ -35,7 +35,6 @@ export const parseLiteralTerm = (text: string): Term =>
     throw new SyntaxError('not an Erlang value')
   }).parse()
 
-/** A recursive descent parser for one term. */
 class TermParser {
   readonly #readToken: () => Token
   readonly #toOpaqueTerm: (printed: string) => Term
@@ -161,10 +160,7 @@ const segmentPattern = new RegExp(
   'y',
 )
 
-/**
- * Parses the content of `<<…>>`, which consists of integers and strings. A character is one byte unless `/utf8`
- * follows.
- */
+/** In the content of `<<…>>`, a character is one byte unless `/utf8` follows. */
 function parseBinary(content: string): Term {
   const chunks: Buffer[] = []
   for (let offset = 0; content.slice(offset).trim() !== ''; offset = segmentPattern.lastIndex) {

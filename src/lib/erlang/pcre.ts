@@ -108,10 +108,7 @@ const latin1: Translations = {
 /** Erlang/OTP 25 to 27 take the bytes of Latin-1 letters for letters. OTP 29, like JavaScript, takes only ASCII letters. */
 const translations = {ascii, latin1}
 
-/**
- * Returns an escape sequence, such as `\d`, unchanged if it means the same in PCRE and JavaScript. Throws UnsupportedPattern
- * for any other, such as `\K` or `\1`.
- */
+/** Accepts only an escape sequence that means the same in PCRE and JavaScript, such as `\d`. */
 function validateEscape(text: string): string {
   if (/^\\(?:[\W_bBdDfnrtwW]|x.+)$/s.test(text)) return text
   throw new UnsupportedPattern(text)

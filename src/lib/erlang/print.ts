@@ -4,16 +4,10 @@ import {type LayoutNode, renderFlat, renderWrapped} from './layout.js'
 import {atomName, Bytes, Float, isInteger, isList, isNumber, type Term, TermMap, Tuple} from './term.js'
 import {formatAtom, formatFloat, isPrintable, isPrintableWide, quoteLiteral, type TermEncoding} from './text.js'
 
-/**
- * Formats a term like `io_lib:format("~p")`, in lines of 80 columns. A binary is printed as text if each of its bytes
- * is a printable Latin-1 character, and otherwise as numbers.
- */
+/** Formats a term like `~p`, in lines of 80 columns. A binary is text only if all bytes are printable Latin-1. */
 export const prettyPrint = (term: Term): string => renderWrapped(toNode(term, 'latin1'))
 
-/**
- * Formats a term like the broker's `~tp`, indented to follow `prefix` on the same line. The result does not include the
- * prefix.
- */
+/** Formats a term like the broker's `~tp`, indented to follow `prefix`, which the result does not include. */
 export const prettyPrintAfter = (prefix: string, term: Term): string =>
   renderWrapped(toNode(term, 'wide'), prefix.length)
 

@@ -34,7 +34,6 @@ export class TermMap {
   constructor(readonly entries: ReadonlyArray<readonly [Term, Term]>) {}
 }
 
-/** Creates a map whose keys are atoms. */
 export const atomMap = (entries: ReadonlyArray<readonly [string, Term]>) =>
   new TermMap(entries.map(([key, value]) => [new Atom(key), value]))
 
@@ -52,9 +51,7 @@ export const atom = (name: string) => new Atom(name)
 
 export const atoms = (names: readonly string[]): Term => names.map(atom)
 
-/**
- * Converts the arguments of a queue, exchange, binding or consumer to a list of `{Name, Type, Value}`, sorted by name.
- */
+/** Converts arguments, such as those of a queue, to a list of `{Name, Type, Value}`, sorted by name. */
 export const amqpTable = (table: JsonObject): Term =>
   sortEntries(table).map(([name, value]) => new Tuple([name, ...toAmqpValue(value)]))
 
@@ -68,10 +65,7 @@ export const propertyList = (object: JsonObject): Term => {
 export const toAtomTuples = (object: Readonly<Record<string, string>>): Term =>
   Object.entries(object).map((pair) => new Tuple(pair.map(atom)))
 
-/**
- * Converts a JSON value to its AMQP type and term. The API does not report the size of an integer, so every integer is
- * a `long`.
- */
+/** The API does not report the size of an integer, so every integer is a `long`. */
 function toAmqpValue(value: Json): [type: Atom, value: Term] {
   if (typeof value === 'string') return [atom('longstr'), value]
   if (typeof value === 'boolean') return [atom('bool'), value]
@@ -116,10 +110,7 @@ export function getPairs(term: Term): ReadonlyArray<readonly [key: Term, value: 
   return term.every(isPair) ? term.map(({elements}) => elements as [Term, Term]) : undefined
 }
 
-/**
- * A row that rabbitmqctl represents as an Erlang map instead of a property list. The map rows of one listing need not
- * have the same columns.
- */
+/** A row that rabbitmqctl represents as a map. The map rows of one listing need not have the same columns. */
 export class MapRow extends Array<readonly [column: string, value: Term]> {}
 
 /** Returns the term that rabbitmqctl passes to its formatters for a row. */

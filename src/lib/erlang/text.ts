@@ -55,10 +55,7 @@ export const isPrintable = (code: number) =>
 export const isPrintableWide = (code: number) =>
   isPrintable(code) || (code > 255 && code < 0xd800) || (code > 0xdfff && code < 0xfffe) || code > 0xffff
 
-/**
- * Formats a float in the shorter of decimal (`0.1`) and scientific (`1.0e-1`) notation. Floats beyond 2^53 always have
- * an exponent.
- */
+/** Formats a float in the shorter of decimal and scientific notation. Beyond 2^53, it always has an exponent. */
 export function formatFloat(value: number): string {
   if (Object.is(value, -0)) return '-0.0'
   const [mantissa = '', exponent = ''] = value.toExponential().split('e')
